@@ -9,10 +9,12 @@ use crdt::keys::KeyPair;
 use crdt::op::Op;
 use serde::{Deserialize, Serialize};
 
-use crate::{Key, Log, Name, Unreadable};
+use crate::{Key, Listing, Log, Name, Unreadable};
 
 /// Most bytes of log files that a catalog takes. 50,000 photos make about 30 MB.
 const CATALOG_BYTES_MAX: u64 = 512 << 20;
+/// A former member's ops are taken while the album has fewer on hold. Such a person may still be able to write to the storage.
+const HELD_OPS_MAX: usize = 10_000;
 
 /// A log file that was opened or written. The shell stores these, so that a start need not read the vault anew.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,6 +67,11 @@ impl Catalog {
         catalog
     }
 
+    /// What [`Catalog::missed_in`] and [`Catalog::note_listing`] take. A file is there if any of its copies is.
+    pub fn lengths_in(&self, listing: &Listing) -> BTreeMap<Name, Option<u64>> {
+        listing.lengths(|name| self.files.get(name).map(|file| file.bytes))
+    }
+
     /// The files that a listing lacks although nothing replaces them. Listings may be stale, so the shell asks for each.
     pub fn missed_in(&self, listing: &BTreeMap<Name, Option<u64>>) -> Vec<(Name, u64)> {
         let replaced = self.said_replaced();
@@ -87,6 +94,11 @@ impl Catalog {
         self.read_at.clear();
     }
 
+    /// Has the files read again that none of the keys opened, since there is a further key now.
+    pub fn try_closed_again(&mut self) {
+        self.unreadable.retain(|_, why| *why != Unreadable::Closed);
+    }
+
     /// The files to read now. A file is done only when the album knows all its ops.
     pub fn to_read(&self, album: &Album) -> Vec<Name> {
         let is_due = |name: &&Name| match self.files.get(name) {
@@ -101,11 +113,14 @@ impl Catalog {
         self.listed.keys().filter(is_due).copied().collect()
     }
 
-    /// Whether the album is to get a file's ops: not from a former member. An unknown writer's admission may be among them.
+    /// Whether the album is to get a file's ops: an unknown writer's admission may be among them. Those of a former member
+    /// or a revoked device end up on hold, where a curator can accept them.
     pub fn takes_ops(&self, name: &Name, album: &Album) -> bool {
         self.files.get(name).is_some_and(|file| {
             let (writer, user) = (&file.log.visit.by, file.log.visit.by.user());
-            crate::is_member(album, writer) || !album.members().any(|member| member.user == user)
+            crate::is_member(album, writer)
+                || album.held_count() < HELD_OPS_MAX
+                || !album.members().any(|member| member.user == user)
         })
     }
 
@@ -143,8 +158,7 @@ impl Catalog {
 
     /// Forgets the files that are gone, once all that is needed of them has been written again.
     pub fn forget_vanished(&mut self) {
-        let present: BTreeSet<Name> = self.present().map(|file| file.name).collect();
-        self.files.retain(|name, _| present.contains(name));
+        self.files.retain(|name, _| self.listed.contains_key(name));
         self.keys = self.files.values().flat_map(|file| file.log.keys.clone()).collect();
         self.keys.extend(self.files.values().map(|file| (file.name, file.key)));
     }
@@ -166,6 +180,29 @@ impl Catalog {
             .iter()
             .filter(move |(name, _)| !replaced.contains(name))
             .map(|(name, why)| (*name, *why))
+    }
+
+    /// The files whose contents this device does not have in full: they are damaged or closed, or the album lacks their ops
+    /// or what those build on. Any pack may be named only there, so nothing may be deleted as unused while there is one.
+    pub fn unread(&self, album: &Album) -> Vec<Name> {
+        let replaced = self.said_replaced();
+        let is_read = |name: &Name| self.files.get(name).is_some_and(|file| file.log.is_known_in(album));
+
+        self.listed.keys().filter(|name| !is_read(name) && !replaced.contains(name)).copied().collect()
+    }
+
+    /// The files that were read whole once, and of which the vault has only damaged copies now.
+    pub fn rotten(&self) -> Vec<Arc<LogFile>> {
+        let present: BTreeSet<Name> = self.present().map(|file| file.name).collect();
+        let listed = self.files.values().filter(|file| self.listed.contains_key(&file.name));
+
+        listed.filter(|file| !present.contains(&file.name)).cloned().collect()
+    }
+
+    /// The present files that no other says it replaces. These are kept twice.
+    pub fn lasting(&self) -> Vec<Arc<LogFile>> {
+        let replaced = self.said_replaced();
+        self.present().filter(|file| !replaced.contains(&file.name)).cloned().collect()
     }
 
     /// The opened files that are in the vault now.

@@ -81,4 +81,41 @@ impl Key {
         bytes.truncate(plain_len);
         Some(bytes)
     }
+
+    /// Decrypts a whole file that may be changed or cut. Also returns the ranges of the plain text that failed their check,
+    /// which the caller must not trust.
+    pub(crate) fn open_damaged(&self, mut bytes: Vec<u8>, file_len: usize) -> (Vec<u8>, Vec<Range<usize>>) {
+        bytes.truncate(file_len);
+
+        let stream = self.stream();
+        let mut segment = Vec::new();
+        let mut plain_len = 0;
+        let mut damaged_ranges = Vec::new();
+
+        for from in (0..bytes.len()).step_by(SEALED_SEGMENT) {
+            let index = (from / SEALED_SEGMENT) as u32;
+            let proper_end = file_len.min(from + SEALED_SEGMENT);
+            let is_last = proper_end == file_len;
+
+            bytes[from..proper_end.min(bytes.len())].clone_into(&mut segment);
+            if stream.decrypt_in_place(index, is_last, &[], &mut segment).is_err() {
+                // ChaCha20 is a stream cipher, so encrypting the ciphertext gives the plain text without a check. The tag
+                // that this appends is dropped, and never leaves this function.
+                let text_end = (proper_end - TAG).min(bytes.len());
+                bytes[from..text_end].clone_into(&mut segment);
+                stream
+                    .encrypt_in_place(index, is_last, &[], &mut segment)
+                    .expect("a Vec has room for the tag");
+                segment.truncate(text_end - from);
+
+                damaged_ranges.push(plain_len..plain_len + segment.len());
+            }
+
+            bytes[plain_len..][..segment.len()].copy_from_slice(&segment);
+            plain_len += segment.len();
+        }
+
+        bytes.truncate(plain_len);
+        (bytes, damaged_ranges)
+    }
 }

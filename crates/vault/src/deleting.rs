@@ -51,6 +51,21 @@ impl Survey {
         merged.filter(|(_, old)| !old.is_empty()).collect()
     }
 
+    /// Whether current files say all that this one did, so that nothing is lost if its damaged remains are deleted.
+    pub fn has_rewritten(&self, file: &LogFile) -> bool {
+        let logged_ops: BTreeSet<_> = self.current.values().flat_map(|current| &current.log.ops).collect();
+        let has_ops = file.log.ops.iter().all(|op| logged_ops.contains(op));
+
+        // A pack is not named again if other packs have all that is in it.
+        let is_accounted_for = |pack: &Pack| {
+            self.is_sound(&pack.name)
+                || self.deleted.contains(&pack.name)
+                || pack.pieces.iter().all(|piece| self.holds(piece.blob))
+        };
+
+        has_ops && file.log.packs.added.iter().all(is_accounted_for)
+    }
+
     /// A step for each pack that has one of the purged blobs. Only a pack that was made of another lets that go: two devices
     /// with different purges could else each rely on the pack that the other deletes.
     pub fn purge_steps(&self, purged: &BTreeSet<BlobHash>, deleter: Deleter) -> Vec<(Arc<Pack>, PurgeStep)> {

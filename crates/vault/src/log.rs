@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crdt::Album;
 use crdt::id::{AlbumId, Digest, HeaderHash, PublicKey, Signature};
 use crdt::keys::{Certificate, Domain, KeyPair, sealing_key, verify};
 use crdt::op::Op;
@@ -175,6 +176,11 @@ impl Log {
         let (key, plain) = opened.ok_or(Unreadable::Closed)?;
         let (log, ops) = Log::decode(&plain).ok_or(Unreadable::Malformed)?;
         Ok((key, log, ops))
+    }
+
+    /// Whether an album has this file's ops, and all that its writer knew.
+    pub(crate) fn is_known_in(&self, album: &Album) -> bool {
+        self.heads.iter().chain(&self.ops).all(|op| album.knows(op))
     }
 
     pub(crate) fn visits(&self) -> impl Iterator<Item = &Visit> {

@@ -18,6 +18,11 @@ impl Name {
         format!("log/{}", self.0.hex())
     }
 
+    /// Where the second copy of a log file lies. Programs that keep no copies ignore this path.
+    pub fn copy_path(&self) -> String {
+        format!("{}.copy", self.log_path())
+    }
+
     /// Where a pack of this name lies.
     pub fn pack_path(&self) -> String {
         let hex = self.0.hex();
@@ -28,5 +33,14 @@ impl Name {
     pub fn from_path(path: &str) -> Option<Name> {
         let name = Name(Digest::from_hex(path.rsplit('/').next()?)?);
         (path == name.log_path() || path == name.pack_path()).then_some(name)
+    }
+
+    /// The name that a file still has in its own, such as `NAME.copy`, `NAME (2)` or `Copy of NAME`.
+    pub fn found_in(path: &str) -> Option<Name> {
+        let file_name = path.rsplit('/').next()?;
+        let mut runs_of_digits = file_name.split(|sign: char| !sign.is_ascii_hexdigit());
+        let digits = runs_of_digits.find_map(|run| run.get(..64))?;
+
+        Digest::from_hex(&digits.to_ascii_lowercase()).map(Name)
     }
 }

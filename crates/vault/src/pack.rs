@@ -68,7 +68,7 @@ impl Piece {
 pub struct Pack {
     /// Its file.
     pub name: Name,
-    key: Key,
+    pub(crate) key: Key,
     /// Its contents, in order.
     pub pieces: Vec<Piece>,
     /// The pack of which a purge has left this.
@@ -163,7 +163,7 @@ impl Pack {
         cipher::sealed_range(plain, self.file_bytes() as usize)
     }
 
-    fn places(&self) -> impl Iterator<Item = (Piece, Range<usize>)> {
+    pub(crate) fn places(&self) -> impl Iterator<Item = (Piece, Range<usize>)> {
         self.pieces.iter().scan(0, |end, piece| {
             *end += piece.bytes();
             Some((*piece, *end - piece.bytes()..*end))

@@ -37,6 +37,9 @@ pub(crate) enum Standing {
 pub struct Survey {
     pub(crate) counting: BTreeMap<Name, Arc<LogFile>>,
     pub(crate) current: BTreeMap<Name, Arc<LogFile>>,
+    /// The files of former members and of guests, if the album has all that their writers knew. They count for nothing, but
+    /// their keys are passed on, so that a new device can tell what is in them.
+    pub(crate) of_outsiders: BTreeMap<Name, Arc<LogFile>>,
     /// An old file, and one that repeats it.
     pub(crate) replaced: BTreeSet<(Name, Name)>,
     pub(crate) packs: BTreeMap<Name, (Standing, Arc<Pack>)>,
@@ -53,7 +56,7 @@ impl Survey {
     /// Judges a catalog.
     pub fn new(catalog: &Catalog, album: &Album) -> Survey {
         let mut survey = Survey::default();
-        let is_known = |file: &LogFile| file.log.heads.iter().chain(&file.log.ops).all(|op| album.knows(op));
+        let is_known = |file: &LogFile| file.log.is_known_in(album);
         let ever_members: BTreeSet<_> = album.members().map(|member| member.user).collect();
         for file in catalog.present() {
             let visit = &file.log.visit;
@@ -64,6 +67,12 @@ impl Survey {
                 && claim.is_of(album.id(), &visit.by)
             {
                 survey.claims.push((visit.clone(), claim.clone()));
+            }
+
+            let is_of_outsider = !is_member(album, &visit.by)
+                && (ever_members.contains(&visit.by.user()) || file.log.claim.is_some());
+            if is_of_outsider && is_known(file) {
+                survey.of_outsiders.insert(file.name, file.clone());
             }
         }
         survey.claims.sort_by_key(|(visit, _)| visit.at);
@@ -141,13 +150,23 @@ impl Survey {
         self.packs.get(pack).is_some_and(|(standing, _)| *standing == Standing::Logged)
     }
 
+    /// Whether a member has found a pack missing or damaged.
+    pub fn is_lost(&self, pack: &Name) -> bool {
+        self.packs.get(pack).is_some_and(|(standing, _)| *standing == Standing::Lost)
+    }
+
+    /// Whether the vault had all of a blob once, and a piece of it is now only in lost packs.
+    pub fn has_lost(&self, blob: BlobHash) -> bool {
+        self.locate(blob, &|_| true).is_some() && self.locate(blob, &|pack| !self.is_lost(pack)).is_none()
+    }
+
     /// Whether all of a blob is in sound packs.
     pub fn holds(&self, blob: BlobHash) -> bool {
         self.locate(blob, &|pack| self.is_sound(pack)).is_some()
     }
 
-    /// Keeps the blobs that stay in the album even if `user` has been removed unawares, as members ignore what a former one
-    /// writes here: those that another member has added or read of. The owner cannot be removed.
+    /// Keeps the blobs that stay in the album even if `user` has been removed unawares, as what a former member
+    /// writes here is put on hold: those that another member has added or read of. The owner cannot be removed.
     pub fn retain_accepted(&self, album: &Album, user: UserId, blobs: &mut Vec<BlobHash>) {
         if album.owner() == Some(user) {
             return;

@@ -1,6 +1,7 @@
 //! Decides whether a device writes a log file, what is in it, and who can read it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use crdt::id::{HeaderHash, PublicKey};
 use crdt::keys::{Certificate, KeyPair};
@@ -88,7 +89,7 @@ impl Survey {
         } else if !self.shuts_out(&draft.log.readers) && !self.is_visit_news(&draft.log) {
             return None;
         }
-        let others = self.current.values().filter(|file| !draft.log.replaces.contains(&file.name));
+        let others = self.passed_on().filter(|file| !draft.log.replaces.contains(&file.name));
         draft.log.keys = others.map(|file| (file.name, file.key)).collect();
         Some(draft)
     }
@@ -101,6 +102,11 @@ impl Survey {
     /// Whether the album has an op that no current file has.
     pub fn lacks_ops(&self, album: &Album) -> bool {
         self.lacking_ops(album).next().is_some()
+    }
+
+    /// The files that each reader is to reach.
+    fn passed_on(&self) -> impl Iterator<Item = &Arc<LogFile>> {
+        self.current.values().chain(self.of_outsiders.values())
     }
 
     fn lacking_ops(&self, album: &Album) -> impl Iterator<Item = OpView> {
@@ -182,8 +188,11 @@ impl Survey {
         }
     }
 
-    /// Whether one of the readers cannot reach some current file, by a box or by the keys in other files.
+    /// Whether one of the readers cannot reach some file that is passed on, by a box or by the keys in other files.
     fn shuts_out(&self, readers: &BTreeSet<PublicKey>) -> bool {
+        let files: BTreeMap<Name, &Arc<LogFile>> = self.passed_on().map(|file| (file.name, file)).collect();
+
+        // An outsider's list of readers is only their word, so only current files are a place to start.
         let sealed_for = |reader| {
             self.current.values().filter(|it| it.log.readers.contains(reader)).map(|it| it.name).collect()
         };
@@ -191,13 +200,13 @@ impl Survey {
         starts.into_iter().any(|mut open| {
             let mut reached: BTreeSet<Name> = open.iter().copied().collect();
             while let Some(name) = open.pop() {
-                for (next, key) in &self.current[&name].log.keys {
-                    if self.current.get(next).is_some_and(|file| file.key == *key) && reached.insert(*next) {
+                for (next, key) in &files[&name].log.keys {
+                    if files.get(next).is_some_and(|file| file.key == *key) && reached.insert(*next) {
                         open.push(*next);
                     }
                 }
             }
-            reached.len() < self.current.len()
+            reached.len() < files.len()
         })
     }
 

@@ -194,6 +194,19 @@ impl Album {
         AcceptRun { actor, seq, header, count }
     }
 
+    /// The images that a held command adds, with its previews, notes and ratings. Where no accept helps, because the owner's
+    /// own device was revoked, the owner can write these facts again.
+    pub fn held_content(&self, command: &HeldCommand) -> Vec<Fact> {
+        let positions = command.ops.iter().flat_map(|op| self.graph.facts_of(*op));
+        let facts = positions.map(|position| self.graph.read_fact(position));
+
+        facts
+            .filter(|fact| {
+                matches!(fact, Fact::Image(_) | Fact::Preview { .. } | Fact::Note(_) | Fact::Rating { .. })
+            })
+            .collect()
+    }
+
     /// Number of images that the album does not show because their ops are held.
     pub fn held_images(&self) -> u64 {
         if self.held_count() == 0 {

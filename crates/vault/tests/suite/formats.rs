@@ -77,4 +77,10 @@ fn links_and_markers_survive_mail_and_editors_but_no_cut() {
         format!("\u{feff}{}ask Anna", Marker::new(VaultId([3; 16]), album).text().replace('\n', "\r\n"));
     let marker = Marker::parse(edited.as_bytes()).unwrap();
     assert!(marker.is_of(album) && !marker.is_of(AlbumId([2; 32])));
+
+    let mut library = LibraryMarker::new(VaultId([3; 16]));
+    library.add_user(&author(0).user());
+    let edited = format!("\u{feff}{}ask Anna", library.text().replace('\n', "\r\n"));
+    assert_eq!(LibraryMarker::parse(edited.as_bytes()).as_ref(), Some(&library));
+    assert!(library.is_used_by(&author(0).user()) && !library.is_used_by(&author(1).user()));
 }

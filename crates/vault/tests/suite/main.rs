@@ -2,5 +2,6 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod bad_days;
+mod damage;
 mod formats;
 mod world;

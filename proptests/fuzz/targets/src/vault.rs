@@ -6,7 +6,7 @@ use crdt::id::{BlobHash, VaultId};
 use crdt::keys::KeyPair;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
-use vault::{Catalog, Claim, Link, Log, LogFile, Marker, Name, Pack, Piece, Survey};
+use vault::{Catalog, Claim, LibraryMarker, Link, Log, LogFile, Marker, Name, Pack, Piece, Salvage, Survey};
 
 use crate::album::{BOB, author, scene};
 use crate::{Seed, seed};
@@ -17,6 +17,10 @@ pub fn run(data: &[u8]) {
     if let Some(marker) = Marker::parse(data) {
         assert_eq!(Marker::parse(marker.text().as_bytes()), Some(marker));
     }
+    if let Some(marker) = LibraryMarker::parse(data) {
+        assert_eq!(LibraryMarker::parse(marker.text().as_bytes()), Some(marker));
+    }
+    Name::found_in(&String::from_utf8_lossy(data));
     if let Some(link) = Link::parse(&String::from_utf8_lossy(data)) {
         assert!(Link::parse(&link.text()) == Some(link));
     }
@@ -26,6 +30,9 @@ pub fn run(data: &[u8]) {
     }
     let check = |pieces: Vec<(Piece, &[u8])>| assert!(pieces.iter().map(|(_, bytes)| *bytes).eq(CONTENTS));
     good_pack().0.open(data.to_vec(), |_| true, check);
+    for (_, bytes) in Salvage::of(&good_pack().0, data.to_vec()).pieces() {
+        assert!(CONTENTS.contains(&bytes), "wrong bytes were saved from a pack");
+    }
     if let Ok(log) = serde_json::from_slice(data) {
         read_signed(&log);
     }
@@ -46,6 +53,7 @@ fn read_signed(log: &Log) {
             assert!(pack.range_of(|it| *it == piece).end <= pack.file_bytes());
             pack.open(good_pack().1, |it| *it == piece, |_| ());
             pack.rewrite(good_pack().1, vec![piece], &mut rng());
+            Salvage::of(&pack, good_pack().1).repack(|_| true, &mut rng());
         }
     }
 }
