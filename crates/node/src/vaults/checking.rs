@@ -2,61 +2,86 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use engine::Freeing;
-use messages::Progress;
+use messages::{Code, Progress};
 use rand::seq::SliceRandom;
-use vault::{Name, Pack, Piece, Unreadable};
+use vault::{Listing, Marker, Name, Pack, Piece};
 
-use super::log::{get, list};
+use super::schedule::{Pace, is_a_week_ago};
 use super::sending::read_piece;
 use super::visiting::Work;
-use super::{Result, Vault};
+use super::{Result, Vault, remember};
 use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::run::clock_ms;
 
-/// So often all packs are listed, and a few are read.
-const CHECK_MS: u64 = 7 * vault::DAY_MS;
-const SAMPLED_PACKS: usize = 2;
-/// A node looks this often whether that is due, and not at its start.
+/// How many packs the weekly check reads, and how many log files of a dormant vault.
+const SAMPLED_FILES: usize = 2;
+/// A node looks this often whether that check is due, and not at its start.
 const CHECK_PAUSE: Duration = Duration::from_secs(20 * 60);
+/// For so long after another computer has written to a folder, a sync program may still be bringing its packs.
+const SYNCING_MS: u64 = 60 * 60_000;
+
+/// How much of a vault is read back.
+#[derive(Clone, Copy)]
+enum Depth<'a> {
+    /// Only the packs that the listing does not show whole.
+    Listing,
+    /// Also a few others.
+    Sample,
+    /// All packs, for a person who gets the progress.
+    All(&'a ProgressSender),
+}
 
 impl Vault {
-    pub(super) async fn check_log_file(&self, name: Name) -> Result<bool> {
-        let file = get(&self.store()?, &name.log_path(), vault::LOG_BYTES_MAX).await?;
-        let is_whole = file.is_some_and(|file| Name::of(&file) == name);
-        if !is_whole {
-            let mut state = self.state();
-            state.catalog.note_read(name, Err(Unreadable::Incomplete), 0);
-            state.progress.done = None;
+    /// Reads pieces back to prove them. `None` if that fails; a damaged pack is noted.
+    async fn read_back<T: Send + 'static>(
+        &self,
+        pack: Arc<Pack>,
+        pieces: BTreeSet<Piece>,
+        take: impl FnOnce(Vec<(Piece, &[u8])>) -> T + Send + 'static,
+    ) -> Result<Option<T>> {
+        let is_folder = self.place().is_folder();
+        let taken = match self.read_pieces(pack.clone(), pieces, take).await {
+            // One file that is only in the cloud must not hold up the others.
+            Err(failure) if is_folder && failure.code == Code::Unreachable => return Ok(None),
+            other => other?,
+        };
+
+        if taken.is_none() {
+            self.marked_store().await?;
+            let found = self.find_pack(&pack).await?;
+            let may_be_arriving =
+                is_folder && found.damaged.is_none_or(|file| (file.len() as u64) < pack.file_bytes());
+            if found.whole.is_none() && found.failure.is_none() && !may_be_arriving {
+                self.note_damaged(pack.name, []);
+            }
         }
-        Ok(is_whole)
+        Ok(taken)
     }
 
     pub(super) async fn reads_back(&self, pack: Arc<Pack>) -> Result<bool> {
         let pieces = pack.pieces.iter().copied().collect();
-        Ok(self.read_pieces(pack, pieces, |_| ()).await?.is_some())
-    }
-
-    /// Reads all log files back, and writes again what the damaged ones said. Returns their number.
-    async fn check_log(&self) -> Result<u64> {
-        let mut damaged = 0;
-        let names: Vec<Name> = self.state().catalog.present().map(|file| file.name).collect();
-        for name in names {
-            damaged += u64::from(!self.check_log_file(name).await?);
-        }
-        self.visit(true).await?;
-        Ok(damaged)
+        Ok(self.read_back(pack, pieces, |_| ()).await?.is_some())
     }
 
     pub(super) async fn keep_checking(&self) {
         loop {
             tokio::time::sleep(CHECK_PAUSE).await;
-            let checked = self.handle.vaults.choices((self.album, self.id)).checked;
-            let is_well = self.state().progress.failure.is_none();
-            if is_well && checked.is_none_or(|at| clock_ms().abs_diff(at) >= CHECK_MS) {
+
+            let now = clock_ms();
+            let checked_at = self.handle.vaults.choices((self.album, self.id)).checked;
+            let (pace, is_away) = {
+                let progress = &self.state().progress;
+                (progress.pace, progress.is_away)
+            };
+
+            // Taking the turn is one step, as all vaults of a storage wake up together.
+            let take_turn = |last: u64| (!is_away && pace.is_check_due(now, checked_at, last)).then_some(now);
+            if self.storage.checked_at.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take_turn).is_ok() {
                 self.handle.running_commands.wait_for_pause().await;
                 if let Err(failure) = self.check(None).await {
                     tracing::info!("a vault is checked later: {}", failure.message);
@@ -65,44 +90,185 @@ impl Vault {
         }
     }
 
-    /// Looks for missing and damaged files, and sends all that the vault lacks and this machine has. For a person, who gets the
-    /// progress, it reads every pack. Returns the number of bad files.
+    /// Whether its packs were not listed for a week.
+    pub fn is_listing_due(&self) -> bool {
+        is_a_week_ago(clock_ms(), self.handle.vaults.choices((self.album, self.id)).listed)
+    }
+
+    /// Lists the packs if that is due, and notes those that are gone. A computer that only runs single commands never gets to
+    /// the weekly check.
+    pub(super) async fn list_packs_if_due(&self) -> Result<()> {
+        if !self.is_listing_due() || self.may_be_syncing().await? {
+            return Ok(());
+        }
+
+        if self.survey().packs().next().is_some() {
+            self.check_packs(Depth::Listing).await?;
+        }
+        remember(&self.handle, (self.album, self.id), |choices| choices.listed = Some(clock_ms())).await;
+        Ok(())
+    }
+
+    async fn may_be_syncing(&self) -> Result<bool> {
+        let device = self.me().await?.author.certificate.device;
+        let survey = self.survey();
+        let mut others = survey.visits.values().filter(|visit| visit.by.device != device);
+
+        Ok(self.place().is_folder() && others.any(|visit| clock_ms().abs_diff(visit.at) < SYNCING_MS))
+    }
+
+    /// Looks for missing and damaged files, and repairs all that can be repaired from here. For a person, who gets the progress,
+    /// it reads every file. Returns the number of bad files.
     pub fn check<'a>(&'a self, person: Option<&'a ProgressSender>) -> Work<'a, u64> {
         Box::pin(async move {
+            let key = (self.album, self.id);
+            let mut damaged = 0;
+
+            if person.is_some() {
+                self.load().await?;
+                self.try_again();
+                self.state().progress.folders = Some(super::files::Folders::find(&self.store()?).await);
+                damaged += u64::from(self.repair_marker().await?);
+            }
             self.visit(false).await?;
-            let mut damaged = self.check_log().await?;
-            let survey = self.survey();
-            let mut packs: Vec<_> =
-                survey.packs().filter(|pack| survey.is_sound(&pack.name)).cloned().collect();
-            packs.shuffle(&mut rand::rngs::OsRng);
-            let listing = list(&self.marked_store().await?, "packs").await?;
-            let (mut done, total) = (0, packs.iter().map(|pack| pack.file_bytes()).sum());
-            for (at, pack) in packs.into_iter().enumerate() {
-                let (name, bytes) = (pack.name, pack.file_bytes());
-                let looks_whole = listing.get(&name).is_some_and(|it| it.is_none_or(|it| it == bytes));
-                if person.is_some() || at < SAMPLED_PACKS || !looks_whole {
-                    let file = get(&self.marked_store().await?, &name.pack_path(), bytes).await?;
-                    if crate::blobs::blocking(move || file.is_none_or(|file| Name::of(&file) != name)).await {
-                        self.note_damaged(name);
-                        damaged += 1;
+
+            // An error in one step must not keep the others from repairing what they can. The first one is reported.
+            let log_check = self.check_log(person.is_some()).await;
+            let pack_check = self.check_packs(person.map_or(Depth::Sample, Depth::All)).await;
+
+            self.handle.vaults.change_in_memory(key, |choices| choices.rescued.clear());
+            let repair = self.repair(person.is_some()).await;
+
+            damaged += log_check? + pack_check?;
+            repair?;
+
+            let has_damaged_log = self.damaged_log().is_some();
+            remember(&self.handle, key, |choices| {
+                choices.checked = Some(clock_ms());
+                choices.listed = choices.checked;
+                if has_damaged_log && person.is_some() {
+                    choices.record.stop_waiting_for_arrival();
+                }
+            })
+            .await;
+            self.record_visit(false).await;
+
+            Ok(damaged + self.state().damaged_log_paths().len() as u64)
+        })
+    }
+
+    /// Writes the marker again if only that is damaged. Returns whether it was.
+    async fn repair_marker(&self) -> Result<bool> {
+        self.state().progress.has_seen_marker = false;
+        if !self.marked_store().await.is_err_and(|failure| failure.code == Code::Damaged) {
+            return Ok(false);
+        }
+
+        self.store()?.put(Marker::PATH, Marker::new(self.id, self.album).text().into()).await?;
+        Ok(true)
+    }
+
+    /// Reads log files back. Returns the number of bad copies.
+    async fn check_log(&self, reads_all: bool) -> Result<u64> {
+        let _turn = self.turn.lock().await;
+        let mut files = self.state().catalog.lasting();
+
+        if !reads_all && self.state().progress.pace != Pace::Active {
+            files.shuffle(&mut rand::rngs::OsRng);
+            files.truncate(SAMPLED_FILES);
+        }
+
+        let mut damaged = 0;
+        for file in files {
+            damaged += self.check_copies(file.name, reads_all).await?;
+        }
+        Ok(damaged)
+    }
+
+    /// Returns the number of bad packs.
+    async fn check_packs(&self, depth: Depth<'_>) -> Result<u64> {
+        let survey = self.survey();
+        let mut packs: Vec<_> = survey.packs().filter(|pack| survey.is_sound(&pack.name)).cloned().collect();
+        packs.shuffle(&mut rand::rngs::OsRng);
+
+        self.marked_store().await?;
+        let listing = self.list_packs().await?;
+
+        let total_bytes = packs.iter().map(|pack| pack.file_bytes()).sum();
+        let mut done_bytes = 0;
+        let mut damaged = 0;
+        let mut first_failure = None;
+
+        for (at, pack) in packs.iter().enumerate() {
+            let looks_whole = listing.has(&pack.name.pack_path(), pack.file_bytes());
+            let is_read = match depth {
+                Depth::Listing => !looks_whole,
+                Depth::Sample => !looks_whole || at < SAMPLED_FILES,
+                Depth::All(_) => true,
+            };
+
+            if is_read {
+                match self.check_pack(pack, &listing, depth).await {
+                    Ok(is_bad) => damaged += u64::from(is_bad),
+                    Err(failure) => {
+                        super::files::require_reachable(&self.store()?).await?;
+                        first_failure.get_or_insert(failure);
                     }
                 }
-                done += bytes;
-                if let Some(person) = person {
-                    let _ = person.try_send(Progress::new("reading the vault", done, total, "bytes"));
-                }
             }
+
+            done_bytes += pack.file_bytes();
+            if let Depth::All(person) = depth {
+                let _ = person.try_send(Progress::new("reading the vault", done_bytes, total_bytes, "bytes"));
+            }
+        }
+        first_failure.map_or(Ok(damaged), Err)
+    }
+
+    /// Reads a pack. A renamed one is put back, and a damaged one is noted. Returns whether it was either.
+    async fn check_pack(&self, pack: &Pack, listing: &Listing, depth: Depth<'_>) -> Result<bool> {
+        let path = pack.name.pack_path();
+        let found = self.find_pack(pack).await?;
+        if found.bad_paths.is_empty() {
+            return Ok(false);
+        }
+
+        // The stick may have been pulled, and then all packs are missing.
+        let store = self.marked_store().await?;
+
+        if let Some(file) = found.whole {
+            store.put(&path, file.into()).await?;
+            return Ok(true);
+        }
+
+        if let Some(failure) = found.failure {
+            // An error is damage only if a person asks. Even then a file that is only in the cloud or in an archive is whole.
+            let is_refused = !self.place().is_folder() && failure.code != Code::Unreachable;
+            if !matches!(depth, Depth::All(_)) || is_refused || listing.is_placeholder(&path) {
+                return Err(failure);
+            }
+        }
+
+        self.note_damaged(pack.name, []);
+        Ok(true)
+    }
+
+    /// Sends what the checks have found lacking; with `fills_gaps` also what other computers are about to send.
+    async fn repair(&self, fills_gaps: bool) -> Result<()> {
+        self.state().progress.done = None;
+        while self.visit(true).await? {}
+
+        if fills_gaps {
             loop {
                 let _turn = self.turn.lock().await;
-                self.state().progress.done = None;
-                if !(self.write_log().await? && self.send_packs(person.is_some()).await?) {
+                if !(self.write_log().await? && self.send_packs(true).await?) {
                     break;
                 }
             }
-            super::choose(&self.handle, (self.album, self.id), |it| it.checked = Some(clock_ms())).await?;
+            self.state().progress.done = None;
             self.visit(true).await?;
-            Ok(damaged)
-        })
+        }
+        Ok(())
     }
 
     /// A folder on the home's own disk is no second copy, and proves no upload.
@@ -153,7 +319,7 @@ impl Vault {
             naming.map(|file| file.name).collect()
         };
         for name in logs {
-            if !self.check_log_file(name).await? {
+            if self.read_back_log_file(name).await?.is_none() {
                 return Ok(());
             }
         }
@@ -165,7 +331,7 @@ impl Vault {
                     read_piece(&here, &piece, &mut own).is_some() && own == bytes
                 })
             };
-            if self.read_pieces(pack, pieces.clone(), compare).await? != Some(true) {
+            if self.read_back(pack, pieces.clone(), compare).await? != Some(true) {
                 blobs.retain(|blob| pieces.iter().all(|piece| piece.blob != *blob));
             }
         }

@@ -4,10 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
+use crdt::id::BlobHash;
+use messages::{Code, Failure};
 use rand::rngs::OsRng;
+use terminal::human;
 use vault::{Deleter, Marker, Name, Pack, Piece, PurgeStep, Unreadable};
 
-use super::log::{get, list};
+use super::files::{Folders, get, list};
+use super::sending::read_piece;
 use super::visiting::{ROUND, Work};
 use super::{Result, Vault};
 use crate::blobs::blocking;
@@ -18,6 +22,14 @@ const UNNAMED_MS: u64 = 30 * vault::DAY_MS;
 /// Most leftovers that are remembered at a time.
 const UNNAMED_MAX: usize = 5_000;
 
+/// A full vault cannot be written to, but it can be deleted from, and that is how it gets room again.
+fn unless_full<T>(result: Result<T>) -> Result<Option<T>> {
+    match result {
+        Err(failure) if failure.code == Code::DiskFull => Ok(None),
+        other => other.map(Some),
+    }
+}
+
 impl Vault {
     /// Works for one round. `is_synced` is the user's word that a folder's files have arrived. Returns whether a purge got on.
     pub(super) async fn delete_spent(&self, is_synced: bool) -> Result<bool> {
@@ -25,10 +37,10 @@ impl Vault {
         let deleter =
             Deleter { device, now: clock_ms(), sees_storage: is_synced || !self.place().is_folder() };
         for (merged, old) in survey.spent_logs(deleter) {
-            if self.check_log_file(merged).await? {
+            let is_whole = self.check_copies(merged, true).await? == 0;
+            if is_whole {
                 for name in old {
-                    self.marked_store().await?.delete(&name.log_path()).await?;
-                    self.state().catalog.note_deleted(&name);
+                    self.delete_log_file(name).await?;
                 }
             }
         }
@@ -41,25 +53,40 @@ impl Vault {
             })
         };
         let (purged, began, mut has_got_on) = (read_purged().await?, Instant::now(), false);
-        for (pack, step) in survey.purge_steps(&purged, deleter) {
+
+        // The steps that only delete come first, since a full vault has no room for a rewrite.
+        let mut steps = survey.purge_steps(&purged, deleter);
+        steps.retain(|(pack, _)| !self.state().unlogged.news.deleted.contains(&pack.name));
+        steps.sort_by_key(|(_, step)| matches!(step, PurgeStep::Rewrite(_)));
+
+        for (pack, step) in steps {
             let may_go = match step {
                 _ if has_got_on && began.elapsed() >= ROUND => break,
                 PurgeStep::Wait => false,
                 PurgeStep::Delete(None) => true,
                 PurgeStep::Delete(Some(rest)) => self.reads_back(rest).await?,
-                PurgeStep::Rewrite(staying) if self.rewrite(pack.clone(), staying.clone()).await? => {
-                    has_got_on = true;
-                    false
-                }
-                // A lost pack goes once its other files have been sent again.
-                PurgeStep::Rewrite(staying) => {
-                    !survey.is_sound(&pack.name) && staying.iter().all(|it| survey.holds(it.blob))
-                }
+                PurgeStep::Rewrite(staying) => match self.rewrite(pack.clone(), staying.clone()).await {
+                    Ok(true) => {
+                        has_got_on = true;
+                        false
+                    }
+                    // A lost pack goes once its other files have been sent again.
+                    Ok(false) => {
+                        !survey.is_sound(&pack.name) && staying.iter().all(|it| survey.holds(it.blob))
+                    }
+                    // There is no room for the rest beside the pack. If all of it is here, it can be sent afterwards.
+                    Err(failure) if failure.code == Code::DiskFull && is_synced => {
+                        self.has_intact(staying).await
+                    }
+                    Err(failure) => return Err(failure),
+                },
             };
             // It may have been called back meanwhile.
             if may_go && read_purged().await?.is_superset(&purged) {
                 self.marked_store().await?.delete(&pack.name.pack_path()).await?;
-                self.state().news.deleted.insert(pack.name);
+                let state = &mut *self.state();
+                state.unlogged.news.deleted.insert(pack.name);
+                state.progress.deleted_files += 1;
                 has_got_on = true;
             }
         }
@@ -68,59 +95,185 @@ impl Vault {
 
     async fn rewrite(&self, pack: Arc<Pack>, staying: Vec<Piece>) -> Result<bool> {
         let name = pack.name;
-        if self.failed_packs().contains(&name) {
+        if self.pack_faults().concerns(&name) {
             return Ok(false);
         }
         let Some(file) = get(&self.store()?, &name.pack_path(), pack.file_bytes()).await? else {
             return Ok(false);
         };
         let Some((rest, file)) = blocking(move || pack.rewrite(file, staying, &mut OsRng)).await else {
-            self.note_damaged(name);
+            self.note_damaged(name, []);
             return Ok(false);
         };
         self.put_pack(rest, file).await.map(|()| true)
     }
 
+    /// Whether this computer can read all of these pieces.
+    async fn has_intact(&self, pieces: Vec<Piece>) -> bool {
+        let blobs = self.handle.blobs.clone();
+        blocking(move || pieces.iter().all(|piece| read_piece(&blobs, piece, &mut Vec::new()).is_some()))
+            .await
+    }
+
+    /// Fails unless this computer has read all of the log. An unread file may have the only key of any pack, so whatever deletes
+    /// without knowing what it deletes must ask this first.
+    async fn require_all_read(&self) -> Result<()> {
+        let (unread, closed_count, first_path) = self
+            .with_album(|album, state| {
+                let unread = state.catalog.unread(album);
+                let closed = state.catalog.unreadable().filter(|(_, why)| *why == Unreadable::Closed);
+                let listing = &state.progress.log_listing;
+                let first_path = unread.first().and_then(|name| listing.all_paths(name).next().cloned());
+                (unread.len(), closed.count(), first_path)
+            })
+            .await?;
+        if unread == 0 {
+            return Ok(());
+        }
+
+        let count = human::count(unread as u64, "file", "files");
+        let (why, hint) = if closed_count > 0 {
+            let hint = "type /addVault with its place again, which asks for your password and reads them with your main key";
+            ("not written for this computer", hint.to_owned())
+        } else {
+            let hint = format!(
+                "let a sync program finish, or type /vaults --check on a computer that has used the vault before; if \
+                 there is none, move {} and its copy out of the vault",
+                first_path.unwrap_or_default()
+            );
+            ("damaged or incomplete", hint)
+        };
+
+        let message = format!("nothing is deleted in the vault {}: its log has {count} {why}", self.name());
+        Err(Failure::new(Code::Denied, message, hint))
+    }
+
     /// Deletes what is replaced, and what an earlier call found of no use 30 days ago. Returns the number of files.
+    /// Errors: `denied` while a log file is unread.
     pub fn tidy(&self) -> Work<'_, u64> {
         Box::pin(async move {
-            self.exchange().await?;
-            let _turn = self.turn.lock().await;
-            let (store, key, now) = (self.marked_store().await?, (self.album, self.id), clock_ms());
-            let count_files = || self.state().catalog.present().count();
-            let mut count = 0;
-            while self.write_log().await? {
-                let before = count_files();
-                let has_more = self.delete_spent(true).await?;
-                count += before.saturating_sub(count_files());
-                count += self.state().news.deleted.len();
-                if !has_more {
-                    break;
-                }
-            }
-            let unreadable: Vec<_> = self.state().catalog.unreadable().collect();
-            let broken = unreadable.iter().filter(|(_, why)| *why == Unreadable::Incomplete);
-            let mut paths: Vec<String> = broken.map(|(name, _)| name.log_path()).collect();
-            // A file that others can read may name any pack.
-            if paths.len() == unreadable.len() {
-                let named: BTreeSet<Name> = self.survey().packs().map(|pack| pack.name).collect();
-                paths.extend(
-                    list(&store, "packs").await?.keys().filter(|it| !named.contains(it)).map(Name::pack_path),
-                );
-            }
-            let (known, mut unnamed) = (self.handle.vaults.choices(key).unnamed, BTreeMap::new());
-            for path in paths.into_iter().take(UNNAMED_MAX) {
-                let since = known.get(&path).copied().unwrap_or(now);
-                if now.saturating_sub(since) < UNNAMED_MS {
-                    unnamed.insert(path, since);
-                } else {
-                    store.delete(&path).await?;
-                    count += 1;
-                }
-            }
-            super::choose(&self.handle, key, |it| it.unnamed = unnamed).await?;
-            Ok(count as u64)
+            self.try_again();
+            self.visit(false).await?;
+            self.require_all_read().await?;
+
+            let deleted_before = self.state().progress.deleted_files;
+            unless_full(self.exchange().await)?;
+            let deleting = self.delete_all_spent().await;
+            self.store_unlogged().await;
+            deleting?;
+
+            // This logs the deletions, and uses the room.
+            unless_full(self.exchange().await)?;
+            Ok(self.state().progress.deleted_files - deleted_before)
         })
+    }
+
+    async fn delete_all_spent(&self) -> Result<()> {
+        // An original that stays only here for a moment must not be freed on the vault's word.
+        let _paused = super::pause_freeing(&self.handle).await?;
+        let _turn = self.turn.lock().await;
+        self.require_all_read().await?;
+        if !self.is_member().await? {
+            return Ok(());
+        }
+
+        self.delete_leftovers().await?;
+        while self.delete_spent(true).await? {
+            if unless_full(self.write_log().await)?.is_none() && !self.state().unlogged.news.added.is_empty()
+            {
+                // A rewritten pack that cannot be logged would be rewritten again and again.
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes the packs that no log file names now, and that none named 30 days ago.
+    async fn delete_leftovers(&self) -> Result<()> {
+        let store = self.marked_store().await?;
+        let key = (self.album, self.id);
+        let now = clock_ms();
+
+        let mut named: BTreeSet<Name> = self.survey().packs().map(|pack| pack.name).collect();
+        {
+            let unlogged = &self.state().unlogged;
+            named.extend(unlogged.news.added.iter().chain(&unlogged.doubtful_packs).map(|pack| pack.name));
+        }
+
+        let listing = list(&store, &Folders::default().packs).await?;
+        let unnamed_paths = listing.names().filter(|name| !named.contains(name)).map(|name| name.pack_path());
+
+        let known = self.handle.vaults.choices(key).unnamed;
+        let mut unnamed = BTreeMap::new();
+        for path in unnamed_paths.take(UNNAMED_MAX) {
+            let since = known.get(&path).copied().unwrap_or(now);
+            if now.saturating_sub(since) < UNNAMED_MS {
+                unnamed.insert(path, since);
+            } else {
+                store.delete(&path).await?;
+                self.state().progress.deleted_files += 1;
+            }
+        }
+        super::choose(&self.handle, key, |choices| choices.unnamed = unnamed).await
+    }
+
+    /// Reads the log, and fails unless all that the vault has is on this computer too.
+    /// Errors: `denied`.
+    pub async fn require_nothing_only_there(&self) -> Result<()> {
+        self.try_again();
+        self.visit(false).await?;
+        self.require_all_read().await?;
+
+        let originals = self.originals_in_it().await?;
+        let on_hold = self.files_on_hold().await?;
+        let count_absent = self.handle.read(move |node| {
+            let count =
+                |blobs: &[BlobHash]| blobs.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
+            (count(&originals), count(&on_hold))
+        });
+
+        let (what, hint) = match count_absent.await? {
+            (0, 0) => return Ok(()),
+            (0, on_hold) => (
+                format!("{} on hold", human::count(on_hold, "photo", "photos")),
+                "/held lists them, and /held accept and /sync bring them here",
+            ),
+            (originals, _) => (
+                human::count(originals, "original", "originals"),
+                "/storage keep all and /sync fetch them; /restore or /purge those in the trash",
+            ),
+        };
+
+        let message = format!("the vault is not deleted: it has {what} that this machine has not");
+        Err(Failure::new(Code::Denied, message, hint))
+    }
+
+    /// The album's originals that it may have, even if it takes only previews by now.
+    pub async fn originals_in_it(&self) -> Result<Vec<BlobHash>> {
+        let album = self.with_album(|album, _| album.clone()).await?;
+        let survey = self.survey();
+
+        Ok(blocking(move || {
+            let originals = vault::album_files(&album).into_iter().filter(|file| !file.is_preview);
+            originals.map(|file| file.blob).filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
+        })
+        .await)
+    }
+
+    /// The files of the images that are on hold in the album, as far as the vault has them.
+    async fn files_on_hold(&self) -> Result<Vec<BlobHash>> {
+        let album = self.with_album(|album, _| album.clone()).await?;
+        let survey = self.survey();
+
+        Ok(blocking(move || {
+            let facts = album.held().into_iter().flat_map(|command| album.held_content(&command));
+            let files = facts.filter_map(|fact| match fact {
+                crdt::fact::Fact::Image(image) => Some(image.hash),
+                _ => None,
+            });
+            files.filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
+        })
+        .await)
     }
 
     /// Deletes all of the vault's own files. The marker goes first, so that no member fills it again.
@@ -130,9 +283,17 @@ impl Vault {
             let store = self.marked_store().await?;
             store.delete(Marker::PATH).await?;
             self.state().progress.has_seen_marker = false;
-            for entry in [store.list("log").await?, store.list("packs").await?].into_iter().flatten() {
-                if Name::from_path(&entry.name).is_some() {
-                    store.delete(&entry.name).await?;
+
+            let mut known: BTreeSet<Name> = self.survey().packs().map(|pack| pack.name).collect();
+            known.extend(self.state().catalog.files().keys());
+
+            let folders = Folders::find(&store).await;
+            let listing = list(&store, &[folders.log, folders.packs].concat()).await?;
+            for name in listing.names() {
+                // A file with an odd path may be somebody's own, unless its name is one of the vault's.
+                let is_proper = |path: &str| Name::from_path(path).is_some() || path == name.copy_path();
+                for path in listing.all_paths(&name).filter(|path| known.contains(&name) || is_proper(path)) {
+                    store.delete(path).await?;
                 }
             }
             Ok(())

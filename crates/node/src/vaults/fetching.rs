@@ -9,8 +9,9 @@ use decoder::explain::ExplainedError as _;
 use engine::Event;
 use messages::{Code, Failure};
 use store::{Part, PartError};
-use vault::{Name, Pack, Piece};
+use vault::{Pack, Piece, Salvage};
 
+use super::files::{PAUSES_MAX, asked_pause};
 use super::sending::ROUND_PACKS;
 use super::visiting::{ROUND, Work, move_packs};
 use super::{Result, TICK, Vault};
@@ -24,13 +25,24 @@ type Job = Vec<(Piece, Arc<Pack>)>;
 
 impl Vault {
     pub(super) async fn keep_fetching(&self) {
+        let mut pauses = 0;
         loop {
-            let failed_before = self.failed_packs();
+            let faults_before = self.pack_faults();
             let fetched = self.fetch_round().await;
+
+            // The files stay on offer during a pause that the server has asked for, so that a waiting command goes on waiting.
+            if let Some(pause) = fetched.as_ref().err().and_then(asked_pause).filter(|_| pauses < PAUSES_MAX)
+            {
+                pauses += 1;
+                tokio::time::sleep(pause).await;
+                continue;
+            }
+            pauses = 0;
+
             if let Err(failure) = &fetched {
                 self.state().progress.fetch_failure = Some(failure.clone());
             }
-            if fetched.is_err() || failed_before != self.failed_packs() {
+            if fetched.is_err() || faults_before != self.pack_faults() {
                 // It fails only when the node ends.
                 let _ = self.offer().await;
             }
@@ -52,10 +64,16 @@ impl Vault {
             0 => Vec::new(),
             _ => self.handle.read(move |node| node.engine.wanted_from_vault(album, id)).await?,
         };
-        let (survey, failed) = (self.survey(), self.failed_packs());
+        if wanted.is_empty() {
+            return Ok(false);
+        }
+        self.note_use();
+
+        let survey = self.survey();
+        let faults = self.pack_faults();
         let (mut jobs, mut job_of_pack) = (Vec::<Job>::new(), BTreeMap::new());
         for pieces in
-            wanted.into_iter().filter_map(|blob| survey.locate(blob, &|pack| !failed.contains(pack)))
+            wanted.into_iter().filter_map(|blob| survey.locate(blob, &|pack| faults.allows(pack, &blob)))
         {
             let at = match &pieces[..] {
                 [(_, pack)] => *job_of_pack.entry(pack.name).or_insert(jobs.len()),
@@ -70,7 +88,7 @@ impl Vault {
             .map(|job| Box::pin(self.fetch(job)) as Work<'_, u64>)
             .collect();
         let has_any = !jobs.is_empty();
-        move_packs(jobs, rate).await.map(|()| has_any)
+        move_packs(jobs, rate, &self.storage.fetching).await.map(|()| has_any)
     }
 
     async fn fetch(&self, mut job: Job) -> Result<u64> {
@@ -94,7 +112,7 @@ impl Vault {
             groups.chain(large.into_iter().map(|bytes| blobs.import(bytes))).collect::<Vec<_>>()
         };
         let stored = self
-            .read_pieces(pack, job.into_iter().map(|it| it.0).collect(), store)
+            .read_intact_pieces(pack, job.into_iter().map(|it| it.0).collect(), store)
             .await?
             .unwrap_or_default();
         self.note_fetched(stored.iter().flatten().map(|blob| BlobHash(blob.hash)).collect()).await?;
@@ -113,16 +131,16 @@ impl Vault {
             }
             let (name, filled, told) = (pack.name, part.clone(), part.clone());
             let fill = move |pieces: Vec<(Piece, &[u8])>| {
-                pieces.iter().try_for_each(|(piece, bytes)| fill(&filled, piece, bytes))
+                pieces.first().map(|(piece, bytes)| fill(&filled, piece, bytes))
             };
-            match self.read_pieces(pack, [piece].into(), fill).await? {
+            match self.read_intact_pieces(pack, [piece].into(), fill).await?.flatten() {
                 Some(Ok(())) => bytes += piece.bytes() as u64,
                 Some(Err(error @ (PartError::DiskFull { .. } | PartError::Io { .. }))) => {
                     return Err(part_failure(error));
                 }
                 None | Some(Err(PartError::Ended { .. })) => break,
                 Some(Err(_)) => {
-                    self.note_damaged(name);
+                    self.note_damaged(name, [blob]);
                     self.handle.parts.close(blob);
                     break;
                 }
@@ -150,36 +168,80 @@ impl Vault {
         self.handle.with(move |node| node.engine.note_fetched(node.now(), album, blobs)).await
     }
 
-    /// Reads pieces of a pack by one request. `None` if it is missing or damaged, which is noted.
+    /// Reads pieces of a pack by one request. `None` if the pack does not give all of them whole.
     pub(super) async fn read_pieces<T: Send + 'static>(
         &self,
         pack: Arc<Pack>,
         pieces: BTreeSet<Piece>,
         take: impl FnOnce(Vec<(Piece, &[u8])>) -> T + Send + 'static,
     ) -> Result<Option<T>> {
-        let (name, range) = (pack.name, pack.range_of(|it| pieces.contains(it)));
-        let opened = match self.store()?.get_range(&name.pack_path(), range).await {
-            Ok(Some(sealed)) => {
-                blocking(move || pack.open(sealed.into(), |it| pieces.contains(it), take)).await
-            }
-            // Another program may be bringing it, and one placeholder must not hold up the other packs.
-            Ok(None) | Err(Failure { code: Code::Unreachable, .. }) if self.place().is_folder() => {
-                self.state().progress.missing.insert(name);
-                return Ok(None);
-            }
-            Ok(None) => self.marked_store().await.map(|_| None)?,
-            Err(failure) => return Err(failure),
+        let range = pack.range_of(|piece| pieces.contains(piece));
+        let Some(sealed) = self.store()?.get_range(&pack.name.pack_path(), range).await? else {
+            return Ok(None);
         };
-        if opened.is_none() {
-            self.note_damaged(name);
-        }
-        Ok(opened)
+
+        Ok(blocking(move || pack.open(sealed.into(), |piece| pieces.contains(piece), take)).await)
     }
 
-    pub(super) fn note_damaged(&self, pack: Name) {
-        let mut state = self.state();
-        state.progress.damaged.insert(pack);
-        state.news.lost.insert(pack);
+    /// Hands those of the pieces to `take` that can be had at all, and notes the others. `None` if the pack gives nothing. It
+    /// fails only if the whole storage does, so that one pack does not hold up the others.
+    async fn read_intact_pieces<T: Send + 'static>(
+        &self,
+        pack: Arc<Pack>,
+        pieces: BTreeSet<Piece>,
+        take: impl FnOnce(Vec<(Piece, &[u8])>) -> T + Clone + Send + 'static,
+    ) -> Result<Option<T>> {
+        match self.read_pieces(pack.clone(), pieces.clone(), take.clone()).await {
+            Ok(Some(taken)) => return Ok(Some(taken)),
+            Ok(None) => {}
+            Err(_) => super::files::require_reachable(&self.store()?).await?,
+        }
+
+        let name = pack.name;
+        let found = self.find_pack(&pack).await?;
+        let is_whole = found.whole.is_some();
+        let Some(file) = found.whole.or(found.damaged) else {
+            self.note_missing(&pack, found.failure).await?;
+            return Ok(None);
+        };
+
+        // In a folder, another program may still be writing the end of the file.
+        let may_be_arriving = self.place().is_folder() && (file.len() as u64) < pack.file_bytes();
+
+        let salvage = move || {
+            let salvage = Salvage::of(&pack, file);
+            let mut intact = salvage.pieces();
+
+            let saved: BTreeSet<Piece> = intact.iter().map(|(piece, _)| *piece).collect();
+            let unsaved = pack.pieces.iter().filter(|piece| !saved.contains(piece));
+            let unsaved: Vec<BlobHash> = unsaved.map(|piece| piece.blob).collect();
+
+            intact.retain(|(piece, _)| pieces.contains(piece));
+            (take(intact), unsaved)
+        };
+        let (taken, unsaved) = blocking(salvage).await;
+
+        if may_be_arriving {
+            self.state().progress.faults.cut.insert(name, unsaved.into_iter().collect());
+        } else if !is_whole || !unsaved.is_empty() {
+            self.note_damaged(name, unsaved);
+        }
+        Ok(Some(taken))
+    }
+
+    /// Notes that a pack was found nowhere. `failure` is the error that reading it gave, if it gave one.
+    async fn note_missing(&self, pack: &Pack, failure: Option<Failure>) -> Result<()> {
+        // In a folder, another program may be bringing it. And an error may pass.
+        if self.place().is_folder() || failure.is_some() {
+            let progress = &mut self.state().progress;
+            progress.faults.missing.insert(pack.name);
+            progress.pack_failure = failure.or(progress.pack_failure.take());
+            return Ok(());
+        }
+
+        self.marked_store().await?;
+        self.note_damaged(pack.name, pack.pieces.iter().map(|piece| piece.blob));
+        Ok(())
     }
 }
 

@@ -1,7 +1,5 @@
 //! Reads and writes a vault's log, and keeps what was read in the database.
 
-use std::collections::BTreeMap;
-
 use crdt::keys::KeyPair;
 use crdt::op::Op;
 use futures_util::StreamExt;
@@ -9,8 +7,10 @@ use messages::{Code, Failure};
 use rand::rngs::OsRng;
 use remote::Store;
 use store::Write;
-use vault::{Catalog, Claim, LogFile, Name, Survey, Unreadable, Writer};
+use vault::{Catalog, Claim, LogFile, Marker, Name, Survey, Unreadable, Writer};
 
+use super::files::{Folders, Found, list};
+use super::unlogged::{self, Unlogged};
 use super::{LinkState, Result, Vault, key_bytes, links_of, lock, opening};
 use crate::blobs::blocking;
 use crate::run::clock_ms;
@@ -26,32 +26,15 @@ const TURN_BYTES: usize = 256 << 10;
 /// An op's text, with its Lamport clock and its file.
 type ReadOp = (u64, Name, String);
 
-/// The names and lengths in a folder of the vault.
-pub(super) async fn list(store: &Store, folder: &str) -> Result<BTreeMap<Name, Option<u64>>> {
-    Ok(store
-        .list(folder)
-        .await?
-        .into_iter()
-        .filter_map(|it| Some((Name::from_path(&it.name)?, it.bytes)))
-        .collect())
-}
-
-/// A whole file; `None` if it is missing or too long.
-pub(super) async fn get(store: &Store, path: &str, bytes_max: u64) -> Result<Option<Vec<u8>>> {
-    match store.get(path, bytes_max).await {
-        Err(failure) if failure.code == Code::Damaged => Ok(None),
-        other => Ok(other?.map(Vec::from)),
-    }
-}
-
-pub(super) async fn read_file(
-    store: Store,
+/// Opens the log file that was found, if one was.
+pub(super) async fn open_file(
     name: Name,
+    file: Option<Vec<u8>>,
     key: Option<vault::Key>,
     readers: Vec<KeyPair>,
-) -> Result<Result<(LogFile, Vec<Op>), Unreadable>> {
-    let file = get(&store, &name.log_path(), vault::LOG_BYTES_MAX).await?.unwrap_or_default();
-    Ok(blocking(move || LogFile::open(name, &file, key, &readers)).await)
+) -> Result<(LogFile, Vec<Op>), Unreadable> {
+    let file = file.ok_or(Unreadable::Incomplete)?;
+    blocking(move || LogFile::open(name, &file, key, &readers)).await
 }
 
 impl Vault {
@@ -59,11 +42,15 @@ impl Vault {
         let load = || async {
             let (db, album) = (self.handle.with(|node| node.db().clone()).await?, self.album);
             let prefix = key_bytes((album, self.id));
-            let catalog = blocking(move || {
+            let (catalog, unlogged) = blocking(move || {
                 let values = db.scan(FILES, &prefix).unwrap_or_default();
-                Catalog::new(album, values.into_iter().filter_map(|(_, it)| serde_json::from_slice(&it).ok()))
+                let files = values.into_iter().filter_map(|(_, it)| serde_json::from_slice(&it).ok());
+                let unlogged = db.get(unlogged::SPACE, &prefix).ok().flatten().unwrap_or_default();
+                (Catalog::new(album, files), Unlogged::from_stored(&unlogged))
             })
             .await;
+            self.state().stored_unlogged = unlogged.clone();
+            self.state().unlogged = unlogged;
             self.state().stored = catalog.files().keys().copied().collect();
             self.state().catalog = catalog;
             self.take_stock().await
@@ -109,10 +96,27 @@ impl Vault {
         let store = self.store()?;
         let has_seen = self.state().progress.has_seen_marker;
         if !has_seen || self.place().is_folder() {
-            opening::require_marker(&store, Some(self.album)).await?;
+            if let Err(failure) = opening::require_marker(&store, Some(self.album)).await {
+                return Err(self.explain_missing_marker(&store, failure).await);
+            }
             self.state().progress.has_seen_marker = true;
         }
         Ok(store)
+    }
+
+    /// A place that still has this vault's log files is no empty mount point and no other vault: only its marker is damaged.
+    async fn explain_missing_marker(&self, store: &Store, failure: Failure) -> Failure {
+        if failure.retry_after_ms.is_some() {
+            return failure;
+        }
+        let Ok(listing) = list(store, &Folders::default().log).await else { return failure };
+        if !listing.names().any(|name| self.state().catalog.files().contains_key(&name)) {
+            return failure;
+        }
+
+        let message =
+            format!("the {} of the vault at {} is missing or damaged", Marker::PATH, store.address());
+        Failure::new(Code::Damaged, message, "/vaults --check writes it again")
     }
 
     pub(super) async fn me(&self) -> Result<engine::Me> {
@@ -126,22 +130,67 @@ impl Vault {
 
     async fn list_log(&self, store: &Store) -> Result<()> {
         self.state().progress.has_seen_marker = false;
-        let mut listing = list(store, "log").await?;
-        let missed = self.state().catalog.missed_in(&listing);
+        let known_folders = self.state().progress.folders.clone();
+        let mut listing = list(store, &known_folders.clone().unwrap_or_default().log).await?;
+
+        // A sync program may have made a second log folder. A server is asked about that only if there is a reason.
+        let may_have_variants = {
+            let state = self.state();
+            let is_first_read = known_folders.is_none() && state.catalog.files().is_empty();
+            let lacks_files = !state.catalog.missed_in(&state.catalog.lengths_in(&listing)).is_empty();
+            state.settings.place.is_folder() || is_first_read || lacks_files
+        };
+        if may_have_variants {
+            let folders = Folders::find(store).await;
+            if folders.log != known_folders.unwrap_or_default().log {
+                listing = list(store, &folders.log).await?;
+            }
+            self.state().progress.folders = Some(folders);
+        }
+
+        let missed = {
+            let catalog = &self.state().catalog;
+            catalog.missed_in(&catalog.lengths_in(&listing))
+        };
         if listing.is_empty() || !missed.is_empty() {
             self.marked_store().await?;
         }
         for (name, bytes) in missed {
-            if store.get_range(&name.log_path(), bytes - 1..bytes).await?.is_some() {
-                listing.insert(name, Some(bytes));
+            // A file that gives an error is as good as missing.
+            if let Ok(Some(_)) = store.get_range(&name.log_path(), bytes - 1..bytes).await {
+                listing.add(name.log_path(), Some(bytes));
             }
         }
-        let mut state = self.state();
-        if state.catalog.note_listing(listing) {
+
+        let state = &mut *self.state();
+        let has_other_files = state.catalog.note_listing(state.catalog.lengths_in(&listing));
+        let has_other_paths = listing != state.progress.log_listing;
+        let had_read_error = std::mem::take(&mut state.progress.had_read_error);
+        if has_other_files || has_other_paths || had_read_error {
             state.catalog.try_again();
             state.progress.done = None;
         }
+        state.progress.log_listing = listing;
         Ok(())
+    }
+
+    /// Reads a log file from the first of its paths that has it, and notes the bad ones for repair.
+    async fn read_file(
+        &self,
+        store: &Store,
+        name: Name,
+        key: Option<vault::Key>,
+        readers: &[KeyPair],
+    ) -> Result<Result<(LogFile, Vec<Op>), Unreadable>> {
+        let paths = self.state().progress.log_listing.paths_to_try(&name, None);
+        let found = Found::log_file(store, name, paths).await?;
+        {
+            let progress = &mut self.state().progress;
+            progress.had_read_error |= found.whole.is_none() && found.failure.is_some();
+            progress.bad_log_paths.extend(found.bad_paths);
+        }
+
+        Ok(open_file(name, found.whole, key, readers.to_vec()).await)
     }
 
     pub(super) async fn read_log(&self) -> Result<()> {
@@ -163,7 +212,7 @@ impl Vault {
             }
             let read = |name: Name| {
                 let key = self.state().catalog.key_of(&name);
-                let reading = read_file(store.clone(), name, key, readers.clone());
+                let reading = self.read_file(&store, name, key, &readers);
                 async move { (name, key, reading.await) }
             };
             let mut reads = futures_util::stream::iter(names).map(read).buffer_unordered(READS_AT_ONCE);
@@ -194,13 +243,12 @@ impl Vault {
         let (key, now) = ((self.album, self.id), clock_ms());
         self.state().progress.read_at = Some(now);
         if self.handle.vaults.choices(key).read.is_none_or(|at| now.abs_diff(at) > vault::DAY_MS / 24) {
-            // A full disk must not keep a vault from being read: freeing needs it.
-            let _ = super::choose(&self.handle, key, |it| it.read = Some(now)).await;
+            super::remember(&self.handle, key, |choices| choices.read = Some(now)).await;
         }
         Ok(())
     }
 
-    /// Ops of a writer who turns out to be removed are left out from then on.
+    /// Hands ops to the album in small turns, as far as the catalog lets it take them.
     async fn hand_over(&self, mut ops: Vec<ReadOp>) -> Result<()> {
         ops.sort_by_key(|(lamport, ..)| std::cmp::Reverse(*lamport));
         while !ops.is_empty() {
@@ -218,6 +266,7 @@ impl Vault {
                     .collect()
             });
             let (texts, album) = (taken.await?, self.album);
+            self.note_use();
             self.handle.with(move |node| node.engine.receive_from_vault(node.now(), album, texts)).await?;
         }
         Ok(())
@@ -227,11 +276,9 @@ impl Vault {
         let files = self.state().files.clone();
         let strays = self.survey().stray_packs(&files);
         if !strays.is_empty() {
-            let listing = list(&self.store()?, "packs").await?;
-            let there = strays.iter().filter(|it| {
-                listing.get(&it.name).is_some_and(|bytes| bytes.is_none_or(|bytes| bytes == it.file_bytes()))
-            });
-            let added = &mut self.state().news.added;
+            let listing = list(&self.store()?, &Folders::default().packs).await?;
+            let there = strays.iter().filter(|pack| listing.has(&pack.name.pack_path(), pack.file_bytes()));
+            let added = &mut self.state().unlogged.news.added;
             added.retain(|pack| strays.iter().all(|stray| stray.name != pack.name));
             added.extend(there.map(|pack| vault::Pack::clone(pack)));
         }
@@ -240,7 +287,7 @@ impl Vault {
 
     /// False if more has come since these were read.
     fn forget_news(&self, told: &vault::PackNews) -> bool {
-        let news = &mut self.state().news;
+        let news = &mut self.state().unlogged.news;
         let is_all = news == told;
         if is_all {
             *news = Default::default();
@@ -259,8 +306,9 @@ impl Vault {
             let (certificate, now) = (me.author.certificate.clone(), clock_ms());
             let claim =
                 self.link_key().map(|key| Claim::new(&key, self.album, &certificate, me.name.clone()));
-            let copied =
-                self.with_album(|album, state| (album.clone(), state.catalog.clone(), state.news.clone()));
+            let copied = self.with_album(|album, state| {
+                (album.clone(), state.catalog.clone(), state.unlogged.news.clone())
+            });
             let (album, catalog, news) = copied.await?;
             let plan = blocking(move || {
                 let (all, is_member) = (links_of(&album), vault::is_member(&album, &certificate));
@@ -288,7 +336,10 @@ impl Vault {
             };
             let device = me.author.device.clone();
             let (file, bytes) = blocking(move || draft.seal(&device, &mut OsRng)).await;
-            self.marked_store().await?.put(&file.name.log_path(), bytes.into()).await?;
+            self.put_log_file(file.name, bytes).await?;
+            if !file.log.ops.is_empty() {
+                self.note_use();
+            }
             self.state().catalog.insert(file);
             has_written = true;
         }

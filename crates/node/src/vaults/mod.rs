@@ -1,19 +1,29 @@
 //! Reads and writes the vaults of the albums here. The crate `vault` has the rules, and `remote` the storage.
 //!
-//! This file runs a [`Vault`] for each that `settings` names. Its one task makes *visits*: `log` reads and writes the log, `sending`
-//! uploads, `guests` lets people in, and `deleting` deletes. Its other task is `fetching`. `checking` reads back, `opening` begins
-//! the use of a place, and `status` tells people.
+//! This file runs a [`Vault`] for each that `settings` names; a `library` gives each album one. A vault's first task makes *visits*
+//! when the `schedule` says so: `log` reads and writes the log, `copies` keeps it twice, `sending` uploads, `guests` lets people
+//! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
+//! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
 
 mod checking;
+mod copies;
 mod deleting;
 mod fetching;
+mod files;
 mod guests;
+mod health;
+mod library;
 mod log;
 mod opening;
+mod rescuing;
+mod schedule;
+mod searching;
 mod sending;
 mod settings;
 mod status;
 mod stock;
+mod storage;
+mod unlogged;
 mod visiting;
 
 use std::collections::BTreeMap;
@@ -27,14 +37,20 @@ use engine::{Engine, VaultStock};
 use messages::Failure;
 use tokio_util::task::AbortOnDropHandle;
 
+pub use files::patiently;
 pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of};
+pub use health::VaultHealth;
+pub use library::Library;
 pub use opening::Site;
+pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
 pub use status::{VaultReader, VaultState, VaultStatus};
 pub use visiting::Vault;
 
 use crate::run::Handle;
+use schedule::Pace;
 use settings::Settings;
+use storage::Storage;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
 type Key = (AlbumId, VaultId);
@@ -52,9 +68,23 @@ pub struct Vaults(Arc<Mutex<Shared>>);
 struct Shared {
     choices: BTreeMap<Key, Choices>,
     running: BTreeMap<Key, (Arc<Vault>, AbortOnDropHandle<()>)>,
-    /// While the account is being recovered.
+    libraries: BTreeMap<VaultId, Library>,
+    /// By [`Storage::key_of`].
+    storages: BTreeMap<String, Arc<Storage>>,
+    /// The account's main key, while a command lends it.
     root: Option<KeyPair>,
+    /// Held while choices are stored, so that older ones cannot overtake newer ones.
+    storing: Arc<tokio::sync::Mutex<()>>,
     has_ended: bool,
+}
+
+/// While it lives, the vaults also read their logs with the account's main key.
+pub struct LentRoot(Vaults);
+
+impl Drop for LentRoot {
+    fn drop(&mut self) {
+        lock(&self.0.0).root = None;
+    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -71,16 +101,41 @@ impl Vaults {
             let (album, vault) = key.split_first_chunk()?;
             Some(((AlbumId(*album), VaultId(vault.try_into().ok()?)), serde_json::from_slice(&value).ok()?))
         });
-        Vaults(Arc::new(Mutex::new(Shared { choices: choices.collect(), ..Shared::default() })))
+
+        let stored_libraries = db.scan(library::SPACE, b"").unwrap_or_default().into_iter();
+        let libraries =
+            stored_libraries.filter_map(|(_, json)| serde_json::from_slice::<Library>(&json).ok());
+
+        Vaults(Arc::new(Mutex::new(Shared {
+            choices: choices.collect(),
+            libraries: libraries.map(|library| (library.id, library)).collect(),
+            ..Shared::default()
+        })))
     }
 
-    pub(crate) fn all(&self) -> Vec<Arc<Vault>> {
+    /// The places that take all albums.
+    pub fn libraries(&self) -> Vec<Library> {
+        lock(&self.0).libraries.values().cloned().collect()
+    }
+
+    /// Lends the account's main key. It opens the log files that were written before this computer joined the account.
+    pub fn lend_root(&self, root: KeyPair) -> LentRoot {
+        lock(&self.0).root = Some(root);
+        for vault in self.all() {
+            vault.state().catalog.try_closed_again();
+        }
+        LentRoot(self.clone())
+    }
+
+    /// All vaults that this machine uses.
+    pub fn all(&self) -> Vec<Arc<Vault>> {
         lock(&self.0).running.values().map(|(vault, _)| vault.clone()).collect()
     }
 
     /// The vaults of an album that this machine uses.
     pub fn of(&self, album: AlbumId) -> Vec<Arc<Vault>> {
-        self.all().into_iter().filter(|vault| vault.album == album).collect()
+        let keys = (album, VaultId([0; 16]))..=(album, VaultId([u8::MAX; 16]));
+        lock(&self.0).running.range(keys).map(|(_, (vault, _))| vault.clone()).collect()
     }
 
     /// Waits until all know what earlier runs have read. It asks no storage.
@@ -91,16 +146,38 @@ impl Vaults {
         Ok(())
     }
 
+    /// The same for the vaults of one album.
+    pub async fn loaded_for(&self, album: AlbumId) -> Result<()> {
+        for vault in self.of(album) {
+            vault.load().await?;
+        }
+        Ok(())
+    }
+
     fn choices(&self, key: Key) -> Choices {
         lock(&self.0).choices.get(&key).cloned().unwrap_or_default()
     }
 
-    fn follow_albums(&self, handle: &Handle, engine: &mut Engine, now: u64) {
+    fn record_of(&self, key: Key) -> health::Record {
+        lock(&self.0).choices.get(&key).map(|choices| choices.record.clone()).unwrap_or_default()
+    }
+
+    /// Changes a vault's choices without a write. The change is stored with the next one that is worth a write.
+    fn change_in_memory(&self, key: Key, change: impl FnOnce(&mut Choices)) {
+        change(lock(&self.0).choices.entry(key).or_default());
+    }
+
+    fn follow_albums(&self, handle: &Handle, engine: &mut Engine, current_album: Option<AlbumId>, now: u64) {
         let shared = &mut *lock(&self.0);
         let me = engine.me().map(|me| me.author.user()).filter(|_| !shared.has_ended);
-        let albums = engine.albums().filter(|_| me.is_some());
-        let wanted: BTreeMap<Key, Settings> =
-            albums.flat_map(|album| Settings::all(album, &shared.choices)).collect();
+        let mut wanted = BTreeMap::<Key, Settings>::new();
+        if let Some(me) = me {
+            for album in engine.albums() {
+                wanted.extend(Settings::all(album, &me, &shared.choices, &shared.libraries));
+            }
+        }
+        let paces = paces_of(&wanted, &shared.choices, current_album);
+
         shared.running.retain(|key, (vault, _)| {
             let stays = wanted.get(key).is_some_and(|settings| vault.follow(settings));
             if !stays {
@@ -110,11 +187,18 @@ impl Vaults {
             stays
         });
         for (key, settings) in wanted {
-            shared.running.entry(key).or_insert_with(|| {
-                engine.set_vault(key.0, key.1, Some(VaultStock::default()));
-                let vault = Arc::new(Vault::new(handle.clone(), key, settings));
-                (vault.clone(), AbortOnDropHandle::new(tokio::spawn(vault.run())))
-            });
+            if let Some((vault, _)) = shared.running.get(&key) {
+                vault.set_pace(paces[&key]);
+                continue;
+            }
+
+            engine.set_vault(key.0, key.1, Some(VaultStock::default()));
+            let storage = shared.storages.entry(Storage::key_of(&settings.place.address)).or_default();
+            let vault = Arc::new(Vault::new(handle.clone(), key, settings, storage.clone()));
+            vault.set_pace(paces[&key]);
+
+            let task = AbortOnDropHandle::new(tokio::spawn(vault.clone().run()));
+            shared.running.insert(key, (vault, task));
         }
         // A grant has only a hash of the root key. All writers learn the key from an op, and need it for the recovery words.
         let Some(me) = me else { return };
@@ -131,26 +215,61 @@ impl Vaults {
     }
 }
 
+/// Ranks the vaults of each storage by their last use. Those of the current album come first.
+fn paces_of(
+    vaults: &BTreeMap<Key, Settings>,
+    choices: &BTreeMap<Key, Choices>,
+    current_album: Option<AlbumId>,
+) -> BTreeMap<Key, Pace> {
+    let mut by_storage = BTreeMap::<String, Vec<Key>>::new();
+    for (key, settings) in vaults {
+        by_storage.entry(Storage::key_of(&settings.place.address)).or_default().push(*key);
+    }
+
+    let mut paces = BTreeMap::new();
+    for mut keys in by_storage.into_values() {
+        keys.sort_by_key(|key| {
+            let used_at = choices.get(key).map_or(0, |choices| choices.used);
+            std::cmp::Reverse((Some(key.0) == current_album, used_at))
+        });
+
+        for (rank, key) in keys.iter().enumerate() {
+            paces.insert(*key, Pace::of_rank(rank, keys.len()));
+        }
+    }
+    paces
+}
+
 /// Starts and stops vaults as the albums and the user's choices say now.
 pub async fn refresh(handle: &Handle) -> Result<()> {
     handle
         .with(|node| {
             let now = node.now();
-            node.handle.vaults.follow_albums(&node.handle, &mut node.engine, now);
+            node.handle.vaults.follow_albums(&node.handle, &mut node.engine, node.current_album, now);
         })
         .await
 }
 
 /// Changes what the user has chosen for a vault, durably.
 pub async fn choose(handle: &Handle, key: Key, change: impl FnOnce(&mut Choices)) -> Result<()> {
-    let choices = {
-        let mut shared = lock(&handle.vaults.0);
-        let choices = shared.choices.entry(key).or_default();
-        change(choices);
-        choices.clone()
-    };
-    handle.keep_json(CHOICES, &key_bytes(key), &choices).await?;
+    handle.vaults.change_in_memory(key, change);
+    store_choices(handle, key).await?;
     refresh(handle).await
+}
+
+/// Notes something that a vault has found out. A full disk must not keep the vault from working, since freeing needs it.
+async fn remember(handle: &Handle, key: Key, change: impl FnOnce(&mut Choices)) {
+    handle.vaults.change_in_memory(key, change);
+    if let Err(failure) = store_choices(handle, key).await {
+        tracing::info!("the state of a vault is not stored: {}", failure.message);
+    }
+}
+
+async fn store_choices(handle: &Handle, key: Key) -> Result<()> {
+    let storing = lock(&handle.vaults.0).storing.clone();
+    let _turn = storing.lock().await;
+
+    handle.keep_json(CHOICES, &key_bytes(key), &handle.vaults.choices(key)).await
 }
 
 /// Starts the vaults. They run until the returned task is dropped.

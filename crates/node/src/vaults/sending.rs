@@ -62,14 +62,14 @@ impl Vault {
             .map(|it| Box::pin(self.send_pack(it)) as Work<'_, u64>)
             .collect();
         let has_any = !jobs.is_empty();
-        move_packs(jobs, rate).await.map(|()| has_any)
+        move_packs(jobs, rate, &self.storage.sending).await.map(|()| has_any)
     }
 
     /// The guard lasts from round to round: a machine that is overdue would fall asleep in the gap.
     pub(super) fn stay_awake(&self, is_sending: bool) {
         let awake = &mut self.state().progress.awake;
         if awake.is_some() != is_sending {
-            *awake = is_sending.then(|| platform::machine::StayAwake::new("sending photos to a vault"));
+            *awake = is_sending.then(|| self.storage.stay_awake());
         }
     }
 
@@ -100,8 +100,15 @@ impl Vault {
     }
 
     pub(super) async fn put_pack(&self, pack: Pack, file: Vec<u8>) -> Result<()> {
-        self.marked_store().await?.put(&pack.name.pack_path(), file.into()).await?;
-        self.state().news.added.push(pack);
+        let store = self.marked_store().await?;
+
+        // If the answer is lost or the visit is dropped, the storage may have the pack all the same.
+        self.state().unlogged.doubtful_packs.push(pack.clone());
+        store.put(&pack.name.pack_path(), file.into()).await?;
+
+        let unlogged = &mut self.state().unlogged;
+        unlogged.doubtful_packs.retain(|other| other.name != pack.name);
+        unlogged.news.added.push(pack);
         Ok(())
     }
 }

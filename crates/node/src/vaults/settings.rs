@@ -4,11 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::id::{Digest, VaultId};
+use crdt::fact::Role;
+use crdt::id::{Digest, UserId, VaultId};
 use remote::{Address, Credentials, Options, Store};
 use serde::{Deserialize, Serialize};
 
-use super::{Key, Result};
+use super::health::Record;
+use super::{Key, Library, Result};
 
 /// Most vaults of an album that are used without being asked for.
 const UNASKED_MAX: usize = 8;
@@ -79,6 +81,12 @@ pub struct Choices {
     /// Both in ms since 1970.
     pub(super) read: Option<u64>,
     pub(super) checked: Option<u64>,
+    /// When its packs were last listed, and when it last had a change or a person's attention.
+    pub(super) listed: Option<u64>,
+    pub(super) used: u64,
+    /// The lost packs from which all that can be saved has been saved.
+    pub(super) rescued: BTreeSet<vault::Name>,
+    pub(super) record: Record,
     /// Since when each file has been of no use, by this machine's clock: that of a share may be anything.
     pub(super) unnamed: BTreeMap<String, u64>,
 }
@@ -97,12 +105,78 @@ pub(super) struct Settings {
     pub previews_only: bool,
     pub is_trusted: bool,
     pub link: Option<Digest>,
+    pub library: Option<Library>,
 }
 
 impl Settings {
-    pub fn all(album: &Album, choices: &BTreeMap<Key, Choices>) -> Vec<(Key, Settings)> {
+    /// The vaults of an album that this machine is to use.
+    pub fn all(
+        album: &Album,
+        me: &UserId,
+        choices: &BTreeMap<Key, Choices>,
+        libraries: &BTreeMap<VaultId, Library>,
+    ) -> Vec<(Key, Settings)> {
+        let mut all = Settings::named(album, choices);
+
+        for library in libraries.values() {
+            let key = (album.id(), library.vault_of(album.id()));
+
+            // The album may have a vault in this place already. A curator's word alone does not put one there, or the
+            // library's secret would be used at an address that somebody else has chosen.
+            let is_inside = |(_, settings): &&mut (Key, Settings)| {
+                library.place.address.contains(&settings.place.address)
+                    && (settings.place.is_chosen
+                        || settings.place.address == library.place_of(album.id()).address)
+            };
+            if let Some((_, settings)) = all.iter_mut().find(is_inside) {
+                settings.put_into(library);
+                continue;
+            }
+
+            // A vault that was in use goes on after the membership has ended, so that it learns of a quit.
+            let chosen = choices.get(&key);
+            let was_in_use = chosen.is_some_and(|chosen| chosen.read.is_some());
+            let is_wanted = album.may(me, Role::Viewer) || was_in_use;
+            let is_off = chosen.is_some_and(|chosen| chosen.is_off);
+            let is_taken = all.iter().any(|(other_key, _)| *other_key == key);
+            if is_wanted && !is_off && !is_taken {
+                all.push((key, Settings::in_library(album, library, chosen)));
+            }
+        }
+        all
+    }
+
+    /// Has a vault that was named by itself use its library's secret. Its own is tried if that is refused.
+    fn put_into(&mut self, library: &Library) {
+        let own_credentials =
+            std::mem::replace(&mut self.place.credentials, library.place.credentials.clone());
+        if own_credentials != self.place.credentials {
+            self.other_credentials.get_or_insert(own_credentials);
+        }
+
+        self.place.is_chosen = true;
+        self.library = Some(library.clone());
+    }
+
+    fn in_library(album: &Album, library: &Library, chosen: Option<&Choices>) -> Settings {
+        let place = library.place_of(album.id());
+
+        Settings {
+            name: library.name.clone(),
+            other_credentials: None,
+            previews_only: library.previews_only,
+            is_trusted: chosen.is_some_and(|chosen| chosen.trusted.as_ref() == Some(&place.address)),
+            link: None,
+            library: Some(library.clone()),
+            place,
+        }
+    }
+
+    /// The vaults that the album or the user has named one by one.
+    fn named(album: &Album, choices: &BTreeMap<Key, Choices>) -> Vec<(Key, Settings)> {
         let (shared, nothing) = (shared_vaults(album), Choices::default());
-        let chosen = choices.keys().filter(|key| key.0 == album.id()).map(|key| key.1);
+        let chosen = choices.range((album.id(), VaultId([0; 16]))..=(album.id(), VaultId([u8::MAX; 16])));
+        let chosen = chosen.map(|(key, _)| key.1);
         let ids: BTreeSet<VaultId> = shared.keys().copied().take(UNASKED_MAX).chain(chosen).collect();
         let settings = ids.into_iter().filter_map(|id| {
             let (fact, chosen) = (shared.get(&id), choices.get(&(album.id(), id)).unwrap_or(&nothing));
@@ -121,6 +195,7 @@ impl Settings {
                 previews_only: fact.map_or(chosen.previews_only, |fact| fact.previews_only),
                 is_trusted: chosen.trusted.as_ref() == Some(&place.address),
                 link: chosen.link,
+                library: None,
                 place,
             };
             Some(((album.id(), id), settings))

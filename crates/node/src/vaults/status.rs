@@ -32,6 +32,15 @@ pub enum VaultState {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct VaultStatus {
     pub name: String,
+    /// The name of its album, in a list that has the vaults of several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub album: Option<String>,
+    /// The place that takes all albums, if the vault is a folder in one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub library: Option<String>,
+    /// Whether the album tells all members where it is, and gives them its secret.
+    #[serde(default)]
+    pub shared: bool,
     /// `folder`, `s3` or `webdav`.
     pub kind: String,
     pub place: Option<String>,
@@ -50,6 +59,14 @@ pub struct VaultStatus {
     pub to_fetch_files: u64,
     /// Log files that are incomplete, or not for this machine.
     pub unreadable: u64,
+    /// Those of them that are whole, but were not written for this machine. The account's password may open them.
+    #[serde(default)]
+    pub closed: u64,
+    /// The originals whose only pack is damaged or missing and which are not on this machine, and the first few names.
+    #[serde(default)]
+    pub lost_files: u64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_names: Vec<String>,
     /// Purged files that it still has.
     pub purges_pending: u64,
     /// Since the start.
@@ -89,6 +106,7 @@ impl Vaults {
                     kind: address.as_ref().map_or("folder", |it| it.kind()).to_owned(),
                     place: address.map(|it| it.to_string()),
                     previews_only: fact.previews_only,
+                    shared: true,
                     ..VaultStatus::default()
                 };
                 all.push((id, status));
@@ -110,16 +128,38 @@ impl Vaults {
         self.all().iter().any(|vault| vault.holds(blob))
     }
 
-    /// The same, without folders that the user does not trust: those may never leave this machine.
+    /// The same, without the vaults that could not be read at the last try.
+    pub fn hold_within_reach(&self, blob: &BlobHash) -> bool {
+        self.all().iter().any(|vault| vault.holds(blob) && !vault.state().progress.is_away)
+    }
+
+    /// The same as [`Vaults::hold`], without folders that the user does not trust: those may never leave this machine.
     pub fn hold_away(&self, blob: &BlobHash) -> bool {
         let is_away = |state: &State| state.settings.is_trusted || !state.settings.place.is_folder();
         self.all().iter().any(|vault| vault.holds(blob) && is_away(&vault.state()))
     }
 }
 
+impl State {
+    fn closed_count(&self) -> u64 {
+        self.catalog.unreadable().filter(|(_, why)| *why == Unreadable::Closed).count() as u64
+    }
+}
+
 impl Vault {
     pub fn holds(&self, blob: &BlobHash) -> bool {
         self.survey().holds(*blob)
+    }
+
+    /// About how much room it takes once it has all of the album.
+    pub async fn bytes_when_complete(&self) -> super::Result<u64> {
+        self.load().await?;
+        Ok(self.state().files.iter().fold(0, |sum, file| sum.saturating_add(file.size)))
+    }
+
+    /// How many of its log files are whole, but were not written for this machine.
+    pub fn closed_count(&self) -> u64 {
+        self.state().closed_count()
     }
 
     /// The album's originals that it may have, and this machine has not.
@@ -133,21 +173,23 @@ impl Vault {
         let (choices, guard) = (self.handle.vaults.choices((self.album, self.id)), self.state());
         let State { settings, catalog, survey, files, lacking, progress, .. } = &*guard;
         let me = engine.me().map(|me| &me.author.certificate);
-        let is_newer = catalog.unreadable().any(|(_, why)| why == Unreadable::Newer);
-        let error = progress
-            .failure
-            .clone()
-            .or(progress.fetch_failure.clone())
-            .or(is_newer.then(super::opening::newer_format));
-        let may_come = |blob: &BlobHash| {
-            survey
-                .locate(*blob, &|pack| {
-                    !progress.damaged.contains(pack)
-                        && (survey.is_sound(pack) || !progress.missing.contains(pack))
-                })
-                .is_some()
+        let faults = &progress.faults;
+        let wanted = engine.wanted_blobs(self.album);
+        let may_come = |blob: &&BlobHash| {
+            let may_give = |pack: &vault::Name| {
+                faults.allows(pack, blob) || (survey.is_sound(pack) && !faults.is_damaged_in(pack, blob))
+            };
+            survey.locate(**blob, &may_give).is_some()
         };
-        let to_fetch_files = engine.wanted_blobs(self.album).into_iter().filter(may_come).count() as u64;
+        let to_fetch_files = wanted.iter().filter(may_come).count() as u64;
+
+        // The error of one pack is shown once the others have come.
+        let can_come_now =
+            |blob: &BlobHash| survey.locate(*blob, &|pack| faults.allows(pack, blob)).is_some();
+        let pack_failure = progress.pack_failure.clone().filter(|_| !wanted.iter().any(can_come_now));
+        let error = guard.error(&choices.record).or(pack_failure);
+
+        let (lost_files, lost_names) = guard.lost_names(engine);
         let has_unsent = || {
             let is_due = |file: &vault::AlbumFile| {
                 me.is_some_and(|me| survey.is_due(file, me.device, crate::run::clock_ms()))
@@ -178,6 +220,9 @@ impl Vault {
         let purged = vault::purged_blobs(album, &album.purges());
         VaultStatus {
             name: settings.name.clone(),
+            album: None,
+            library: settings.library.as_ref().map(|library| library.place.address.to_string()),
+            shared: shared_vaults(album).contains_key(&self.id),
             kind: settings.place.address.kind().to_owned(),
             place: Some(settings.place.address.to_string()),
             state,
@@ -191,6 +236,9 @@ impl Vault {
             to_send_bytes: progress.to_send_bytes,
             to_fetch_files,
             unreadable: catalog.unreadable().count() as u64,
+            closed: guard.closed_count(),
+            lost_files,
+            lost_names,
             purges_pending: purged
                 .into_iter()
                 .filter(|blob| survey.locate(*blob, &|_| true).is_some())

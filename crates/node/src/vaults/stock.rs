@@ -1,10 +1,12 @@
 //! Compares an album with what its vault has. That grows with both, so it is done beside the node's loop.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crdt::fact::Preview;
+use crdt::id::BlobHash;
 use crdt::{Album, FactId};
-use vault::Survey;
+use vault::{AlbumFile, Survey};
 
 use super::{Result, Vault};
 use crate::blobs::blocking;
@@ -39,6 +41,20 @@ impl Basis {
     }
 }
 
+/// The originals that the vault had and has lost, with their names.
+fn lost_originals(album: &Album, survey: &Survey, lacking: &[AlbumFile]) -> Vec<(BlobHash, String)> {
+    let names_in_trash = std::cell::LazyCell::new(|| {
+        album.gone().into_iter().map(|gone| (gone.image.hash, gone.name)).collect::<BTreeMap<_, _>>()
+    });
+    let name_of = |blob: &BlobHash| match album.images_of_blob(blob).pop() {
+        Some(view) => view.name,
+        None => names_in_trash.get(blob).cloned().unwrap_or_default(),
+    };
+
+    let lost = lacking.iter().filter(|file| !file.is_preview && survey.has_lost(file.blob));
+    lost.map(|file| (file.blob, name_of(&file.blob))).collect()
+}
+
 impl Vault {
     /// Compares album and catalog anew.
     pub(super) async fn take_stock(&self) -> Result<()> {
@@ -56,12 +72,17 @@ impl Vault {
                 all.shrink_to_fit();
                 files = Arc::new(all);
             }
-            let lacking = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
-            (Arc::new(survey), files, Arc::new(lacking), basis)
+            let lacking: Vec<_> = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
+            let lost = lost_originals(&album, &survey, &lacking);
+            let lacks_ops = survey.lacks_ops(&album);
+            (Arc::new(survey), files, Arc::new(lacking), lost, lacks_ops, basis)
         };
-        let (survey, files, lacking, basis) = blocking(compare).await;
+        let (survey, files, lacking, lost, lacks_ops, basis) = blocking(compare).await;
         {
             let state = &mut *self.state();
+            state.lost = lost;
+            state.lacks_ops = lacks_ops;
+            state.progress.had_new_ops |= lacks_ops;
             (state.survey, state.files, state.lacking, state.op_count) = (survey, files, lacking, op_count);
         }
         *last = LastStock { basis, sendable: None };

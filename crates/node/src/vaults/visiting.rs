@@ -12,19 +12,22 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use messages::{Code, Failure};
 use remote::Store;
-use tokio::sync::{Notify, OnceCell};
-use vault::{AlbumFile, Catalog, Name, PackNews, Survey};
+use tokio::sync::{Notify, OnceCell, Semaphore};
+use vault::{AlbumFile, Catalog, Listing, Name, Survey};
 
+use super::files::Folders;
+use super::rescuing::PackFaults;
+use super::schedule::{LastVisit, Pace, Schedule};
 use super::settings::Settings;
 use super::stock::LastStock;
+use super::storage::{ROUNDS_AT_ONCE, Storage};
+use super::unlogged::Unlogged;
 use super::{Key, Place, Result, TICK, lock};
 use crate::blobs::blocking;
 use crate::run::{Handle, clock_ms};
 
-/// Milliseconds between two looks into a folder. That also notices a stick.
-const FOLDER_POLL_MS: u64 = 2_000;
-/// A server is asked after a quarter of the time for which nothing has happened, within these limits. Requests cost money.
-const POLL_MS: (u64, u64) = (60_000, 30 * 60_000);
+/// A dormant vault looks for work this many times less often, since there may be hundreds.
+const DORMANT_TICKS: u32 = 8;
 /// Some rules go by the clock, so all is looked at this often.
 const LOOK_MS: u64 = 60 * 60_000;
 /// After this time no further pack is begun, so that what was sent is logged, and what is urgent gets its turn.
@@ -37,6 +40,7 @@ pub struct Vault {
     pub(super) handle: Handle,
     pub(super) album: AlbumId,
     pub id: VaultId,
+    pub(super) storage: Arc<Storage>,
     state: Arc<Mutex<State>>,
     /// Held during a visit.
     pub(super) turn: tokio::sync::Mutex<()>,
@@ -56,8 +60,13 @@ pub(super) struct State {
     pub lacking: Arc<Vec<AlbumFile>>,
     /// The number of the album's ops when these were found.
     pub op_count: usize,
-    /// What the log has yet to be told.
-    pub news: PackNews,
+    /// Whether it lacked some of these ops.
+    pub lacks_ops: bool,
+    /// The originals that it has lost, with their names.
+    pub lost: Vec<(BlobHash, String)>,
+    pub unlogged: Unlogged,
+    /// The same, as the database has it.
+    pub stored_unlogged: Unlogged,
     pub progress: Progress,
 }
 
@@ -72,19 +81,37 @@ pub(super) struct Progress {
     pub is_away: bool,
     pub failure: Option<Failure>,
     pub fetch_failure: Option<Failure>,
-    /// Packs that were not there, and those that were wrong.
-    pub missing: BTreeSet<Name>,
-    pub damaged: BTreeSet<Name>,
+    /// Whether a visit has tried to write, or has failed. Until then `failure` says nothing.
+    pub has_tried: bool,
+    /// The error of a single pack that could not be fetched.
+    pub pack_failure: Option<Failure>,
+    pub faults: PackFaults,
+
+    /// `None` until the storage was asked for variants of the folders.
+    pub folders: Option<Folders>,
+    pub log_listing: Listing,
+    pub pack_listing: Option<(Instant, Arc<Listing>)>,
+    /// The paths that did not give the log file whose name they have.
+    pub bad_log_paths: BTreeSet<String>,
+    /// Whether a log file was left unread because of an error that may pass.
+    pub had_read_error: bool,
+    /// Whether it was found out, since the vault was last away, on which disk it is.
+    pub knows_disk: bool,
+    pub deleted_files: u64,
+    /// Whether the album has had an op that the vault lacked.
+    pub had_new_ops: bool,
+
     /// Files that cannot be read here.
     pub unsendable: BTreeSet<BlobHash>,
     pub to_send_bytes: u64,
     /// Those of whom the user was told.
     pub refused_guests: BTreeSet<crdt::id::UserId>,
-    pub awake: Option<platform::machine::StayAwake>,
+    pub awake: Option<Arc<platform::machine::StayAwake>>,
 
     /// What the last visit began with, if it has left nothing to do.
     pub done: Option<Stamp>,
     pub read_at: Option<u64>,
+    pub pace: Pace,
     looked_at: u64,
     tried_at: u64,
     used_at: u64,
@@ -94,27 +121,63 @@ pub(super) struct Progress {
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct Stamp {
     pub ops: usize,
-    others: [usize; 4],
+    sendable_files: usize,
+    due_purges: usize,
+    known_devices: usize,
+    lost_packs: usize,
 }
 
 pub(super) type Work<'a, T = ()> = Pin<Box<dyn Future<Output = Result<T>> + Send + 'a>>;
 
 impl Vault {
-    pub(super) fn new(handle: Handle, (album, id): Key, settings: Settings) -> Self {
-        let (stored, survey, files, lacking, news, progress) = Default::default();
+    pub(super) fn new(handle: Handle, (album, id): Key, settings: Settings, storage: Arc<Storage>) -> Self {
         let state = State {
             settings,
             catalog: Catalog::new(album, []),
-            stored,
-            survey,
-            files,
-            lacking,
+            stored: BTreeSet::new(),
+            survey: Arc::default(),
+            files: Arc::default(),
+            lacking: Arc::default(),
             op_count: 0,
-            news,
-            progress,
+            lacks_ops: false,
+            lost: Vec::new(),
+            unlogged: Unlogged::default(),
+            stored_unlogged: Unlogged::default(),
+            progress: Progress::default(),
         };
-        let (turn, loaded, new_offers, last_stock) = Default::default();
-        Vault { handle, album, id, state: Arc::new(Mutex::new(state)), turn, loaded, new_offers, last_stock }
+
+        Vault {
+            handle,
+            album,
+            id,
+            storage,
+            state: Arc::new(Mutex::new(state)),
+            turn: Default::default(),
+            loaded: OnceCell::new(),
+            new_offers: Notify::new(),
+            last_stock: Default::default(),
+        }
+    }
+
+    /// The album that it holds.
+    pub fn album(&self) -> AlbumId {
+        self.album
+    }
+
+    pub(super) fn set_pace(&self, pace: Pace) {
+        self.state().progress.pace = pace;
+    }
+
+    /// Has the next request try a login that the server has refused, since a person has asked for that.
+    pub fn forget_refusal(&self) {
+        if let Ok(store) = self.store() {
+            store.forget_refusal();
+        }
+    }
+
+    /// Notes that somebody cares about this vault now, which makes it one of the active ones of its storage.
+    pub fn note_use(&self) {
+        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.used = clock_ms());
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
@@ -190,18 +253,25 @@ impl Vault {
 
     async fn try_offering(&self) -> Result<bool> {
         let (album, id, shared) = (self.album, self.id, self.state.clone());
-        let (survey, failed) = (self.survey(), self.failed_packs());
-        let (used_survey, used_failed) = (survey.clone(), failed.clone());
-        let (held, mut offered) =
-            blocking(move || (survey.blobs(&|_| true), survey.blobs(&|it| !failed.contains(it)))).await;
+        let (survey, faults) = (self.survey(), self.pack_faults());
+        let (used_survey, used_faults) = (survey.clone(), faults.clone());
+        let (held, mut offered) = blocking(move || {
+            // A lost pack counts for nothing, but it is still asked for what no other has.
+            let held = survey.blobs(&|pack| !survey.is_lost(pack));
+            let mut offered = survey.blobs(&|_| true);
+            if faults != PackFaults::default() {
+                offered.retain(|blob| survey.locate(*blob, &|pack| faults.allows(pack, blob)).is_some());
+            }
+            (held, offered)
+        })
+        .await;
         let tell = self.handle.with(move |node| {
             let State { progress, settings, survey, .. } = &*lock(&shared);
             if progress.is_away || progress.fetch_failure.is_some() {
                 offered.clear();
             }
             // Both tasks offer, and the one with the older state may come last.
-            let is_current =
-                Arc::ptr_eq(survey, &used_survey) && used_failed == &progress.missing | &progress.damaged;
+            let is_current = Arc::ptr_eq(survey, &used_survey) && used_faults == progress.faults;
             if is_current && !progress.is_retired {
                 node.engine.set_vault(
                     album,
@@ -214,21 +284,43 @@ impl Vault {
         tell.await
     }
 
-    pub(super) fn failed_packs(&self) -> BTreeSet<Name> {
-        let progress = &self.state().progress;
-        &progress.missing | &progress.damaged
+    pub(super) fn pack_faults(&self) -> PackFaults {
+        self.state().progress.faults.clone()
     }
 
     pub(super) async fn stamp(&self) -> Result<Stamp> {
         let (id, state) = (self.album, self.state.clone());
-        let sendable = self.count_sendable().await?;
-        let stamp = self.handle.with(move |node| {
-            let (state, engine) = (lock(&state), &node.engine);
-            let purges = node.purging.purger().count_past_delay(&id);
-            let others = [sendable, purges, node.known_devices.len(), state.news.lost.len()];
-            Stamp { ops: engine.album(&id).map_or(0, Album::op_count), others }
+        let sendable_files = self.count_sendable().await?;
+        let stamp = self.handle.with(move |node| Stamp {
+            ops: node.engine.album(&id).map_or(0, Album::op_count),
+            sendable_files,
+            due_purges: node.purging.purger().count_past_delay(&id),
+            known_devices: node.known_devices.len(),
+            lost_packs: lock(&state).unlogged.news.lost.len(),
         });
         stamp.await
+    }
+
+    pub(super) async fn is_member(&self) -> Result<bool> {
+        let certificate = self.me().await?.author.certificate;
+        self.with_album(move |album, _| vault::is_member(album, &certificate)).await
+    }
+
+    /// Whether the album has changed since this node started, as far as the vault is concerned.
+    pub async fn has_had_changes(&self) -> Result<bool> {
+        self.load().await?;
+        self.with_album(|album, state| state.progress.had_new_ops || state.op_count != album.op_count()).await
+    }
+
+    /// Whether this computer has something to send, or the vault has failed. This asks no storage.
+    pub async fn is_behind(&self) -> Result<bool> {
+        self.load().await?;
+        let has_failed = self.handle.vaults.record_of((self.album, self.id)).has_error();
+        let has_unsent_changes = self.with_album(|album, state| {
+            state.lacks_ops || state.op_count != album.op_count() || state.unlogged != Unlogged::default()
+        });
+
+        Ok(has_failed || has_unsent_changes.await? || self.count_sendable().await? > 0)
     }
 
     /// Reads the log, and returns when this machine has sent all that it is to send. What failed before is tried again.
@@ -236,6 +328,12 @@ impl Vault {
         Box::pin(async move {
             self.try_again();
             while self.visit(true).await? {}
+
+            if let Err(failure) = self.list_packs_if_due().await {
+                tracing::info!("the packs of a vault are listed later: {}", failure.message);
+            }
+            let has_found_loss = !self.state().unlogged.news.lost.is_empty();
+            while has_found_loss && self.visit(true).await? {}
             Ok(())
         })
     }
@@ -266,10 +364,11 @@ impl Vault {
         })
     }
 
-    fn try_again(&self) {
+    pub(super) fn try_again(&self) {
         let State { catalog, progress, .. } = &mut *self.state();
         catalog.try_again();
-        progress.damaged.clear();
+        progress.faults.damaged.clear();
+        progress.pack_listing = None;
         progress.unsendable.clear();
         (progress.done, progress.used_at) = (None, clock_ms());
     }
@@ -285,15 +384,27 @@ impl Vault {
         if result.is_err() || (writes && matches!(result, Ok(false))) {
             self.stay_awake(false);
         }
+
+        // What a vault lacks grows while it is away, and people have to be told of that.
+        if result.is_err() && self.with_album(|album, state| state.op_count != album.op_count()).await? {
+            self.take_stock().await?;
+        }
+
         let (name, failure) = (self.name(), result.clone().err());
         let is_new = {
             let progress = &mut self.state().progress;
+            let has_tried = writes || failure.is_some();
             progress.tried_at = clock_ms();
-            (writes || failure.is_some())
-                && std::mem::replace(&mut progress.failure, failure.clone()).is_none()
+            progress.has_tried |= has_tried;
+            has_tried && std::mem::replace(&mut progress.failure, failure.clone()).is_none()
         };
-        // A stick in a drawer and a laptop in a train are no news.
-        if let Some(failure) = failure.filter(|it| is_new && it.code != Code::Unreachable) {
+        self.store_unlogged().await;
+        self.record_visit(writes && matches!(result, Ok(false))).await;
+
+        // Do not warn if the storage is only unreachable.
+        if let Some(failure) = failure.filter(|it| is_new && it.code != Code::Unreachable)
+            && self.storage.is_news(&failure)
+        {
             self.handle
                 .enqueue(move |node| crate::news::warn(node, format!("vault {name}: {}", failure.message)));
         }
@@ -308,19 +419,42 @@ impl Vault {
         settings.other_credentials.is_some()
     }
 
-    async fn take_steps(&self, writes: bool) -> Result<bool> {
-        let read = self.read_log().await;
+    /// Reads the log, and tells the engine if the vault has come or gone.
+    async fn arrive(&self) -> Result<()> {
+        let read = match self.read_log().await {
+            Err(failure) => match self.make_in_library(&failure).await {
+                Ok(true) => self.read_log().await,
+                Ok(false) => Err(failure),
+                Err(other_failure) => Err(other_failure),
+            },
+            done => done,
+        };
+
         let has_other_offers = {
             let progress = &mut self.state().progress;
-            progress.failure.take_if(|_| progress.is_away && read.is_ok());
-            (std::mem::replace(&mut progress.is_away, read.is_err()) != read.is_err())
-                | progress.fetch_failure.take().is_some()
-                | !std::mem::take(&mut progress.missing).is_empty()
+            let is_away = read.is_err();
+            let was_away = std::mem::replace(&mut progress.is_away, is_away);
+            if was_away && !is_away {
+                progress.failure = None;
+                progress.knows_disk = false;
+            }
+
+            // What could not be fetched is tried again after each visit.
+            progress.pack_failure = None;
+            let had_fetch_failure = progress.fetch_failure.take().is_some();
+            let had_missing_packs = progress.faults.forget_passing();
+
+            was_away != is_away || had_fetch_failure || had_missing_packs
         };
         if has_other_offers {
             self.offer().await?;
         }
-        read?;
+        read
+    }
+
+    async fn take_steps(&self, writes: bool) -> Result<bool> {
+        self.arrive().await?;
+
         let (stamp, now) = (self.stamp().await?, clock_ms());
         {
             let progress = &mut self.state().progress;
@@ -340,57 +474,133 @@ impl Vault {
         crate::purge::sweep(&self.handle).await;
         let stamp = self.stamp().await?;
         self.take_stock().await?;
+        self.settle_doubts().await?;
         self.name_stray_packs().await?;
+
         let mut has_more = false;
-        if self.write_log().await? {
-            self.state().catalog.forget_vanished();
-            // A full vault gets its room back by deleting, and what was sent is logged in any case.
-            let (sent, deleted) = (self.send_packs(false).await, Box::pin(self.delete_spent(false)).await);
-            self.write_log().await?;
-            has_more = sent? | deleted?;
+        if Box::pin(self.write_log_or_make_room()).await? {
+            has_more = Box::pin(self.send_and_delete()).await?;
         }
         self.store_catalog().await?;
         self.state().progress.done = Some(stamp).filter(|_| !has_more);
         Ok(has_more)
     }
 
-    /// By the wall clock, so that a machine that wakes up looks at once.
+    /// As [`Vault::write_log`]. A full vault first gets back the room of what was purged.
+    async fn write_log_or_make_room(&self) -> Result<bool> {
+        match self.write_log().await {
+            Err(failure) if failure.code == Code::DiskFull && self.is_member().await? => {
+                // Even if this fails, it may have deleted enough.
+                let _ = self.delete_spent(false).await;
+                self.write_log().await
+            }
+            other => other,
+        }
+    }
+
+    /// The part of a visit that only a member does. Returns whether more is to be done.
+    async fn send_and_delete(&self) -> Result<bool> {
+        // No step may keep the others from running: a full vault gets its room back by deleting, and what was sent has to be
+        // logged in any case.
+        let copied = self.complete_copies().await;
+        let cleaned = self.delete_rewritten().await;
+        self.state().catalog.forget_vanished();
+
+        let rescued = Box::pin(self.rescue_lost_packs()).await;
+        let sent = self.send_packs(false).await;
+        let deleted = Box::pin(self.delete_spent(false)).await;
+        self.write_log().await?;
+
+        let has_more = sent? | deleted?;
+        copied.and(cleaned).and(rescued)?;
+        Ok(has_more)
+    }
+
     async fn is_visit_due(&self) -> Result<bool> {
         let (stamp, now) = (self.stamp().await?, clock_ms());
         let State { settings, progress, .. } = &mut *self.state();
         if self.handle.running_commands.has_any() {
             progress.used_at = now;
         }
-        let cannot_write = progress.failure.is_some() && !progress.is_away;
-        let pause = match settings.place.is_folder() && !cannot_write {
-            true => FOLDER_POLL_MS,
-            false => (now.abs_diff(progress.used_at) / 4).clamp(POLL_MS.0, POLL_MS.1),
+
+        let last_visit = match progress.failure {
+            None => LastVisit::Worked,
+            Some(_) if progress.is_away => LastVisit::Away,
+            Some(_) => LastVisit::CannotWrite,
         };
-        let asked_for =
-            progress.failure.as_ref().and_then(|it| it.retry_after_ms).unwrap_or(0).min(POLL_MS.1);
-        Ok(now.abs_diff(progress.tried_at) >= pause.max(asked_for)
-            || (progress.failure.is_none() && progress.done != Some(stamp)))
+        let schedule = Schedule {
+            is_folder: settings.place.is_folder(),
+            pace: progress.pace,
+            has_work: progress.done != Some(stamp),
+            last_visit,
+            tried_at: progress.tried_at,
+            used_at: progress.used_at,
+            asked_pause_ms: progress.failure.as_ref().and_then(|failure| failure.retry_after_ms).unwrap_or(0),
+        };
+        Ok(schedule.is_visit_due(now))
+    }
+
+    /// Lets a dormant vault go on from its last visit in an earlier run. Otherwise each command would ask about all albums.
+    async fn resume_dormant(&self) -> Result<()> {
+        let Some(read_at) = self.handle.vaults.choices((self.album, self.id)).read else { return Ok(()) };
+        if self.state().progress.pace == Pace::Active {
+            return Ok(());
+        }
+
+        // The stamp is taken first, so that a change in between makes a visit due.
+        self.load().await?;
+        let stamp = self.stamp().await?;
+        if let Ok(_turn) = self.turn.try_lock()
+            && !self.is_behind().await?
+        {
+            let progress = &mut self.state().progress;
+            progress.done = Some(stamp);
+            progress.tried_at = read_at;
+        }
+        Ok(())
+    }
+
+    async fn keep_visiting(&self) {
+        // If this fails, the vault is only visited sooner.
+        let _ = self.resume_dormant().await;
+
+        while let Ok(is_due) = self.is_visit_due().await {
+            let began = Instant::now();
+            if !(is_due && self.visit(true).await.unwrap_or(false)) {
+                let is_active = self.state().progress.pace == Pace::Active;
+                let tick = if is_active { TICK } else { DORMANT_TICKS * TICK };
+
+                // Edits that follow each other share a log file, and a large album leaves the loop time for other work.
+                crate::run::sleep_to_beat(tick + (4 * began.elapsed()).min(ROUND)).await;
+            }
+        }
     }
 
     pub(super) fn run(self: Arc<Self>) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         self.state().progress.used_at = clock_ms();
         Box::pin(async move {
-            let visiting = async {
-                while let Ok(is_due) = self.is_visit_due().await {
-                    let began = Instant::now();
-                    if !(is_due && self.visit(true).await.unwrap_or(false)) {
-                        // Edits that follow each other share a log file, and a large album leaves the loop time for other work.
-                        crate::run::sleep_to_beat(TICK + (4 * began.elapsed()).min(ROUND)).await;
-                    }
-                }
-            };
-            tokio::join!(visiting, Box::pin(self.keep_fetching()), Box::pin(self.keep_checking()));
+            tokio::join!(
+                Box::pin(self.keep_visiting()),
+                Box::pin(self.keep_fetching()),
+                Box::pin(self.keep_checking())
+            );
         })
     }
 }
 
-/// Moves packs for one [`ROUND`]. Each job returns its bytes; `rate` limits their average.
-pub(super) async fn move_packs(jobs: Vec<Work<'_, u64>>, rate: Option<std::num::NonZeroU64>) -> Result<()> {
+/// Moves packs for one [`ROUND`], once the storage has a free `turn`. Each job returns its bytes; `rate` limits their average.
+pub(super) async fn move_packs(
+    jobs: Vec<Work<'_, u64>>,
+    rate: Option<std::num::NonZeroU64>,
+    turns: &Semaphore,
+) -> Result<()> {
+    if jobs.is_empty() {
+        return Ok(());
+    }
+
+    // The user's limit is meant for all albums together, so with one only a single vault moves packs at a time.
+    let _turns = turns.acquire_many(if rate.is_some() { ROUNDS_AT_ONCE } else { 1 }).await;
+
     let (began, mut jobs, mut running) = (Instant::now(), jobs.into_iter(), FuturesUnordered::new());
     let (mut result, mut bytes) = (Ok(()), 0u64);
     running.extend(jobs.next());

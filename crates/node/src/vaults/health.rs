@@ -1,0 +1,205 @@
+//! Remembers how a vault has fared, across restarts. Most people run one command at a time, so a day of failure spans many runs.
+
+use engine::Engine;
+use messages::{Code, Failure};
+use serde::{Deserialize, Serialize};
+use vault::Unreadable;
+
+use super::Vault;
+use super::visiting::State;
+use crate::run::clock_ms;
+
+/// For so long an incomplete log file may be an upload that is still going on.
+const ARRIVAL_MS: u64 = 10 * 60_000;
+/// How many of the lost originals are named.
+const LOST_NAMED: usize = 20;
+
+/// How a vault is doing. Times are in ms since 1970.
+#[derive(Debug, Clone, PartialEq)]
+pub struct VaultHealth {
+    pub name: String,
+    /// The last visit that left nothing to send.
+    pub last_success: Option<u64>,
+    pub failing_since: Option<u64>,
+    /// `unreachable` if the storage is only away, and `damaged` for a damaged log or marker.
+    pub error: Option<Failure>,
+    /// The files that it lacks. Unsent changes count as one if it lacks nothing else.
+    pub lacking_files: u64,
+    pub lacking_since: Option<u64>,
+    /// The originals whose only pack is damaged or missing, and which are not on this computer.
+    pub lost_files: u64,
+    /// The first few of them.
+    pub lost_names: Vec<String>,
+}
+
+/// The stored part of it.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Record {
+    last_success: Option<u64>,
+    failing_since: Option<u64>,
+    error: Option<Failure>,
+    lacking_since: Option<u64>,
+    /// Since when some log file has had no whole copy.
+    incomplete_since: Option<u64>,
+    /// Whether it was on another disk than the home when it was last seen.
+    is_separate: bool,
+}
+
+impl Record {
+    pub fn has_error(&self) -> bool {
+        self.error.is_some()
+    }
+
+    /// Has the log files that are incomplete now called damaged at once, as a person has asked for a check.
+    pub fn stop_waiting_for_arrival(&mut self) {
+        self.incomplete_since = Some(0);
+    }
+
+    /// Whether the difference is worth a write. An idle computer must not write at each visit.
+    fn differs_from(&self, old: &Record) -> bool {
+        let essence = |record: &Record| {
+            let error = record.error.as_ref().map(|error| error.code);
+            (
+                error,
+                record.lacking_since,
+                record.incomplete_since,
+                record.is_separate,
+                record.last_success.is_some(),
+            )
+        };
+
+        essence(self) != essence(old)
+    }
+}
+
+impl State {
+    /// The paths of the log files of which no copy is whole, and which this computer has never read.
+    pub(super) fn damaged_log_paths(&self) -> Vec<String> {
+        let unreadable = self.catalog.unreadable();
+        let damaged = unreadable
+            .filter(|(name, why)| *why == Unreadable::Incomplete && !self.catalog.files().contains_key(name));
+
+        damaged
+            .filter_map(|(name, _)| self.progress.log_listing.paths_to_try(&name, None).into_iter().next())
+            .collect()
+    }
+
+    /// What is wrong with the vault now, if anything.
+    pub(super) fn error(&self, record: &Record) -> Option<Failure> {
+        let progress = &self.progress;
+        if let Some(failure) = progress.failure.as_ref().or(progress.fetch_failure.as_ref()) {
+            return Some(failure.clone());
+        }
+
+        if self.catalog.unreadable().any(|(_, why)| why == Unreadable::Newer) {
+            return Some(super::opening::newer_format());
+        }
+
+        let has_waited =
+            record.incomplete_since.is_some_and(|since| clock_ms().abs_diff(since) >= ARRIVAL_MS);
+        let damaged_paths = if has_waited { self.damaged_log_paths() } else { Vec::new() };
+        damaged_log_failure(&damaged_paths)
+    }
+
+    fn lacking_count(&self) -> u64 {
+        (self.lacking.len() as u64).max(u64::from(self.lacks_ops))
+    }
+
+    /// The names of the originals that the vault has lost, and that this computer cannot send again.
+    pub(super) fn lost_names(&self, engine: &Engine) -> (u64, Vec<String>) {
+        let lost = self.lost.iter().filter(|(blob, _)| !engine.is_here(blob));
+        let names = lost.clone().take(LOST_NAMED).map(|(_, name)| name.clone());
+
+        (lost.count() as u64, names.collect())
+    }
+}
+
+fn damaged_log_failure(paths: &[String]) -> Option<Failure> {
+    let first_path = paths.first()?;
+    let count = terminal::human::count(paths.len() as u64, "file", "files");
+
+    Some(Failure::new(
+        Code::Damaged,
+        format!("{count} of the vault's log cannot be read, so photos may be missing"),
+        format!(
+            "type /vaults --check on a computer that has used the vault before; if there is none, move {first_path} and \
+             its copy out of the vault"
+        ),
+    ))
+}
+
+impl Vault {
+    /// How it is doing. This is cheap, and asks no storage.
+    pub fn health(&self, engine: &Engine) -> VaultHealth {
+        let record = self.handle.vaults.record_of((self.album, self.id));
+        let state = self.state();
+
+        // Until this run has tried the vault, what the last run found still holds.
+        let error = if state.progress.has_tried { state.error(&record) } else { record.error.clone() };
+        let lacking_files = state.lacking_count();
+        let (lost_files, lost_names) = state.lost_names(engine);
+
+        VaultHealth {
+            name: state.settings.name.clone(),
+            last_success: record.last_success,
+            failing_since: error.as_ref().map(|_| record.failing_since.unwrap_or_else(clock_ms)),
+            error,
+            lacking_files,
+            lacking_since: (lacking_files > 0).then(|| record.lacking_since.unwrap_or_else(clock_ms)),
+            lost_files,
+            lost_names,
+        }
+    }
+
+    /// Whether it was on a server or on another disk than the home when it was last seen. This asks no storage.
+    pub fn is_separate_copy(&self) -> bool {
+        !self.place().is_folder() || self.handle.vaults.record_of((self.album, self.id)).is_separate
+    }
+
+    /// The failure that names the log files of which no copy is whole, if there are any.
+    pub fn damaged_log(&self) -> Option<Failure> {
+        damaged_log_failure(&self.state().damaged_log_paths())
+    }
+
+    /// Brings the record up to date after a visit. `has_sent_all` says that the visit has left nothing to send.
+    pub(super) async fn record_visit(&self, has_sent_all: bool) {
+        let key = (self.album, self.id);
+        let now = clock_ms();
+        let old = self.handle.vaults.record_of(key);
+        let mut new = old.clone();
+
+        // A folder that is away would be taken for one on the home's disk.
+        let may_look_at_disk = {
+            let progress = &mut self.state().progress;
+            !progress.is_away && !std::mem::replace(&mut progress.knows_disk, true)
+        };
+        if may_look_at_disk {
+            new.is_separate = self.is_on_own_disk().await == Ok(false);
+        }
+
+        {
+            let state = self.state();
+            if !state.progress.is_away {
+                let has_incomplete = !state.damaged_log_paths().is_empty();
+                new.incomplete_since = has_incomplete.then(|| old.incomplete_since.unwrap_or(now));
+            }
+
+            // A visit that only reads cannot show that writing works again.
+            if state.progress.has_tried {
+                new.error = state.error(&new);
+            }
+            new.failing_since = new.error.as_ref().map(|_| old.failing_since.unwrap_or(now));
+            new.lacking_since = (state.lacking_count() > 0).then(|| old.lacking_since.unwrap_or(now));
+        }
+        if has_sent_all && new.error.is_none() {
+            new.last_success = Some(now);
+        }
+
+        if new.differs_from(&old) {
+            super::remember(&self.handle, key, |choices| choices.record = new).await;
+        } else {
+            self.handle.vaults.change_in_memory(key, |choices| choices.record = new);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! A *library* is one place for all albums of this home, also for later ones. Each album has a vault in a folder of it.
+//!
+//! Only this home knows of a library. No album has a fact about it, so no other member gets its address or its secret.
+
+use crdt::id::{AlbumId, VaultId};
+use decoder::explain::ExplainedError as _;
+use messages::{Code, Failure};
+use remote::Store;
+use serde::{Deserialize, Serialize};
+use vault::{LibraryMarker, Marker};
+
+use super::files::get;
+use super::opening::try_full_pack;
+use super::{Place, Result, Vault, lock, refresh};
+use crate::blobs::blocking;
+use crate::run::Handle;
+
+/// The database's space of the libraries.
+pub(super) const SPACE: &str = "vault-libraries";
+
+/// See the module.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Library {
+    pub id: VaultId,
+    /// The name of each album's vault in it.
+    pub name: String,
+    pub place: Place,
+    pub previews_only: bool,
+}
+
+async fn read_marker(store: &Store) -> Result<Option<LibraryMarker>> {
+    let text = get(store, LibraryMarker::PATH, Marker::BYTES_MAX).await?;
+    Ok(text.and_then(|text| LibraryMarker::parse(&text)))
+}
+
+impl Library {
+    /// The marker of the library at a place, if there is one.
+    pub async fn marker_at(place: &Place) -> Result<Option<LibraryMarker>> {
+        read_marker(&place.open()?).await
+    }
+
+    /// Finds the library at a place. If there is none, tries the place, and returns `None`.
+    /// Errors: `exists` if another file has the marker's name, unless the place `is_known` as a library.
+    pub async fn find_or_try(place: &Place, is_known: bool) -> Result<Option<LibraryMarker>> {
+        let store = place.open()?;
+        store.forget_refusal();
+        store.create().await?;
+
+        let text = store.get(LibraryMarker::PATH, Marker::BYTES_MAX).await?.unwrap_or_default();
+        if let Some(marker) = LibraryMarker::parse(&text) {
+            return Ok(Some(marker));
+        }
+        if !text.is_empty() && !is_known {
+            let message =
+                format!("{} has a {} that is damaged, or is not ours", place.address, LibraryMarker::PATH);
+            return Err(Failure::new(Code::Exists, message, "move that file away, or name another folder"));
+        }
+
+        // At the top, so that no empty folder stays behind.
+        try_full_pack(&store, |name| format!("trial-{}", name.0.hex())).await?;
+        Ok(None)
+    }
+
+    /// Writes the marker. That also shows that the credentials may write.
+    pub async fn write_marker(place: &Place, marker: &LibraryMarker) -> Result<()> {
+        place.open()?.put(LibraryMarker::PATH, marker.text().into()).await
+    }
+
+    /// The id of an album's vault, unless the album had a vault in this place before.
+    pub fn vault_of(&self, album: AlbumId) -> VaultId {
+        LibraryMarker::new(self.id).vault_of(album)
+    }
+
+    /// Where that vault is.
+    pub fn place_of(&self, album: AlbumId) -> Place {
+        Place { address: self.place.address.join(&self.vault_of(album).hex()), ..self.place.clone() }
+    }
+
+    /// Uses the library from now on, in place of one with the same id.
+    pub async fn keep(self, handle: &Handle) -> Result<()> {
+        handle.keep_json(SPACE, &self.id.0, &self).await?;
+        lock(&handle.vaults.0).libraries.insert(self.id, self);
+        refresh(handle).await
+    }
+
+    /// Ends its use. Its files stay.
+    pub async fn forget(&self, handle: &Handle) -> Result<()> {
+        let db = handle.with(|node| node.db().clone()).await?;
+        let write = store::Write::Delete { space: SPACE, key: self.id.0.to_vec() };
+        blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
+
+        lock(&handle.vaults.0).libraries.remove(&self.id);
+        refresh(handle).await
+    }
+
+    /// Deletes the marker, so that the user's other computers make no further vault here.
+    pub async fn delete_marker(&self) -> Result<()> {
+        self.place.open()?.delete(LibraryMarker::PATH).await
+    }
+}
+
+impl Vault {
+    /// The library that it is a part of.
+    pub fn library(&self) -> Option<Library> {
+        self.state().settings.library.clone()
+    }
+
+    /// Makes this vault in its library, after `failure` has come of reading it. Returns whether it was missing, and is there now.
+    pub(super) async fn make_in_library(&self, failure: &Failure) -> Result<bool> {
+        let Some(library) = self.library() else { return Ok(false) };
+
+        // A server that refuses or does not answer would do so again.
+        if failure.retry_after_ms.is_some() || matches!(failure.code, Code::Denied | Code::Exists) {
+            return Ok(false);
+        }
+        if !matches!(read_marker(&library.place.open()?).await, Ok(Some(_))) {
+            return Ok(false);
+        }
+
+        let store = self.store()?;
+        store.create().await?;
+        let text = get(&store, Marker::PATH, Marker::BYTES_MAX).await?;
+        if text.is_some_and(|text| Marker::parse(&text).is_some()) {
+            return Ok(false);
+        }
+
+        store.put(Marker::PATH, Marker::new(self.id, self.album).text().into()).await?;
+
+        // If it was emptied, log files may be left that name packs which are gone.
+        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.listed = None);
+        Ok(true)
+    }
+}
