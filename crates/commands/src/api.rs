@@ -41,6 +41,7 @@ pub use crate::registry::types::*;
 pub use crate::registry::{Reply, Request};
 pub use crate::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
 pub use crate::ui::done::DoneMessage;
+pub use crate::vaults::recovering::{MissingPhotos, VaultRecovery};
 
 /// A result whose failure says what is wrong, why, and what to do next.
 pub type Result<T, E = Failure> = std::result::Result<T, E>;

@@ -96,7 +96,7 @@ use system::{
     unsent, watch,
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
-use vaults::{add_vault, invite_link, list_vaults, remove_vault, trust_vault};
+use vaults::{add_library, add_vault, invite_link, list_vaults, remove_vault, trust_vault};
 use web::{add_uploads, browse, gallery_acts, page_command, page_find, stored_files};
 pub use web::{gallery, languages};
 

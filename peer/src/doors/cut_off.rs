@@ -11,7 +11,7 @@ use commands::host::run_blocking;
 use commands::names::respell;
 use commands::ui::{Paint, Ui, render_reply};
 
-/// Returns whether to go on: nothing is left that only `who` has, or the person has agreed to do without it.
+/// Returns whether to go on: nothing is left that only `who` has and all vaults were read, or the person has agreed to do without it.
 pub(super) async fn secure_last_copies(
     who: CutOff,
     control: &Control,
@@ -41,7 +41,7 @@ pub(super) async fn secure_last_copies(
             text = text_of(&list);
         }
     }
-    if list.last_copies.is_empty() {
+    if list.last_copies.is_empty() && list.unread_vaults.is_empty() {
         return Ok(true);
     }
     run_blocking(move || password::is_confirmed(&text, "Go on without them? Type yes: ")).await

@@ -30,6 +30,7 @@ use commands::up::Up;
 use commands::{self, Cli, Color, Context, GlobalFlags, ShellCommand};
 use perform::CommandError;
 
+mod add_vault;
 mod apply;
 mod compare;
 mod cut_off;

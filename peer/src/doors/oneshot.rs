@@ -80,7 +80,15 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
 /// The request to wait for other members, for commands that change something.
 pub fn sync_request(task: &DoorTask) -> Option<Request> {
     let album = match task {
-        DoorTask::Ask(request) | DoorTask::CutOff { request, .. } if request.changes() => {
+        DoorTask::AddVault { request: Request::AddLibrary(_), .. } => {
+            return Some(commands::api::SendToVaults {}.into());
+        }
+        DoorTask::Ask(request)
+        | DoorTask::CutOff { request, .. }
+        | DoorTask::Confirm { request, .. }
+        | DoorTask::AddVault { request, .. }
+            if request.changes() =>
+        {
             request.album().map(str::to_owned)
         }
         // `None` is the current album. Joining an album makes it that.

@@ -126,6 +126,18 @@ async fn run_door_task(
                 stop.cancel();
             }
         }
+        DoorTask::Confirm { text, request } => {
+            if run_blocking(move || password::is_confirmed(&text, "Go on? Type yes: ")).await? {
+                ask_and_print(request, control, ui, stop).await?;
+            } else {
+                ui.print_message("nothing was changed\n");
+                stop.cancel();
+            }
+        }
+        DoorTask::AddVault { request, password_from } => {
+            let reply = super::add_vault::run(request, password_from, control, ui, stop).await?;
+            ui.print_reply(&reply)?;
+        }
         DoorTask::Open(request) => {
             let reply = ask_with_progress(request, control, ui, stop).await?;
             if let Reply::Saved(saved) = &reply {

@@ -19,4 +19,6 @@ mod published;
 mod quitting;
 mod roles;
 mod swarm;
+mod vault_bad_days;
+mod vault_library;
 mod vaults;

@@ -26,6 +26,9 @@ pub struct RecoveredAccount {
     /// Present if the central listed no album, so that they were looked for at their members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub search: Option<AlbumSearch>,
+    /// Present if the albums came from vaults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vault: Option<crate::api::VaultRecovery>,
 }
 
 impl RecoveredAccount {
@@ -41,6 +44,7 @@ impl RecoveredAccount {
             central: node.central.address.clone().unwrap_or_default(),
             albums,
             search: None,
+            vault: None,
         })
     }
 }
@@ -115,6 +119,7 @@ impl Show for RecoveredAccount {
         let device = human::short_id(&self.device);
         let out = format!("this machine belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
+        let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes()));
         let next = "/list shows your albums; /revokeDevice shuts a lost machine out";
         Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) }
     }

@@ -12,8 +12,10 @@ use crate::RecoveryWordsSource;
 use crate::account::CENTRAL_WAIT;
 use crate::account::new_device::adopt_account;
 use crate::account::returning::search_albums;
+use crate::api::{ChangePassword, RootKeySource};
 use crate::prelude::*;
-use crate::vaults::{PlaceFlags, arriving};
+use crate::vaults::PlaceFlags;
+use crate::vaults::recovering::FoundVaults;
 
 /// Bring your account back on this machine by its 24 recovery words
 ///
@@ -22,12 +24,12 @@ use crate::vaults::{PlaceFlags, arriving};
 /// --yes the account is made anew if the central server has lost it, or was on the lost machine. The albums then come from their
 /// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
 ///
-/// With --vault the album comes from its vault, and no member or central server is needed. Repeat it for each album.
+/// With --vault all albums come back that have a vault in that place or in its folders. No member or central server is needed.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype recover alice
   calotype recover alice --words-file words --password-file pw
-  calotype recover alice --vault /media/stick/trip
+  calotype recover alice --vault /media/stick/photos
   /recover alice")]
 pub struct Arguments {
     /// Account name
@@ -35,7 +37,7 @@ pub struct Arguments {
     /// Read the recovery words from FILE (without a terminal: from standard input)
     #[arg(long, value_name = "FILE")]
     pub words_file: Option<PathBuf>,
-    /// Get the album from its vault: a folder, s3://BUCKET/FOLDER, or the address of a share
+    /// Get the albums from their vaults: a folder, s3://BUCKET/FOLDER, or the address of a share
     #[arg(long = "vault", value_name = "PLACE")]
     pub place: Option<String>,
     #[command(flatten)]
@@ -89,13 +91,21 @@ impl Command for Recover {
         let root = KeyPair::from_seed(&*recovery::seed_of(&words.0)?);
         let make_account = async {
             refuse_if_home_has_account(node, &root).await?;
-            let (root, password) = (root.clone(), password.clone());
+            let (user, root, password) = (user.clone(), root.clone(), password.clone());
             blocking(move || Account::create_for_root(&user, &root, &password.0)).await
         };
         if let Some(place) = vault {
-            let site = arriving::find_by_words(*place, &root).await?;
+            let mut found = Box::pin(FoundVaults::search(*place, &root, progress_sender)).await?;
+            if !anew {
+                Box::pin(found.require_name(&user, &root)).await?;
+            }
+
             let signed_in = node.with(|node| node.engine.me().map(|me| me.author.certificate.root)).await?;
-            if signed_in != Some(root.public()) {
+            if signed_in == Some(root.public()) {
+                let is_set =
+                    Box::pin(set_password_here(node, words, password.clone(), progress_sender)).await?;
+                found.report.keeps_old_password = !is_set;
+            } else {
                 let account = make_account.await?;
                 // The vault has shown that the words are right, and needs no central.
                 match tell_central(node, &account, &password, &root, true).await {
@@ -104,7 +114,7 @@ impl Command for Recover {
                 }
                 node::sign_in(node).await?;
             }
-            return Box::pin(arriving::recover(node, site, root.clone(), progress_sender)).await;
+            return Box::pin(found.bring_here(node, root.clone(), progress_sender)).await;
         }
         let account = make_account.await?;
         let tell = Box::pin(tell_central(node, &account, &password, &root, anew));
@@ -117,6 +127,26 @@ impl Command for Recover {
             search_albums(node, account, progress_sender).await?;
         }
         Ok(reply)
+    }
+}
+
+/// Gives the account that is here already the new password. Returns false if the central cannot be reached for that.
+async fn set_password_here(
+    node: &Handle,
+    words: Secret,
+    password: Secret,
+    progress_sender: &ProgressSender,
+) -> Result<bool> {
+    let account = crate::account::own_account(node).await?;
+    let typed = password.clone();
+    if blocking(move || account.is_password(&typed.0)).await {
+        return Ok(true);
+    }
+
+    let change = ChangePassword { root_key_from: RootKeySource::Words(words), new_password: password };
+    match change.run(node, progress_sender).await {
+        Err(failure) if failure.code == Code::Unreachable => Ok(false),
+        other => other.map(|_| true),
     }
 }
 

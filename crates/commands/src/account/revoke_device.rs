@@ -11,12 +11,14 @@ use crate::account::{CENTRAL_WAIT, own_account, unseal_root_key, with_password};
 use crate::devices::LIST_WAIT;
 use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
+use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
 /// Shut a lost or stolen machine out of your account for good
 ///
 /// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
 /// is on its disk cannot be taken back. Asks whether you are sure, and for the password. Type it again for the same
 /// device to tell albums that you joined since. Images that only it has are named; on a terminal you can fetch these first.
+/// The vaults are read first, so that what it has put there stays.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype revoke-device laptop --yes
@@ -53,6 +55,9 @@ pub struct RevokedDevice {
     /// The names of the images, also in the trash, that no other machine is known to have.
     #[serde(default)]
     pub last_copies: Vec<String>,
+    /// The names of the vaults that could not be read before.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_vaults: Vec<String>,
 }
 
 impl Command for RevokeDevice {
@@ -72,6 +77,12 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
     let device_name = device_name.to_owned();
     let device = node.with(move |node| find_device(node, &device_name)).await??;
     let root = unseal_root_key(&account, &password).await?;
+
+    // The other device may have written there before it knew of this one, so the main key is needed to read that.
+    let lent_root = node.vaults.lend_root(root.clone());
+    let unread_vaults = Box::pin(read_vaults(node, None)).await?;
+    drop(lent_root);
+
     let revocation = Revocation::issue(&root, &device);
     let revocation_for_albums = revocation.clone();
     let tell_albums = move |node: &mut Node| {
@@ -111,6 +122,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
             albums: aware_albums.map(|album| album.name().to_owned()).collect(),
             announced,
             last_copies: last_copies.into_iter().map(|it| it.name).collect(),
+            unread_vaults,
         })
     };
     node.with(build_reply).await
@@ -160,7 +172,12 @@ pub(crate) fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKe
 impl Show for RevokedDevice {
     fn warning(&self) -> Option<String> {
         let way_back = "if you still have the machine, /export the images there and add the files here";
-        last_copies_warning(self.label.as_deref().unwrap_or("the machine"), &self.last_copies, way_back)
+        let holder = self.label.as_deref().unwrap_or("the machine");
+
+        let last_copies = last_copies_warning(holder, &self.last_copies, way_back);
+        let unread =
+            unread_vaults_warning(&self.unread_vaults, holder).map(|text| format!("warning: {text}"));
+        last_copies.into_iter().chain(unread).reduce(|first, second| first + &second)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {

@@ -76,6 +76,9 @@ pub struct QuitQuestion {
     pub unconfirmed: Vec<String>,
     /// Those of both kinds that stay here, in another album.
     pub unsent: Vec<String>,
+    /// The vaults that have originals of which no machine is known to have a copy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub only_in_vaults: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -92,6 +95,9 @@ pub struct QuitReport {
     /// The names of those that stay here, in another album.
     #[serde(default)]
     pub unsent: Vec<String>,
+    /// As in the question.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub only_in_vaults: Vec<String>,
     /// Whether the members still have to hear of it. The album's history stays on this machine until then.
     pub pending: bool,
     /// Whether the user stays in the member list, because the album's history was not on this machine.
@@ -117,6 +123,7 @@ impl Command for QuitAlbum {
         }
         // Later lists tell whether the quit was confirmed.
         refresh_album_list(node).await?;
+        node.vaults.loaded_for(id).await?;
         let question = node.read(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             QuitConsent::Ask => return Ok(Reply::QuitQuestion(question)),
@@ -134,7 +141,7 @@ impl Command for QuitAlbum {
         }
         quit.set_aside.sort_by(|a, b| a.name.cmp(&b.name));
         quit.unsent.sort();
-        let QuitQuestion { album, album_id, here, mut last_copies, .. } = question;
+        let QuitQuestion { album, album_id, here, mut last_copies, only_in_vaults, .. } = question;
         last_copies.retain(|name| quit.set_aside.binary_search_by(|file| file.name.cmp(name)).is_ok());
         Ok(Reply::Quit(QuitReport {
             album,
@@ -143,6 +150,7 @@ impl Command for QuitAlbum {
             last_copies,
             set_aside: quit.set_aside,
             unsent: if is_shared { quit.unsent } else { Vec::new() },
+            only_in_vaults,
             pending: !quit.is_finished,
             still_member: !here,
         }))
@@ -204,6 +212,11 @@ impl QuitQuestion {
             };
             names.push(original.name.clone());
         }
+        for vault in node.handle.vaults.of(id) {
+            if vault.originals_not_here(engine).iter().any(|blob| copies.count_elsewhere(blob) == 0) {
+                question.only_in_vaults.push(vault.name());
+            }
+        }
         if !has_other_members(node, album) {
             question.unsent.clear();
         }
@@ -229,6 +242,13 @@ impl QuitQuestion {
 /// `3 images (a.jpg, b.jpg and c.jpg)`
 fn images_text(names: &[String]) -> String {
     format!("{} ({})", human::count(names.len() as u64, "image", "images"), human::list_names(names, 5))
+}
+
+fn only_in_vaults_note(names: &[String]) -> String {
+    if names.is_empty() {
+        return String::new();
+    }
+    format!("the vault {} has the only known copy of some originals: keep it\n", human::list_names(names, 5))
 }
 
 impl Show for QuitQuestion {
@@ -265,6 +285,7 @@ impl Show for QuitQuestion {
                 images_text(&self.unsent)
             );
         }
+        out += &only_in_vaults_note(&self.only_in_vaults);
         if self.deleted {
             out += "The album is deleted, so the other members may delete their copies too.\n";
         }
@@ -291,6 +312,7 @@ impl Show for QuitReport {
                 images_text(&self.unsent)
             );
         }
+        notes += &only_in_vaults_note(&self.only_in_vaults);
         if self.pending {
             notes += "no other member knows it yet; they hear of it, and get your last changes, when calotype runs here \
                       while one of them is online\n";

@@ -23,6 +23,10 @@ pub enum DoorTask {
     Join(Newcomer),
     /// Offer to fetch what only `who` has, then send the request that cuts them off.
     CutOff { who: CutOff, request: Request },
+    /// Show `text`, and send the request if the person says yes.
+    Confirm { text: String, request: Request },
+    /// Add a vault. If it has files that only the account's password opens, get that and send the request again.
+    AddVault { request: Request, password_from: Option<PasswordSource> },
     /// Show news until stopped.
     Watch,
     /// Add what appears in a folder until stopped.

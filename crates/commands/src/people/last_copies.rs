@@ -9,6 +9,7 @@ use crate::people::membership::find_member;
 use crate::prelude::*;
 use crate::revoke_device::find_device;
 use crate::transfers;
+use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
 const NAMES_SHOWN: usize = 20;
 /// Files that are waited for at once. The node's loop looks at each of them many times a second.
@@ -39,6 +40,9 @@ pub struct LastCopyList {
     /// How many of them can be fetched now, and their size.
     pub within_reach: u64,
     pub bytes: u64,
+    /// The names of the vaults that could not be read. They may have more of this holder's.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_vaults: Vec<String>,
 }
 
 pub(crate) struct LastCopy {
@@ -79,7 +83,7 @@ impl LastCopy {
     ) -> Vec<Self> {
         let copies = node.engine.copies_in(album);
         let is_last = |view: &ImageView| match copies.count(&view.image.hash) {
-            _ if node.handle.vaults.hold(&view.image.hash) => false,
+            _ if node.handle.vaults.hold_within_reach(&view.image.hash) => false,
             // An entry can come by way of a third member, without any word from the machine that has its file.
             0 => was_added_there(view),
             _ => {
@@ -121,6 +125,7 @@ impl CutOff {
             in_trash: last.iter().filter(|it| it.is_in_trash).map(|it| it.name.clone()).collect(),
             within_reach: near.len() as u64,
             bytes: sizes.values().fold(0, |sum, size| size.saturating_add(sum)),
+            unread_vaults: Vec::new(),
         };
         Ok((list, sizes.into_keys().collect()))
     }
@@ -135,12 +140,20 @@ impl Command for LastCopies {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { of, fetch } = self;
+        let album = match of.clone() {
+            CutOff::Member { album, .. } => {
+                Some(node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??)
+            }
+            CutOff::Device(_) => None,
+        };
+        let unread_vaults = Box::pin(read_vaults(node, album)).await?;
+
         let list = move |node: &Node| of.list(node);
         if fetch {
             let (_, files) = node.read(list.clone()).await??;
             pin_and_download(node, files, progress_sender).await?;
         }
-        Ok(Reply::LastCopies(node.read(list).await??.0))
+        Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read(list).await??.0 }))
     }
 }
 
@@ -177,7 +190,10 @@ pub(crate) fn last_copies_warning(holder: &str, names: &[String], way_back: &str
 
 impl Show for LastCopyList {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let mut out = only_at(&self.holder, &self.last_copies);
+        let mut out = unread_vaults_warning(&self.unread_vaults, &self.holder).unwrap_or_default();
+        if out.is_empty() || !self.last_copies.is_empty() {
+            out += &only_at(&self.holder, &self.last_copies);
+        }
         if !self.in_trash.is_empty() {
             let names = human::list_names(&self.in_trash, NAMES_SHOWN);
             out.push_str(&format!("what is in the trash can be fetched only after /restore: {names}\n"));

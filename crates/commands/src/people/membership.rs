@@ -11,6 +11,7 @@ use node::run::Snapshot;
 
 use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
+use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
 /// A role that can be given to a member. Nobody can be made owner.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
@@ -49,6 +50,9 @@ pub struct Membership {
     /// After a removal: the vaults that the user may still be able to delete.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vaults: Vec<String>,
+    /// After a removal or a lower role: the vaults that could not be read before it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_vaults: Vec<String>,
 }
 
 /// A change of somebody's role that was written into the album.
@@ -118,6 +122,7 @@ impl RoleChange {
                 .flat_map(node::vaults::shared_vaults)
                 .map(|(_, it)| it.name)
                 .collect(),
+            unread_vaults: Vec::new(),
         };
         Ok(Reply::Membership(node.with(build_reply).await?))
     }
@@ -133,10 +138,8 @@ pub async fn change_role(
     // What the member has left in a vault counts only if it is here before the change.
     let label = album_label.clone();
     let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
-    for vault in node.vaults.of(id) {
-        // A vault that is away must not keep anybody in the album.
-        let _ = vault.look().await;
-    }
+    let unread_vaults = Box::pin(read_vaults(node, Some(id))).await?;
+
     let write_change = move |node: &mut Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Curator)?;
@@ -144,7 +147,16 @@ pub async fn change_role(
         let (album_id, name_in_album) = (album.id(), album.name_of(&user).unwrap_or(name));
         RoleChange::write(node, album_id, user, name_in_album, role)
     };
-    node.with(write_change).await??.finish(node).await
+    let change = node.with(write_change).await??;
+    let is_lowered = change.role < change.was;
+
+    let mut reply = change.finish(node).await?;
+    if let Reply::Membership(membership) = &mut reply
+        && is_lowered
+    {
+        membership.unread_vaults = unread_vaults;
+    }
+    Ok(reply)
 }
 
 /// Finds a member by the name that is shown, by the name that was stated when they were let in, or by the first digits
@@ -180,7 +192,12 @@ pub(super) fn find_member(node: &Node, album: &Album, name: &str) -> Result<Memb
 impl Show for Membership {
     fn warning(&self) -> Option<String> {
         let way_back = "to get the files, let them in again, /pin the images and /sync; /restore those in the trash first";
-        last_copies_warning(&self.user, self.last_copies.as_ref()?, way_back)
+
+        let last_copies =
+            last_copies_warning(&self.user, self.last_copies.as_deref().unwrap_or_default(), way_back);
+        let unread =
+            unread_vaults_warning(&self.unread_vaults, &self.user).map(|text| format!("warning: {text}"));
+        last_copies.into_iter().chain(unread).reduce(|first, second| first + &second)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {

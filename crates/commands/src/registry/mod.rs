@@ -169,8 +169,9 @@ commands! {
 
     // Vaults.
     add_vault: typed AddVault(Arguments) changes AddVault answers VaultAdded(AddedVault);
+    add_library: asks AddLibrary asks SendToVaults answers LibraryAdded(AddedLibrary);
     list_vaults: in_album Vaults asks Vaults answers Vaults(VaultList);
-    remove_vault: in_album RemoveVault changes RemoveVault;
+    remove_vault: typed RemoveVault(Arguments) changes RemoveVault;
     trust_vault: asks TrustVault;
     invite_link: changes InviteLink answers InviteLink(MadeLink);
 

@@ -1,4 +1,4 @@
-//! Brings an album here from its vault alone: by a link (`join`), or by the recovery words (`recover`).
+//! Brings an album here from its vault alone, by a link (`join`).
 
 use crdt::keys::KeyPair;
 use node::vaults::{Place, Site, links_of};
@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use vault::Link;
 
 use super::waiting::{self, Until};
-use crate::api::{JoinedAlbum, RecoveredAccount, Session};
+use crate::api::{JoinedAlbum, Session};
 use crate::prelude::*;
 
 /// How long `join` waits for the first pictures.
@@ -54,7 +54,7 @@ pub(crate) async fn find_by_link(text: &str, chosen: Option<&str>) -> Result<(Li
     Ok((link, site.ok_or_else(|| Failure::new(Code::Denied, "the link opens nothing in this vault", hint))?))
 }
 
-async fn keep(node: &Handle, album: AlbumId) -> Result<()> {
+pub(super) async fn keep(node: &Handle, album: AlbumId) -> Result<()> {
     node.with(move |node| {
         node::swarm::require_room_for_album(node, Some(album)).map(|()| node::keep_album(node, album))
     })
@@ -97,52 +97,6 @@ pub(crate) async fn join(
     let reply = node.with(enter).await??;
     waiting::exchange(node, id, Until::Time(Instant::now() + FIRST_FILES_WAIT), progress_sender).await?;
     Ok(reply)
-}
-
-/// Checks that the recovery words open a vault. Nothing is changed.
-pub(crate) async fn find_by_words(place: Place, root: &KeyPair) -> Result<Site> {
-    let hint = "they must be those of a member of its album, and all of a synced folder must have arrived";
-    Box::pin(Site::read_by(place, root))
-        .await?
-        .ok_or_else(|| Failure::new(Code::Auth, "these words open nothing in this vault", hint))
-}
-
-/// Fetches the album with all its files, once the account is here.
-pub(crate) async fn recover(
-    node: &Handle,
-    site: Site,
-    root: KeyPair,
-    progress_sender: &ProgressSender,
-) -> Result<Reply> {
-    let id = site.album;
-    keep(node, id).await?;
-    Box::pin(site.adopt(node, Some(root), |it| it.name = "vault".to_owned())).await?;
-    node.with(move |node| node.enter_album(id)).await?;
-    let vaults = waiting::exchange(node, id, Until::Fetched, progress_sender).await?;
-    let count_missing = move |node: &Node| {
-        let images = album_here(node, id)?.entry_refs().map(|entry| entry.outline());
-        Ok::<_, Failure>(images.filter(|it| it.media.is_some() && !node.engine.is_here(&it.file)).count())
-    };
-    let missing = node.read(count_missing).await??;
-    let report = move |node: &mut Node| {
-        let names =
-            node.engine.albums().filter(|it| it.has_genesis()).map(|it| it.name().to_owned()).collect();
-        let (reply, album) = (Reply::Recovered(RecoveredAccount::read(node, names)?), album_here(node, id)?);
-        let message = match missing as u64 {
-            _ if !album.has_genesis() || album.waiting_count() > 0 => {
-                "a part of the album's history is missing in the vault".to_owned()
-            }
-            0 => return Ok(reply),
-            count => format!("{} did not come", human::count(count, "original", "originals")),
-        };
-        let hint =
-            vaults.into_iter().find_map(|it| it.error).map_or(
-                "see /vaults and /storage; other members or vaults may have the rest".to_owned(),
-                |it| it.message,
-            );
-        Err(Failure { reply: reply.for_failure(), ..Failure::new(Code::Partial, message, hint) })
-    };
-    node.with(report).await?
 }
 
 /// Whether the user waits to be let in by a link that allows adding.

@@ -58,8 +58,8 @@ impl Command for InviteLink {
         });
         let mut found = Err(Failure::new(
             Code::NotFound,
-            format!("a link needs a vault, and this machine uses none of {album}"),
-            "/addVault PLACE; /invite makes a code without one",
+            format!("a link needs a vault that the members know, and this machine uses none of {album}"),
+            "/addVault PLACE --share; /invite makes a code without one",
         ));
         for (fact, vault) in vaults {
             if found.is_err() {

@@ -1,22 +1,26 @@
 //! `vaults`: shows how an album's vaults stand, checks them, and tidies them.
 
-use node::vaults::{VaultState, VaultStatus};
+use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
 
 use crate::prelude::*;
 
 /// Show the album's vaults: what each lacks, and who has read it
 ///
-/// --check downloads all of each vault, and sends again what is missing or damaged. --tidy deletes what a purge or a merge has
-/// replaced, so let a program that syncs the folder finish first. It also deletes leftovers of broken uploads that an earlier
-/// --tidy saw 30 days ago.
+/// --check downloads all of each vault, and repairs what is missing or damaged. It fails as long as a photo is lost. --tidy deletes
+/// what a purge or a merge has replaced, so let a program that syncs the folder finish first. It also deletes leftovers of broken
+/// uploads that an earlier --tidy saw 30 days ago. It is refused while a log file cannot be read.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
-  calotype vaults --check
+  calotype vaults --all-albums --check
   /vaults")]
 pub struct Vaults {
     #[arg(skip)]
     pub album: Option<String>,
+    /// Those of all albums
+    #[arg(long)]
+    #[serde(default)]
+    pub all_albums: bool,
     /// Read everything back, and repair
     #[arg(long)]
     pub check: bool,
@@ -30,9 +34,13 @@ pub struct Vaults {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct VaultList {
+    /// Empty for all albums; then each vault names its own.
     pub album: String,
     pub vaults: Vec<VaultStatus>,
 }
+
+/// The numbers of the files that `--check` has found damaged, and that `--tidy` has deleted.
+type Counts = (Option<u64>, Option<u64>);
 
 impl Command for Vaults {
     const ACCESS: Access = Access::Paired;
@@ -46,43 +54,121 @@ impl Command for Vaults {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, check, tidy, cached } = self;
-        let (id, album) = node
-            .with(move |node| node.album(album.as_deref()).map(|it| (it.id(), it.name().to_owned())))
-            .await??;
+        let albums = self.albums(node).await?;
         node::vaults::refresh(node).await?;
-        let mut counts = BTreeMap::new();
-        for vault in node.vaults.of(id) {
-            let work = async {
-                let damaged = if check { Some(vault.check(Some(progress_sender)).await?) } else { None };
-                let tidied = if tidy { Some(vault.tidy().await?) } else { None };
-                if !cached {
-                    // A failure is a part of the status.
-                    let _ = vault.look().await;
-                }
-                Ok::<_, Failure>((damaged, tidied))
-            };
-            counts.insert(vault.id, work.await);
+
+        let vaults: Vec<_> = albums.iter().flat_map(|(_, id)| node.vaults.of(*id)).collect();
+        for vault in &vaults {
+            if !self.all_albums {
+                vault.note_use();
+            }
+            if !self.cached {
+                vault.forget_refusal();
+            }
         }
-        let mut list = VaultList { album, vaults: Vec::new() };
-        for (id, status) in super::statuses(node, id).await? {
-            let (damaged, tidied) = counts.get(&id).cloned().and_then(Result::ok).unwrap_or_default();
-            list.vaults.push(VaultStatus { damaged, tidied, ..status });
+
+        let mut results = BTreeMap::new();
+        for vault in vaults {
+            results.insert((vault.album(), vault.id), self.attend_to(&vault, progress_sender).await);
         }
-        let unrepaired =
-            list.vaults.iter().find(|it| it.damaged > Some(0) && it.lacking_files > 0).map(|it| {
-                let message = format!("the vault {} lacks files that this machine does not have", it.name);
-                Failure::new(
-                    Code::Partial,
-                    message,
-                    "members who have them send them again when they are online",
-                )
-            });
-        match counts.into_values().find_map(Result::err).or(unrepaired) {
+
+        let mut list = VaultList { album: String::new(), vaults: Vec::new() };
+        for (name, album) in albums {
+            for (id, status) in super::statuses(node, album).await? {
+                let counts = results.get(&(album, id)).cloned().and_then(Result::ok);
+                let (damaged, tidied) = counts.unwrap_or_default();
+                let album = self.all_albums.then(|| name.clone());
+                list.vaults.push(VaultStatus { album, damaged, tidied, ..status });
+            }
+            if !self.all_albums {
+                list.album = name;
+            }
+        }
+
+        let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
+        match results.into_values().find_map(Result::err).or(unrepaired) {
             Some(failure) => Err(Failure { reply: Reply::Vaults(list).for_failure(), ..failure }),
             None => Ok(Reply::Vaults(list)),
         }
     }
+}
+
+impl Vaults {
+    /// The albums that are meant, by name.
+    async fn albums(&self, node: &Handle) -> Result<Vec<(String, AlbumId)>> {
+        let label = self.album.clone();
+        let all_albums = self.all_albums;
+
+        let find = move |node: &mut Node| {
+            let named = |album: &Album| (album.name().to_owned(), album.id());
+            if !all_albums {
+                return Ok(vec![named(node.album(label.as_deref())?)]);
+            }
+
+            let is_listed =
+                |album: &&Album| album.has_genesis() && !node::albums::is_hidden(node, &album.id());
+            let mut albums: Vec<_> = node.engine.albums().filter(is_listed).map(named).collect();
+            albums.sort();
+            Ok(albums)
+        };
+        node.with(find).await?
+    }
+
+    async fn attend_to(&self, vault: &Vault, progress_sender: &ProgressSender) -> Result<Counts> {
+        let mut damaged = Ok(None);
+        if self.check {
+            damaged = patiently(|| vault.check(Some(progress_sender))).await.map(Some);
+        }
+
+        // A full vault fails its check, and tidying is what helps it.
+        let mut tidied = None;
+        if self.tidy && damaged.as_ref().err().is_none_or(|failure| failure.code == Code::DiskFull) {
+            tidied = Some(patiently(|| vault.tidy()).await?);
+        }
+
+        if !self.cached {
+            // A failure is a part of the status.
+            let _ = vault.look().await;
+        }
+        Ok((damaged?, tidied))
+    }
+}
+
+/// What a check has left wrong with a vault.
+fn unrepaired(vault: &VaultStatus) -> Option<Failure> {
+    let name = match &vault.album {
+        Some(album) => format!("{} of {album}", vault.name),
+        None => vault.name.clone(),
+    };
+    let hint = "members who have them send them again when they are online";
+
+    if vault.lost_files > 0 {
+        let message = format!("the vault {name} has lost {}", lost_text(vault));
+        let hint = format!(
+            "{hint}; or add the files again, or restore the vault's files at the provider and check again"
+        );
+        return Some(Failure::new(Code::Partial, message, hint));
+    }
+    if let Some(error) = vault.error.as_ref().filter(|error| error.code == Code::Damaged) {
+        return Some(Failure::new(Code::Partial, format!("{name}: {}", error.message), error.hint.clone()));
+    }
+
+    let lacks_files = vault.damaged > Some(0) && vault.lacking_files > 0;
+    lacks_files.then(|| {
+        Failure::new(
+            Code::Partial,
+            format!("the vault {name} lacks files that this machine does not have"),
+            hint,
+        )
+    })
+}
+
+/// `2 originals: a.jpg and b.jpg`
+fn lost_text(vault: &VaultStatus) -> String {
+    let count = human::count(vault.lost_files, "original", "originals");
+    let lead = if vault.lost_files > vault.lost_names.len() as u64 { ", among them" } else { ":" };
+
+    format!("{count}{lead} {}", human::list_names(&vault.lost_names, vault.lost_names.len()))
 }
 
 fn details(vault: &VaultStatus) -> Vec<(String, String)> {
@@ -91,6 +177,7 @@ fn details(vault: &VaultStatus) -> Vec<(String, String)> {
     let when = |time: &Option<String>| Some(time.as_deref().map_or("never".to_owned(), date_and_time));
     let lines = [
         ("hint", vault.error.as_ref().map(|it| it.hint.clone())),
+        ("LOST", (vault.lost_files > 0).then(|| lost_text(vault))),
         ("place", vault.place.clone()),
         ("holds", Some(format!("{}, {}", files(vault.files), human::bytes(vault.bytes)))),
         ("lacks", if_any(vault.lacking_files, &format!(", {}", human::bytes(vault.lacking_bytes)))),
@@ -113,8 +200,34 @@ fn details(vault: &VaultStatus) -> Vec<(String, String)> {
     lines.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?))).chain(readers).collect()
 }
 
+impl VaultList {
+    /// One line for each vault.
+    fn page_of_all_albums(&self) -> Page {
+        if self.vaults.is_empty() {
+            return page_with_next("no album has a vault".to_owned(), "/addVault PLACE --all-albums");
+        }
+
+        let row = |vault: &VaultStatus| {
+            let mut state = super::state_line(vault);
+            if let Some(damaged) = vault.damaged.filter(|count| *count > 0) {
+                state += &format!("; {} found damaged", human::count(damaged, "file", "files"));
+            }
+            if let Some(tidied) = vault.tidied.filter(|count| *count > 0) {
+                state += &format!("; {} deleted", human::count(tidied, "file", "files"));
+            }
+
+            let album = shorten(vault.album.as_deref().unwrap_or_default(), IMAGE_NAME_COLUMNS);
+            vec![left(album), right(human::bytes(vault.bytes)), left(state)]
+        };
+        lay_out_rows("", &self.vaults.iter().map(row).collect::<Vec<_>>()).into()
+    }
+}
+
 impl Show for VaultList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        if self.album.is_empty() {
+            return self.page_of_all_albums();
+        }
         if self.vaults.is_empty() {
             return page_with_next(format!("{} has no vault", clean(&self.album)), "/addVault PLACE");
         }

@@ -1,10 +1,14 @@
 //! The commands about vaults, and what they share: how a place is typed, and how a vault's state reads.
 
+pub(crate) mod add_library;
 pub(crate) mod add_vault;
 pub(crate) mod arriving;
 pub(crate) mod invite_link;
 pub(crate) mod list_vaults;
+pub(crate) mod reading_first;
+pub(crate) mod recovering;
 pub(crate) mod remove_vault;
+mod second_place;
 pub(crate) mod trust_vault;
 pub(crate) mod waiting;
 
@@ -12,7 +16,7 @@ use std::io::Read;
 use std::sync::Arc;
 
 use crdt::id::VaultId;
-use node::vaults::{Place, Vault, VaultState, VaultStatus};
+use node::vaults::{Library, Place, Vault, VaultState, VaultStatus};
 use remote::{Address, Credentials};
 
 use crate::prelude::*;
@@ -70,7 +74,7 @@ impl PlaceFlags {
 }
 
 pub(crate) async fn statuses(node: &Handle, album: AlbumId) -> Result<Vec<(VaultId, VaultStatus)>> {
-    node.vaults.loaded().await?;
+    node.vaults.loaded_for(album).await?;
     let read = move |node: &mut Node| {
         node.engine.album(&album).map(|album| node.handle.vaults.statuses(&node.engine, album))
     };
@@ -85,7 +89,26 @@ struct NamedVault {
     used: Result<Arc<Vault>>,
 }
 
+/// The place for all albums that has this address or this name.
+fn library_named(node: &Handle, name: &str) -> Result<Library> {
+    let libraries = node.vaults.libraries();
+    let normal_name = crdt::name::album_name(name).unwrap_or(name.to_owned());
+
+    let by_address = libraries.iter().find(|library| library.place.address.to_string() == name);
+    if let Some(library) = by_address.or(libraries.iter().find(|library| library.name == normal_name)) {
+        return Ok(library.clone());
+    }
+
+    let names: Vec<String> = libraries.into_iter().map(|library| library.name).collect();
+    let hint = did_you_mean(name, &names, "/vaults --all-albums lists the vaults");
+    Err(Failure::new(Code::NotFound, format!("no vault {name:?} was added with --all-albums"), hint))
+}
+
 impl NamedVault {
+    fn in_use(vault: Arc<Vault>) -> Self {
+        NamedVault { album: vault.album(), id: vault.id, used: Ok(vault) }
+    }
+
     async fn find(node: &Handle, album: Option<String>, name: &str) -> Result<Self> {
         let album = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
         let (all, normal) =

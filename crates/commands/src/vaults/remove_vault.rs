@@ -3,77 +3,190 @@
 use node::vaults::{Choices, choose};
 
 use super::NamedVault;
+use super::add_library::vaults_in;
 use super::add_vault::facts_of;
 use crate::prelude::*;
 
 /// Stop using a vault
 ///
 /// If you are a curator, it ends for all members; otherwise for this machine. Its files stay, and /addVault takes it up again.
-/// --delete is refused while the vault has an original that this machine has not.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+/// --delete asks whether you are sure. It is refused while the vault has an original that this machine has not, or a log file
+/// that this machine cannot read.
+#[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype remove-vault attic --delete
+  calotype remove-vault stick --all-albums
   /removeVault attic")]
-pub struct RemoveVault {
-    #[arg(skip)]
-    pub album: Option<String>,
+pub struct Arguments {
     /// Its name, as /vaults shows it
     pub name: String,
     /// Also delete its files
     #[arg(long)]
     pub delete: bool,
+    /// For all albums, if it was added with --all-albums
+    #[arg(long)]
+    pub all_albums: bool,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let Self { name, delete, all_albums } = self;
+        let scope = if all_albums { "all albums" } else { "this album" };
+        let text = format!(
+            "This deletes the files of the vault {} for {scope}. That cannot be undone.",
+            clean(&name)
+        );
+
+        let request = RemoveVault { album: context.album(), name, delete, all_albums }.into();
+        if delete && !context.flags.yes && context.can_ask() {
+            return Ok(DoorTask::Confirm { text, request });
+        }
+        Ok(DoorTask::Ask(request))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RemoveVault {
+    pub album: Option<String>,
+    pub name: String,
+    pub delete: bool,
+    #[serde(default)]
+    pub all_albums: bool,
+}
+
+/// What has come of removing one album's vault.
+struct Removal {
+    is_for_all_members: bool,
+    /// Whether the other members could not be told through the vault itself.
+    is_untold: bool,
+    /// The number of originals that it has, and this machine has not.
+    absent_originals: u64,
 }
 
 impl Command for RemoveVault {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let Self { album, name, delete } = self;
-        let NamedVault { album, id, used } = NamedVault::find(node, album, &name).await?;
-        // No original may be freed on the vault's word from the count below until it is off.
+        let Self { album, name, delete, all_albums } = self;
+        let library = if all_albums { Some(super::library_named(node, &name)?) } else { None };
+        let name = library.as_ref().map_or(name, |library| library.name.clone());
+        let vaults = match &library {
+            Some(library) => vaults_in(node, library).into_iter().map(NamedVault::in_use).collect(),
+            None => vec![NamedVault::find(node, album, &name).await?],
+        };
+
+        // No original may be freed on a vault's word from the checks below until it is off.
         let _paused = node::vaults::pause_freeing(node).await?;
+
+        // All are checked before the first is touched.
         if delete {
-            used.clone()?.look().await?;
+            for vault in &vaults {
+                require_deletable(node, vault, all_albums).await?;
+            }
         }
-        let vault = used.clone().ok();
-        let remove = move |node: &mut Node| {
-            let here = album_here(node, album)?;
-            let (mut facts, absent) =
-                (facts_of(here, id), vault.map_or(0, |it| it.originals_not_here(&node.engine).len()));
-            let absent = (absent > 0).then(|| {
-                format!(
-                    "it has {} that this machine has not",
-                    human::count(absent as u64, "original", "originals")
-                )
-            });
-            match rights::require_role_even_if_deleted(node, here, Role::Curator) {
-                Err(failure) if delete && !facts.is_empty() => return Err(failure),
-                Err(_) => facts.clear(),
-                Ok(()) => {}
+
+        let mut removals = Vec::new();
+        for vault in vaults {
+            removals.push(remove(node, vault, delete).await?);
+        }
+        if let Some(library) = library {
+            library.forget(node).await?;
+            if delete {
+                library.delete_marker().await?;
             }
-            if let Some(absent) = absent.as_ref().filter(|_| delete) {
-                let hint = "/storage keep all and /sync fetch them; /restore or /purge those in the trash";
-                return Err(Failure::new(Code::Denied, format!("the vault is not deleted: {absent}"), hint));
-            }
-            Ok((absent, edit(node, album, Vec::new(), facts)?))
+        }
+
+        let who = match &removals[..] {
+            _ if all_albums => "no album uses",
+            [Removal { is_for_all_members: true, .. }] => "the album no longer uses",
+            _ => "this machine no longer uses",
         };
-        let (absent, durable) = node.with(remove).await??;
-        let is_for_all = durable.is_some();
-        wait_until_stored(durable).await?;
-        // After a removal for all the place is remembered, so that /undo brings the vault back.
-        choose(node, (album, id), |it: &mut Choices| {
-            (it.is_off, it.outlives_fact, it.trusted) = (!is_for_all, false, None)
-        })
-        .await?;
-        let files = match used {
-            Ok(vault) if delete => vault.erase().await.map(|()| "its files are deleted")?,
-            Ok(vault) if is_for_all && vault.write_changes().await.is_err() => {
-                "its files stay, and members who meet only there are not told"
-            }
-            _ => "its files stay",
+        let files = if delete {
+            "its files are deleted"
+        } else if removals.iter().any(|removal| removal.is_untold) {
+            "its files stay, and members who meet only there are not told"
+        } else {
+            "its files stay"
         };
-        let (who, absent) =
-            (if is_for_all { "the album" } else { "this machine" }, absent.map(|it| format!("; {it}")));
-        reply_done(format!("{who} no longer uses the vault {name}; {files}{}", absent.unwrap_or_default()))
+        let absent = match removals.iter().map(|removal| removal.absent_originals).sum() {
+            0 => String::new(),
+            count => {
+                format!("; it has {} that this machine has not", human::count(count, "original", "originals"))
+            }
+        };
+        reply_done(format!("{who} the vault {name}; {files}{absent}"))
     }
+}
+
+/// With `names_album` a failure says which album it is about.
+async fn require_deletable(node: &Handle, vault: &NamedVault, names_album: bool) -> Result<()> {
+    let NamedVault { album, id, .. } = *vault;
+    let check_role = move |node: &mut Node| {
+        let here = album_here(node, album)?;
+        if !facts_of(here, id).is_empty() {
+            rights::require_role_even_if_deleted(node, here, Role::Curator)?;
+        }
+        Ok::<_, Failure>(())
+    };
+    let mut result = node.with(check_role).await?;
+    if result.is_ok() {
+        result = vault.used.clone()?.require_nothing_only_there().await;
+    }
+
+    match result {
+        Err(failure) if names_album => {
+            let name =
+                node.with(move |node| album_here(node, album).map(|album| album.name().to_owned())).await??;
+            Err(Failure { message: format!("{name}: {}", failure.message), ..failure })
+        }
+        other => other,
+    }
+}
+
+async fn remove(node: &Handle, vault: NamedVault, delete: bool) -> Result<Removal> {
+    let NamedVault { album, id, used } = vault;
+    let used = used.ok();
+
+    let originals = match &used {
+        Some(vault) => vault.originals_in_it().await?,
+        None => Vec::new(),
+    };
+    let remove_facts = move |node: &mut Node| {
+        let here = album_here(node, album)?;
+        let is_curator = rights::require_role_even_if_deleted(node, here, Role::Curator).is_ok();
+        let facts = if is_curator { facts_of(here, id) } else { Vec::new() };
+
+        // Another member may have sent a photo since the check.
+        let absent = originals.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
+        if delete && absent > 0 {
+            let message = "the vault is not deleted: more photos have come meanwhile";
+            return Err(Failure::new(Code::Denied, message, "/sync fetches them"));
+        }
+        Ok((absent, edit(node, album, Vec::new(), facts)?))
+    };
+    let (absent_originals, durable) = node.with(remove_facts).await??;
+    let is_for_all_members = durable.is_some();
+    wait_until_stored(durable).await?;
+
+    // A library would give the album a vault again at once.
+    if let Some(library) = used.as_ref().and_then(|vault| vault.library()) {
+        choose(node, (album, library.vault_of(album)), |choices| choices.is_off = true).await?;
+    }
+
+    // After a removal for all the place is remembered, so that /undo brings the vault back.
+    let is_in_library = used.as_ref().is_some_and(|vault| vault.library().is_some());
+    let switch_off = |choices: &mut Choices| {
+        choices.is_off = !is_for_all_members || is_in_library;
+        choices.outlives_fact = false;
+        choices.trusted = None;
+    };
+    choose(node, (album, id), switch_off).await?;
+
+    let mut is_untold = false;
+    match used {
+        Some(vault) if delete => vault.erase().await?,
+        Some(vault) if is_for_all_members => is_untold = vault.write_changes().await.is_err(),
+        _ => {}
+    }
+    Ok(Removal { is_for_all_members, is_untold, absent_originals })
 }

@@ -1,7 +1,7 @@
 //! Waits until an album's vaults have all of this machine, and this machine all of theirs.
 
 use messages::Progress;
-use node::vaults::{VaultState, VaultStatus};
+use node::vaults::{VaultState, VaultStatus, patiently};
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
@@ -28,7 +28,8 @@ pub(crate) fn is_busy(vault: &VaultStatus) -> bool {
     matches!(vault.state, VaultState::Unread | VaultState::Sending | VaultState::Fetching)
 }
 
-/// Returns how the vaults stand then.
+/// Exchanges with an album's vaults, and with those of other albums that need it. Returns how the album's own stand then, and
+/// the others that are still busy.
 pub(crate) async fn exchange(
     node: &Handle,
     album: AlbumId,
@@ -36,38 +37,103 @@ pub(crate) async fn exchange(
     progress_sender: &ProgressSender,
 ) -> Result<Vec<VaultStatus>> {
     node::vaults::refresh(node).await?;
+
+    let mut albums = BTreeSet::from([album]);
+    for vault in node.vaults.all() {
+        // After a command only its own changes are waited for. It may have changed two albums.
+        let is_needed = match until {
+            Until::Sent => vault.has_had_changes().await,
+            Until::Time(_) | Until::Fetched => {
+                vault.is_behind().await.map(|is_behind| is_behind || vault.is_listing_due())
+            }
+        };
+        // It fails if the album was quit meanwhile.
+        if is_needed.unwrap_or(false) {
+            albums.insert(vault.album());
+        }
+    }
+
+    let mut all = exchange_all(node, albums, until, progress_sender).await?;
+    let mut vaults = all.remove(&album).unwrap_or_default();
+    for (other_album, statuses) in all {
+        let unsent =
+            statuses.into_iter().filter(|vault| is_busy(vault) && vault.state != VaultState::Fetching);
+        for vault in unsent {
+            let album =
+                node.with(move |node| node.engine.album(&other_album).map(|album| album.name().to_owned()));
+            let album = album.await?.unwrap_or_default();
+            vaults.push(VaultStatus {
+                name: format!("{} of {album}", vault.name),
+                album: Some(album),
+                ..vault
+            });
+        }
+    }
+    Ok(vaults)
+}
+
+/// Exchanges with the vaults of these albums. Returns how they stand then.
+pub(crate) async fn exchange_all(
+    node: &Handle,
+    albums: BTreeSet<AlbumId>,
+    until: Until,
+    progress_sender: &ProgressSender,
+) -> Result<BTreeMap<AlbumId, Vec<VaultStatus>>> {
+    node::vaults::refresh(node).await?;
+    let vaults: Vec<_> = albums.iter().flat_map(|album| node.vaults.of(*album)).collect();
+
+    // Before the first exchange begins, so that a login is tried once and not for each album.
+    vaults.iter().for_each(|vault| vault.forget_refusal());
+
     // As tasks, so that a pack goes on when the time is up.
-    let tasks: BTreeMap<_, _> = node
-        .vaults
-        .of(album)
-        .into_iter()
-        .map(|it| (it.id, tokio::spawn(async move { it.exchange().await })))
-        .collect();
+    let mut tasks = BTreeMap::new();
+    for vault in vaults {
+        let key = (vault.album(), vault.id);
+        let exchange = async move {
+            // The wait after a change is not one that the person has asked for, so it does not sit out a server's pause.
+            if until == Until::Sent { vault.exchange().await } else { patiently(|| vault.exchange()).await }
+        };
+        tasks.insert(key, tokio::spawn(exchange));
+    }
+
     let (mut most_bytes, mut most_files) = (0, 0);
     loop {
         let began = Instant::now();
         let running: BTreeSet<_> =
-            tasks.iter().filter(|(_, task)| !task.is_finished()).map(|(id, _)| *id).collect();
-        let mut vaults = Vec::new();
-        for (id, mut vault) in super::statuses(node, album).await? {
-            let may_change =
-                is_settled(&vault) || (vault.state == VaultState::Failed && until != Until::Sent);
-            if running.contains(&id) && (may_change || vault.state == VaultState::Fetching) {
-                vault.state = VaultState::Unread;
+            tasks.iter().filter(|(_, task)| !task.is_finished()).map(|(key, _)| *key).collect();
+
+        let mut all = BTreeMap::<AlbumId, Vec<VaultStatus>>::new();
+        for album in albums.iter().copied() {
+            let of_album = all.entry(album).or_default();
+            for (id, mut vault) in super::statuses(node, album).await? {
+                let may_change =
+                    is_settled(&vault) || (vault.state == VaultState::Failed && until != Until::Sent);
+                if running.contains(&(album, id)) && (may_change || vault.state == VaultState::Fetching) {
+                    vault.state = VaultState::Unread;
+                }
+                of_album.push(vault);
             }
-            vaults.push(vault);
         }
-        let is_sent = vaults.iter().all(|it| !is_busy(it) || it.state == VaultState::Fetching);
+
+        let vaults = || all.values().flatten();
+        let is_sent = vaults().all(|it| !is_busy(it) || it.state == VaultState::Fetching);
         let is_done = match until {
             Until::Sent => is_sent,
-            Until::Time(deadline) => began >= deadline || !vaults.iter().any(is_busy),
-            Until::Fetched => is_sent && node.read(move |node| node.engine.obtainable(&album) == 0).await?,
+            Until::Time(deadline) => began >= deadline || !vaults().any(is_busy),
+            Until::Fetched => {
+                let albums = albums.clone();
+                let has_all_come =
+                    move |node: &Node| albums.iter().all(|album| node.engine.obtainable(album) == 0);
+                is_sent && node.read(has_all_come).await?
+            }
         };
         if is_done || progress_sender.is_closed() {
-            return Ok(vaults);
+            return Ok(all);
         }
-        let bytes: u64 = vaults.iter().filter(|it| is_busy(it)).map(|it| it.to_send_bytes).sum();
-        let files = vaults.iter().map(|it| it.to_fetch_files).max().unwrap_or(0);
+
+        let bytes: u64 = vaults().filter(|it| is_busy(it)).map(|it| it.to_send_bytes).sum();
+        let to_fetch = |of_album: &Vec<VaultStatus>| of_album.iter().map(|vault| vault.to_fetch_files).max();
+        let files: u64 = all.values().filter_map(to_fetch).sum();
         (most_bytes, most_files) = (bytes.max(most_bytes), files.max(most_files));
         let _ = progress_sender.try_send(match (bytes, files) {
             (0, 0) => Progress::new("reading the vault", 0, 0, "nothing"),

@@ -47,6 +47,6 @@ pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()>
 
 async fn use_vault(peer: &Peer, address: &Address) -> Result<()> {
     let place = Place { address: address.clone(), credentials: Credentials::default(), is_chosen: true };
-    peer.ask(AddVault { album: None, place, name: Some("stick".into()), previews_only: false }).await?;
+    peer.ask(AddVault::new(place, Some("stick".into()))).await?;
     peer.ask(Sync { album: None, timeout_ms: SYNC_TIMEOUT_MS, one_copy: false, quiet: false }).await.map(drop)
 }

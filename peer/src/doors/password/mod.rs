@@ -113,6 +113,16 @@ fn read_password(from: &PasswordSource, question: &str, is_new: bool) -> Result<
     Ok(if is_new { normalize(password, from)? } else { password })
 }
 
+/// Reads the password of this machine's account. On a terminal it first shows `why` that is needed.
+pub(super) fn read_own_password(from: &PasswordSource, why: &str) -> Result<Secret, NoPassword> {
+    if *from == PasswordSource::Terminal {
+        print_line(why);
+    }
+
+    let is_new = false;
+    read_password(from, "Your password: ", is_new)
+}
+
 fn ask_name() -> Result<String, NoPassword> {
     loop {
         let name = ask_line("Your name here, as others will see it: ", Echo::On)?;

@@ -69,6 +69,8 @@ impl Prompt<'_> {
             &task,
             DoorTask::Ask(Request::Purge(_) | Request::Index(_) | Request::IndexFaces(_))
                 | DoorTask::CutOff { .. }
+                | DoorTask::Confirm { .. }
+                | DoorTask::AddVault { .. }
         );
         if asks || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui)) {
             self.news.use_terminal(TerminalUse::Exclusive);

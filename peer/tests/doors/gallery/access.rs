@@ -112,6 +112,9 @@ phone   vaults {"tidy":true}
 phone   publish {"place":"/no/such/folder"}
 phone   published
 phone   add-vault {"place":"/no/such/folder"}
+desktop add-vault {"place":"/no/such/folder","password":"a guess"}
+phone   add-library {"place":"/no/such/folder"}
+desktop add-library {"place":"/no/such/folder","password":"a guess"}
 phone   remove-vault {"name":"stick"}
 phone   trust-vault {"name":"stick","trusted":true}
 phone   invite-link {"role":"viewer"}

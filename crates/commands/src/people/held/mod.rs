@@ -5,12 +5,14 @@
 //! hides the entry from the list. `held/page.rs` shows the reply as text.
 
 mod page;
+mod revoked_owner;
 
 use clap::Subcommand;
 use crdt::HeldCommand;
 use crdt::id::HeaderHash;
 use store::Write;
 
+use self::revoked_owner::OwnPhotos;
 use crate::history::history_reader::HistoryReader;
 use crate::prelude::*;
 
@@ -20,7 +22,8 @@ const DROPPED_SPACE: &str = "held-dropped";
 /// List changes that are on hold, as their authors had no right to make them
 ///
 /// This happens if somebody goes on adding while they are being removed, or given a lower role. Such changes are kept
-/// and not shown. A curator or the owner may accept them: then they count for everybody. Whoever does not want to see
+/// and not shown. A curator or the owner may accept them: then they count for everybody. Of a revoked device of the owner,
+/// only photos can be accepted. Whoever does not want to see
 /// them in this list drops them: that changes nothing for others, and accepting them still works.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -157,6 +160,8 @@ impl Held {
         let album = node.album(self.album.as_deref())?;
         let dropped = read_dropped(node, &album.id());
         let mut held = album.held();
+        let own_photos = OwnPhotos::among(album, &held);
+        held.retain(|command| !own_photos.is_brought_in(command));
         let count_before = held.len();
         held.retain(|command| self.all || !dropped.contains(&command.id));
         let list = HeldList {
@@ -175,18 +180,23 @@ impl Held {
         let may_accept =
             |command: &&HeldCommand| command.accept.is_some_and(|needed_role| needed_role <= own_role);
         let acceptable: Vec<&HeldCommand> = chosen.iter().filter(may_accept).collect();
-        if acceptable.is_empty() {
+        let mut facts = album.accepts(acceptable, clock_ms());
+        if own_role == Role::Owner {
+            facts.extend(OwnPhotos::among(album, &chosen).into_facts());
+        }
+        if facts.is_empty() {
             return Err(why_not_acceptable(node, album, &chosen, own_role));
         }
-        let (facts, no_removes) = (album.accepts(acceptable, clock_ms()), Vec::new());
+        let no_removes = Vec::new();
         let durable = edit(node, id, facts, no_removes)?;
         let album = album_here(node, id)?;
         // The commands that have an effect now. The others are still on hold.
         let freed: BTreeSet<HeaderHash> = album.freed(&chosen).into_iter().collect();
+        let own_photos = OwnPhotos::among(album, &chosen);
         let mut held = self.build_reply(node, album, &chosen, &read_dropped(node, &id));
         // `find_commands` has grouped them by member too, so both lists have the same order.
         for (entry, command) in held.held.iter_mut().zip(&chosen) {
-            if freed.contains(&command.id) {
+            if freed.contains(&command.id) || own_photos.is_brought_in(command) {
                 entry.state = "accepted".into();
                 node.delete(DROPPED_SPACE, &dropped_key(&id, &command.id));
             }
@@ -246,7 +256,9 @@ impl Held {
         dropped: &BTreeSet<HeaderHash>,
     ) -> HeldList {
         let mut reader = HistoryReader::new(node, album);
+        let own_photos = OwnPhotos::among(album, held);
         let entry = |command: &HeldCommand| {
+            let accept = command.accept.or(own_photos.can_bring_in(command).then_some(Role::Owner));
             let state = if dropped.contains(&command.id) { "dropped" } else { "held" };
             HeldEntry {
                 id: command.id.hex(),
@@ -255,7 +267,7 @@ impl Held {
                 device: command.device.hex(),
                 at: command.at.map(rfc3339),
                 why: reader.reason(&command.user, command.reason),
-                accept: command.accept.map(|role| role.to_string()),
+                accept: accept.map(|role| role.to_string()),
                 state: state.into(),
                 images: command.sums.images,
                 ratings: command.sums.ratings,

@@ -20,6 +20,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let names = || vec!["sunset.jpg".to_owned(), HOSTILE_TEXT.to_owned()];
     let question = QuitQuestion {
+        only_in_vaults: vec![HOSTILE_TEXT.into()],
         album: album(),
         album_id: album_id(),
         here: true,
@@ -30,6 +31,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         unsent: vec!["moon.jpg".into()],
     };
     let quit = QuitReport {
+        only_in_vaults: Vec::new(),
         album: album(),
         album_id: album_id(),
         bytes: 4_100_000,

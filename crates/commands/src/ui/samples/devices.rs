@@ -19,6 +19,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let recovered = |albums: &[&str]| {
         Reply::Recovered(RecoveredAccount {
+            vault: None,
             user: "alice".into(),
             user_id: HASH.into(),
             device: OTHER_HASH.into(),
@@ -73,6 +74,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let escrow = |escrow| Reply::Escrow(EscrowState { user: "alice".into(), escrow });
     let revoked = |label: Option<&str>, albums: &[&str], announced| {
         Reply::Revoked(RevokedDevice {
+            unread_vaults: vec!["stick".into()],
             label: label.map(str::to_owned),
             device: OTHER_HASH.into(),
             albums: albums.iter().map(|name| (*name).to_owned()).collect(),

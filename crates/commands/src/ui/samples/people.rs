@@ -7,6 +7,7 @@ use crate::api::{
 
 fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
     Reply::Membership(Membership {
+        unread_vaults: Vec::new(),
         vaults: Vec::new(),
         album: "trip".into(),
         user: user.into(),
@@ -78,6 +79,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "last copies",
             Reply::LastCopies(LastCopyList {
+                unread_vaults: vec!["stick".into()],
                 holder: "bob".into(),
                 last_copies: ["a.jpg", "b.jpg", "c.jpg"].map(str::to_owned).to_vec(),
                 in_trash: vec!["c.jpg".into()],

@@ -47,6 +47,27 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         vault: HOSTILE_TEXT.into(),
         needs_place: true,
     };
+    let library = AddedLibrary {
+        name: HOSTILE_TEXT.into(),
+        kind: "s3".into(),
+        place: HOSTILE_TEXT.into(),
+        created: false,
+        previews_only: false,
+        albums: 30,
+        bytes: 120_000_000_000,
+        new_secret: true,
+        told_albums: vec![HOSTILE_TEXT.into()],
+        moved_from: None,
+        closed: 2,
+    };
+    let with_loss = VaultStatus {
+        album: Some(HOSTILE_TEXT.into()),
+        state: VaultState::Ok,
+        lost_files: 1,
+        lost_names: vec![HOSTILE_TEXT.into()],
+        damaged: Some(1),
+        ..bucket.clone()
+    };
     vec![
         (
             "vault added",
@@ -55,8 +76,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 vault: Box::new(bucket.clone()),
                 created: true,
                 shared: true,
+                moved_from: Some(HOSTILE_TEXT.into()),
             }),
         ),
+        ("vault added for all albums", Reply::LibraryAdded(library)),
+        ("vaults of all albums", Reply::Vaults(VaultList { album: String::new(), vaults: vec![with_loss] })),
         ("vaults", Reply::Vaults(VaultList { album: "trip".into(), vaults: vec![bucket, unused, failed] })),
         ("invitation link", Reply::InviteLink(link)),
     ]

@@ -335,9 +335,17 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
         // Vaults.
         "vaults" => Vaults {
             album: page.album()?,
+            all_albums: page.get("all_albums")?,
             check: page.get("check")?,
             tidy: page.get("tidy")?,
             cached: page.get("cached")?,
+        }
+        .into(),
+        "add-library" => AddLibrary {
+            place: page.vault_place()?,
+            name: page.get("name")?,
+            previews_only: page.get("previews_only")?,
+            password: page.get("password")?,
         }
         .into(),
         "add-vault" => AddVault {
@@ -345,11 +353,18 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             place: page.vault_place()?,
             name: page.get("name")?,
             previews_only: page.get("previews_only")?,
+            with_originals: page.get("with_originals")?,
+            share: page.get("share")?,
+            password: page.get("password")?,
         }
         .into(),
-        "remove-vault" => {
-            RemoveVault { album: page.album()?, name: page.get("name")?, delete: page.get("delete")? }.into()
+        "remove-vault" => RemoveVault {
+            album: page.album()?,
+            name: page.get("name")?,
+            delete: page.get("delete")?,
+            all_albums: page.get("all_albums")?,
         }
+        .into(),
         "trust-vault" => {
             TrustVault { album: page.album()?, name: page.get("name")?, trusted: page.get("trusted")? }.into()
         }

@@ -1,0 +1,200 @@
+//! One place for all albums: `add-vault --all-albums`, and one `recover` for everything there.
+
+use std::io::{BufRead as _, BufReader};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::json;
+
+use super::vaults::{assert_fails, begin, files_in};
+use crate::world::{Home, World};
+
+pub(super) fn recover_from(place: &str) -> [&str; 8] {
+    ["recover", "alice", "--vault", place, "--words-file", "words", "--password-file", "pw"]
+}
+
+pub(super) fn assert_has(world: &World, home: &Home<'_>, album: &str, name: &str) {
+    let saved = world.path("saved.bmp");
+    home.ok(&["save", name, "saved.bmp", "--album", album]);
+
+    assert!(std::fs::read(&saved).unwrap() == std::fs::read(world.path(name)).unwrap(), "{name} of {album}");
+    std::fs::remove_file(saved).unwrap();
+}
+
+fn add_album(home: &Home<'_>, album: &str, photo: &str) {
+    home.ok(&["create-album", album]);
+    home.ok(&["add-image", photo, "--album", album]);
+}
+
+fn packs_in(folder: &Path) -> Vec<std::path::PathBuf> {
+    let mut files = files_in(folder);
+    files.retain(|path| path.components().any(|part| part.as_os_str() == "packs"));
+    files.sort();
+    files
+}
+
+#[test]
+fn earlier_later_and_single_albums_come_back_by_one_command() {
+    let world = World::new();
+    let alice = begin(&world);
+    let stick = world.path("stick");
+    std::fs::create_dir_all(stick.join("old")).unwrap();
+
+    alice.ok(&["add-image", "photo1.bmp"]);
+    alice.ok(&["add-vault", "stick/old/holidays"]);
+    let packs_of_holidays = packs_in(&stick);
+    add_album(&alice, "private", "photo2.bmp");
+    add_album(&alice, "gone", "photo4.bmp");
+
+    let added = alice.json(&["add-vault", "stick", "--all-albums"]);
+    assert_eq!(added["albums"], 3);
+    assert_eq!(packs_in(&stick.join("old")), packs_of_holidays);
+    assert_eq!(std::fs::read_dir(&stick).unwrap().count(), 4, "the marker, old, and two new folders");
+    assert_fails(&alice, &["add-vault", "stick"], "--all-albums");
+    alice.ok(&["delete-album", "gone", "--yes"]);
+
+    // An album that is made while the stick is away.
+    std::fs::rename(&stick, world.path("drawer")).unwrap();
+    add_album(&alice, "later", "photo3.bmp");
+    assert!(!stick.exists());
+    std::fs::rename(world.path("drawer"), &stick).unwrap();
+    alice.ok(&["sync", "--album", "holidays"]);
+
+    let new = world.home("new");
+    let mut misspelt = recover_from("stick");
+    misspelt[1] = "alcie";
+    assert_fails(&new, &misspelt, "the words of \"alice\"");
+
+    let recovered = new.json(&recover_from("stick"));
+    assert_eq!(recovered["albums"], json!(["holidays", "later", "private"]));
+    assert_eq!(recovered["vault"]["photos"], 3);
+    for (album, photo) in [("holidays", "photo1.bmp"), ("private", "photo2.bmp"), ("later", "photo3.bmp")] {
+        assert_has(&world, &new, album, photo);
+    }
+
+    // The new computer goes on protecting all albums. A second recovery sets the password that it is given.
+    add_album(&new, "newest", "photo4.bmp");
+    std::fs::write(world.path("other"), "another password\n").unwrap();
+    let mut again = recover_from("stick");
+    again[7] = "other";
+    assert_eq!(alice.json(&again)["albums"].as_array().unwrap().len(), 4);
+    alice.ok(&["recovery-words", "--password-file", "other"]);
+    assert_has(&world, &alice, "newest", "photo4.bmp");
+}
+
+#[test]
+fn a_place_is_left_by_one_album_or_by_all_and_a_copy_of_it_is_a_second_place() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&["add-image", "photo1.bmp"]);
+    add_album(&alice, "private", "photo2.bmp");
+    alice.ok(&["add-vault", "stick", "--all-albums", "--name", "stick"]);
+    let count_vaults = || alice.json(&["vaults", "--all-albums"])["vaults"].as_array().unwrap().len();
+
+    alice.ok(&["remove-vault", "stick", "--album", "private", "--delete"]);
+    alice.ok(&["sync"]);
+    assert_eq!(count_vaults(), 1);
+    alice.ok(&["add-vault", "stick", "--all-albums"]);
+    assert_eq!(count_vaults(), 2);
+
+    crate::world::copy(&world.path("stick"), &world.path("second"));
+    let packs = packs_in(&world.path("second"));
+    alice.ok(&["add-vault", "second", "--all-albums"]);
+    assert_eq!(packs_in(&world.path("second")), packs, "nothing is sent twice");
+    assert_eq!(count_vaults(), 4);
+
+    alice.ok(&["add-image", "photo3.bmp", "--album", "holidays"]);
+    alice.ok(&["vaults", "--all-albums", "--check"]);
+    let new = world.home("new");
+    new.ok(&recover_from("stick"));
+    assert_has(&world, &new, "holidays", "photo3.bmp");
+    assert_has(&world, &new, "private", "photo2.bmp");
+
+    alice.ok(&["remove-vault", "stick", "--all-albums", "--delete"]);
+    assert_eq!(files_in(&world.path("stick")), Vec::<std::path::PathBuf>::new());
+    assert_eq!(count_vaults(), 2);
+}
+
+/// A WebDAV server that takes any login.
+struct Share {
+    server: Child,
+    address: String,
+}
+
+impl Share {
+    fn start(folder: &Path) -> Option<Share> {
+        std::fs::create_dir(folder).unwrap();
+        let mut command = Command::new("rclone");
+        command.args(["serve", "webdav", "--addr=127.0.0.1:0", "--dir-cache-time=0"]).arg(folder);
+        let Ok(mut server) = command.stderr(Stdio::piped()).spawn() else {
+            crate::skip::skip("there is no rclone");
+            return None;
+        };
+
+        let mut lines = BufReader::new(server.stderr.take().unwrap()).lines().map_while(Result::ok);
+        let port = lines.find_map(|line| {
+            let (_, rest) = line.split_once("http://127.0.0.1:")?;
+            Some(rest.chars().take_while(char::is_ascii_digit).collect::<String>())
+        });
+        std::thread::spawn(move || lines.for_each(drop));
+
+        Some(Share { server, address: format!("http://127.0.0.1:{}/photos", port.unwrap()) })
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        let _ = self.server.kill();
+        let _ = self.server.wait();
+    }
+}
+
+#[test]
+fn members_get_the_secret_only_for_an_album_that_is_shared_and_then_its_successor() {
+    let world = World::new();
+    let Some(share) = Share::start(&world.path("share")) else { return };
+    let alice = begin(&world);
+    let bob = world.home("bob");
+
+    // Bob meets Alice through a stick.
+    alice.ok(&["add-vault", "stick"]);
+    let link = alice.ok(&["invite", "--link"]);
+    bob.ok(&["join", link.trim(), "--user", "bob", "--password-file", "pw", "--vault", "stick"]);
+    alice.ok(&["sync"]);
+    add_album(&alice, "private", "photo2.bmp");
+
+    let bob_knows = |secret: &str| {
+        bob.ok(&["sync"]);
+        let files = files_in(&world.path("bob")).into_iter().filter_map(|path| std::fs::read(path).ok());
+        files.into_iter().any(|bytes| bytes.windows(secret.len()).any(|window| window == secret.as_bytes()))
+    };
+    let use_secret = |secret: &str| {
+        std::fs::write(world.path("login"), format!("alice:{secret}")).unwrap();
+        alice.json(&["add-vault", &share.address, "--all-albums", "--secret-file", "login"])
+    };
+
+    use_secret("first-secret");
+    let own_folder = alice.json(&["vaults", "--album", "holidays"])["vaults"][1]["place"].clone();
+    let added = alice.json(&["add-vault", own_folder.as_str().unwrap(), "--album", "holidays"]);
+    assert_eq!(added["shared"], false);
+    assert!(!bob_knows("first-secret"));
+
+    assert_eq!(use_secret("second-secret")["told_albums"], json!([]));
+    assert!(!bob_knows("second-secret"));
+
+    alice.ok(&["add-vault", &share.address, "--share", "--album", "holidays"]);
+    assert!(bob_knows("second-secret"));
+
+    assert_eq!(use_secret("third-secret")["told_albums"], json!(["holidays"]));
+    assert!(bob_knows("third-secret"));
+
+    // With all of the storage in his hands, he still reads only the album that he is in.
+    let words = bob.json(&["recovery-words", "--password-file", "pw"]);
+    std::fs::write(world.path("words"), words["recovery_words"].as_str().unwrap()).unwrap();
+    let mut as_bob = recover_from("share");
+    as_bob[1] = "bob";
+    let recovered = world.home("new").json(&as_bob);
+    assert_eq!(recovered["albums"], json!(["holidays"]));
+    assert_eq!(recovered["vault"]["unopened"], 1);
+    assert_eq!(recovered["vault"]["libraries"], json!([]), "the place is not his");
+}
