@@ -1,10 +1,42 @@
 // Vaults, and invitations by link.
-import { existsSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 
-import { MARKUP, checkAccessible, expect, newFolder, shot, test } from "./harness/index.js";
+import { Album } from "./harness/albums.js";
+import { MARKUP, PASSWORD, checkAccessible, expect, newFolder, shot, test } from "./harness/index.js";
 import { inWorld } from "./harness/world.js";
+
+/** @typedef {import("@playwright/test").Page} Page */
+/** @typedef {import("./harness/members.js").Member} Member */
+
+/** @type {(within: Page | import("@playwright/test").Locator, name: string) => Promise<void>} */
+const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
+
+/** @type {(page: Page, name: string) => Promise<void>} */
+async function chooseInMenu(page, name) {
+  await page.getByRole("region", { name: "Vaults" }).getByRole("button", { name: "More for" }).click();
+  await page.getByRole("menuitem", { name }).click();
+}
+
+/** @type {(page: Page, folder: string) => Promise<void>} */
+async function addFolderForAllAlbums(page, folder) {
+  await press(page, "Add a vault");
+  await expect(page.getByRole("radio", { name: "All my albums" })).toBeChecked();
+  await page.getByLabel("Full path").fill(folder);
+  await press(page, "Add the vault");
+}
+
+/**
+ * Makes an account and starts its node. A place for all albums would also take those of other tests, so alice cannot have one.
+ * @param {Member} home
+ * @returns {Promise<string>} the recovery words
+ */
+async function register(home) {
+  const { recovery_words: words } = await home.run("register", home.name, "--password-file", inWorld("password"));
+  await home.start();
+  return words;
+}
 
 test("a vault is added, missed, checked and removed", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   consoleErrors.allow(/status of \d+ .*api\/command/);
@@ -37,6 +69,7 @@ test("a vault is added, missed, checked and removed", async ({ page, open, alice
   await expect(dialog.getByRole("alert")).toContainText("full path");
   await dialog.getByLabel("Full path").fill(folder);
   await dialog.getByLabel("Name").fill(MARKUP);
+  await dialog.getByRole("radio", { name: "Only this album" }).check();
   await submit();
   await expect(dialog.getByText("beside your 24 recovery words")).toBeVisible();
   await dialog.getByRole("button", { name: "Done" }).click();
@@ -52,19 +85,132 @@ test("a vault is added, missed, checked and removed", async ({ page, open, alice
   await checkAccessible(page);
   await shot(page, "vaults");
 
-  const choose = async (name) => {
-    await vaults.getByRole("button", { name: "More for" }).click();
-    await page.getByRole("menuitem", { name }).click();
-  };
-  await choose("Count as a copy");
+  await chooseInMenu(page, "Count as a copy");
   await dialog.getByRole("button", { name: "Count it" }).click();
   await expect(page.locator(".toast.error")).toContainText("disk");
-  await choose("Remove");
+  await chooseInMenu(page, "Remove");
   await dialog.getByLabel("Also delete its files").check();
   await dialog.getByRole("button", { name: "Remove" }).click();
+  await press(page, "Delete the files");
   await expect(page.getByText("its files are deleted")).toBeVisible();
   await expect(vaults.getByRole("listitem")).toHaveCount(0);
   expect(existsSync(join(folder, "log")) ? readdirSync(join(folder, "log")) : []).toEqual([]);
+});
+
+test("one place takes all albums, gives them back to a new computer, and names what it has lost", async ({ page, open, newHome, consoleErrors }) => {
+  consoleErrors.allow(/status of \d+ .*api\/command/, /net::ERR_/);
+  const dialog = page.getByRole("dialog");
+  const vaults = page.getByRole("region", { name: "Vaults" });
+  const folder = newFolder();
+  const owner = await newHome();
+  const words = await register(owner);
+
+  const first = await Album.make(owner, { name: "First", photos: 2 });
+  await open(owner, `#/album/${first.id}/storage`);
+  await addFolderForAllAlbums(page, folder);
+  await expect(dialog).toContainText("No other member is told of it.");
+  await shot(page, "library-added");
+  await press(dialog, "Done");
+
+  const later = await Album.make(owner, { name: "Later", photos: [{ name: "beach.jpg", picture: 9 }] });
+  await open(owner, `#/album/${later.id}/storage`);
+  await expect(vaults).toContainText("It is part of your place for all albums. No other member is told of it.");
+  await expect(vaults).toContainText("All is written to the folder.");
+  await chooseInMenu(page, "Check all albums");
+  await expect(page.getByText("Checked 2 vaults: no damage.")).toBeVisible();
+
+  await chooseInMenu(page, "Share with the members");
+  await expect(dialog).toContainText("could delete your other albums there, but cannot read them");
+  await shot(page, "library-share");
+  await press(dialog, "Share the vault");
+  await expect(vaults).toContainText("Shared with this album’s members.");
+  expect((await first.run(owner, "vaults")).vaults.map(({ shared }) => shared)).toEqual([false]);
+
+  // The only computer is lost, and so is the photo of the later album in the vault.
+  const [{ place }] = (await later.run(owner, "vaults")).vaults;
+  await page.goto("about:blank");
+  await owner.stop();
+  rmSync(join(place, "packs"), { recursive: true });
+
+  const successor = await newHome();
+  await open(successor);
+  await press(page, "I have an account");
+  await page.getByRole("button", { name: "Use your recovery words" }).click();
+  await page.getByLabel("Your name").fill("somebody");
+  await page.getByLabel("Your recovery words").fill(words);
+  await page.getByLabel("New password").fill(PASSWORD);
+  await page.getByLabel("Password again").fill(PASSWORD);
+  await page.getByRole("combobox").selectOption("folder");
+  await page.getByLabel("Full path").fill(folder);
+  await press(page, "Go on");
+  await expect(page.getByRole("alert")).toContainText(`These are the words of "${owner.name}"`);
+
+  await page.getByLabel("Your name").fill(owner.name);
+  await press(page, "Go on");
+  await expect(dialog).toContainText("2 albums are back. 2 photos came from the vault.");
+  await expect(dialog).toContainText("The original of 1 photo of Later did not come back: beach.jpg.");
+  await checkAccessible(page);
+  await shot(page, "library-recovered");
+  await press(dialog, "Go on");
+  await expect(page).toHaveURL(/#\/albums$/);
+
+  const loss = "This vault has lost the original of 1 photo: beach.jpg.";
+  await open(successor, `#/album/${later.id}/storage`);
+  await chooseInMenu(page, "Check all albums");
+  await expect(dialog).toContainText(loss);
+  await checkAccessible(page);
+  await shot(page, "library-check");
+  await press(dialog, "Done");
+  await expect(vaults).toContainText(loss);
+  await expect(vaults).not.toContainText("All is");
+  await shot(page, "library-loss");
+
+  await chooseInMenu(page, "Remove");
+  await dialog.getByRole("radio", { name: "All my albums" }).check();
+  await checkAccessible(page);
+  await shot(page, "library-remove");
+  await press(dialog, "Remove");
+  await expect(vaults.getByRole("listitem")).toHaveCount(0);
+  expect((await successor.run("vaults", "--all-albums")).vaults).toEqual([]);
+});
+
+test("a new computer opens a vault by the password, and a vault that is away is named before a computer is shut out @desktop", async ({ page, open, newHome, consoleErrors }) => {
+  consoleErrors.allow(/status of \d+ .*api\/command/);
+  const dialog = page.getByRole("dialog");
+  const folder = newFolder();
+  const away = `${folder}-pulled`;
+  const owner = await newHome();
+  const words = await register(owner);
+  const album = await Album.make(owner, { photos: 1 });
+  await owner.run("add-vault", folder, "--all-albums", "--name", "stick");
+  await album.run(owner, "sync");
+
+  // The second computer comes while the stick is away, so nothing in the vault is written for it.
+  renameSync(folder, away);
+  const wordsFile = join(newFolder(), "words");
+  writeFileSync(wordsFile, words);
+  const second = await newHome();
+  await second.run("recover", owner.name, "--words-file", wordsFile, "--password-file", inWorld("password"));
+  await album.run(second, "sync");
+  await owner.stop();
+  renameSync(away, folder);
+
+  await open(second, `#/album/${album.id}/storage`);
+  await addFolderForAllAlbums(page, folder);
+  await expect(dialog).toContainText("This computer cannot open");
+  await shot(page, "library-password");
+  await dialog.getByLabel("Password").fill(PASSWORD);
+  await press(dialog, "Open the vault");
+  await expect(dialog).toContainText("protects all your albums");
+  await expect(dialog).not.toContainText("cannot open");
+  await press(dialog, "Done");
+
+  renameSync(folder, away);
+  await open(second, "#/account");
+  await press(page, "Shut out");
+  await expect(dialog).toContainText(/The vault \S+ could not be read/);
+  await expect(dialog.getByRole("button", { name: "Shut out anyway" })).toBeVisible();
+  await shot(page, "library-unread");
 });
 
 test("a link shows the album while its maker is off", async ({ page, open, newPage, newHome, alice, newAlbum }) => {

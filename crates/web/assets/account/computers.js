@@ -2,11 +2,12 @@
 
 import { dialog } from "../core/dialogs.js";
 import { button, fillList, h, icon } from "../core/dom.js";
-import { showError, toast } from "../core/feedback.js";
+import { showError, toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { ago } from "../core/text.js";
+import { unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { passwordField, run, section } from "./fields.js";
 
 /** @typedef {import("../core/types.js").Commands["devices"]["devices"][number]} Computer */
@@ -39,8 +40,12 @@ async function addComputer() {
 /** @param {Computer} computer */
 async function shutOut(computer) {
   const { device } = computer;
-  const { last_copies: names } = await run("last-copies", { device });
-  await formDialog({
+
+  // This reads the vaults, which takes a while if one does not answer.
+  const lastCopies = await withProgress(t("Checking the other copies"), (options) => run("last-copies", { device }, options));
+  const { last_copies: names, unread_vaults: unread = [] } = lastCopies;
+
+  const revoked = await formDialog({
     title: t("Shut {name} out?", { name: labelOf(computer) }),
     fields: [
       h("p", null, t("Do this if it is lost or stolen. It gets nothing new and can change nothing. This cannot be undone.")),
@@ -48,11 +53,13 @@ async function shutOut(computer) {
         h("p", { class: "problem" }, tn(names.length, "Only it has the original of {n} photo, which would be lost.", "Only it has the originals of {n} photos, which would be lost.")),
         h("p", { class: "muted" }, names.slice(0, NAMES_SHOWN).join(", ")),
       ],
+      unreadVaultsWarning(unread),
       passwordField(),
     ],
-    yes: t("Shut out"),
+    yes: unread.length ? t("Shut out anyway") : t("Shut out"),
     submit: ({ password }, options) => run("revoke-device", { device, password }, options),
   });
+  if (revoked?.unread_vaults?.length) toast(unreadVaultsText(revoked.unread_vaults), { kind: "error" });
 }
 
 /** @param {Computer} computer */

@@ -76,6 +76,12 @@ async function deleteAlbum({ api, me }) {
   if (await change(api, api.run("delete-album"), t("Deleted {album}", { album: me.album }))) go("#/albums");
 }
 
+/** @param {string[]} names Of the vaults. */
+const onlyInVaultsText = (names) =>
+  tn(names.length, "The vault {names} has the only known copy of some originals. Keep it.", "The vaults {names} have the only known copy of some originals. Keep them.", {
+    names: firstNames(names),
+  });
+
 /** @param {Target} target */
 async function quit({ api, me }) {
   const question = await api.run("quit-album").catch(showError);
@@ -84,10 +90,12 @@ async function quit({ api, me }) {
   const lost = question.last_copies;
   /** @type {string[]} */
   const unconfirmed = question.unconfirmed;
+  const vaults = question.only_in_vaults ?? [];
   const text = [
     h("p", null, t("You are no member any more, and its photos leave this computer. That frees about {size}.", { size: bytes(question.bytes) })),
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
+    vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
     h("p", null, t("Photos of which no member proves a copy now are set aside on this computer for 30 days, and then deleted.")),
   ];
   if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;

@@ -41,6 +41,8 @@ export function form({ fields, yes, submit, back, signal, error }) {
       await submit(values, { signal, onProgress: (progress) => fill(doing, progressText(progress.doing)) });
     } catch (failure) {
       fill(problem, errorText(failure));
+      // In a long form it may be out of sight.
+      problem.scrollIntoView({ block: "nearest" });
     }
     waiting.hidden = true;
     fill(doing);

@@ -51,6 +51,7 @@
  *   "published": Rust.PublishedList,
  *   "vaults": Rust.VaultList,
  *   "add-vault": Rust.AddedVault,
+ *   "add-library": Rust.AddedLibrary,
  *   "pin": Rust.PinnedImages,
  *   "free-space": Rust.FreedSpace,
  *   "purge": Rust.PurgedImages,

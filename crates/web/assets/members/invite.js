@@ -8,6 +8,7 @@ import { isEnglish, locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { onNews } from "../core/news.js";
 import { sentence } from "../core/text.js";
+import { otherAlbumsWarning } from "../storage/vault_texts.js";
 import { loadVaults } from "../storage/vaults.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
@@ -33,8 +34,8 @@ function reachOf({ closed, addresses, internet }) {
 export const cancelInvite = (api, { number, code }) =>
   change(api, api.run("cancel-invite", { number }), code ? t("The code works no more") : t("The link works no more"));
 
-/** @type {(api: Api, invite: import("../../replies.js").MadeLink) => Promise<unknown>} */
-function showLink(api, invite) {
+/** @type {(api: Api, invite: import("../../replies.js").MadeLink, vaults: import("../../replies.js").VaultStatus[]) => Promise<unknown>} */
+function showLink(api, invite, vaults) {
   const place = invite.needs_place && [" ", t("They also have to say where {name} is.", { name: invite.vault })];
   const element = dialog({
     title: t("Send them this link"),
@@ -42,6 +43,7 @@ function showLink(api, invite) {
       h("div", { class: "code-box" }, h("p", { class: "code long" }, invite.link), copyButton(t("Copy"), invite.link)),
       h("p", null, t("They paste it into calotype under “Join with a code”, and see the album at once, also while you are off."), place),
       h("p", null, t("Send it privately: whoever sees it can read the album unnoticed, and empty its vault.")),
+      otherAlbumsWarning(vaults.filter(({ name }) => name === invite.vault)),
       h("p", { class: "muted" }, termsOf(invite)),
     ],
     buttons: [{ label: t("End the link"), onClick: async () => Boolean(await cancelInvite(api, invite)) }, { label: t("Done"), kind: "primary" }],
@@ -83,7 +85,7 @@ function showCode(api, invite) {
 /** @param {{api: Api, me: {album: string, role?: string}}} album */
 export async function openInvite({ api, me }) {
   const [vaults] = await Promise.all([loadVaults(api).catch(() => []), useStyle(import.meta.url, "members.css")]);
-  const hasVault = vaults.some(({ state }) => state !== "unused");
+  const hasVault = vaults.some(({ state, shared }) => shared && state !== "unused");
   const aboutLink = h("span", null, h("strong", null, t("A link instead of a code")), h("small", { class: "muted" }, t("It goes through the album’s vault, and works while you are off.")));
   const choice = (/** @type {string} */ role) =>
     h(
@@ -102,5 +104,5 @@ export async function openInvite({ api, me }) {
     yes: hasVault ? t("Invite") : t("Make a code"),
     submit: ({ role, uses, link }, options) => api.run(link ? "invite-link" : "invite", { role, uses: Number(uses) }, null, options),
   });
-  if (invite) await ("link" in invite ? showLink(api, invite) : showCode(api, invite));
+  if (invite) await ("link" in invite ? showLink(api, invite, vaults) : showCode(api, invite));
 }

@@ -3,10 +3,15 @@
 import { dialog } from "../core/dialogs.js";
 import { fill, h } from "../core/dom.js";
 import { field, formDialog } from "../core/forms.js";
-import { t } from "../core/language.js";
+import { t, tn } from "../core/language.js";
+import { isAtLeast } from "../core/rights.js";
 import { bytes } from "../core/text.js";
+import { closedCountOf, openClosedFiles } from "./vault_password.js";
+import { closedText, someNames } from "./vault_texts.js";
 
-/** @typedef {import("./vaults.js").Vault} Vault */
+/** @typedef {import("../core/api.js").Api} Api */
+/** @typedef {import("../../replies.js").VaultStatus} Vault */
+/** @typedef {import("./vault_password.js").VaultRequest} VaultRequest */
 
 /** @type {typeof field} */
 const exactField = (label, name, props) => field(label, name, { autocapitalize: "none", spellcheck: false, dir: "ltr", ...props });
@@ -19,7 +24,7 @@ export const KINDS = {
   folder: {
     label: t("A folder: stick, NAS or synced folder"),
     icon: "storage",
-    fields: (value) => [exactField(t("Full path, on the computer that runs calotype"), "place", { value, placeholder: "/media/stick/album" })],
+    fields: (value) => [exactField(t("Full path, on the computer that runs calotype"), "place", { value, placeholder: "/media/stick/photos" })],
   },
   webdav: {
     label: t("Nextcloud or other WebDAV"),
@@ -34,7 +39,7 @@ export const KINDS = {
     label: t("An S3 bucket"),
     icon: "cloud",
     fields: (value) => [
-      exactField(t("Bucket and folder"), "place", { value, placeholder: "s3://bucket/album" }),
+      exactField(t("Bucket and folder"), "place", { value, placeholder: "s3://bucket/photos" }),
       exactField(t("Endpoint (empty for Amazon)"), "endpoint", { ...OPTIONAL, placeholder: "https://" }),
       exactField(t("Region, if the provider names one"), "region", OPTIONAL),
       exactField(t("Key ID"), "user", OPTIONAL),
@@ -46,46 +51,157 @@ export const KINDS = {
 /** @type {(name: string, text: string) => HTMLElement} */
 export const checkbox = (name, text) => h("label", { class: "vault-option" }, h("input", { type: "checkbox", name }), text);
 
-/** @param {Vault} vault */
-function showAdded({ name, kind, place, previews_only: previewsOnly, bytes: size, lacking_bytes: lacking }) {
-  const room = bytes(size + lacking);
-  const isFolder = kind === "folder";
+/**
+ * The choice between all albums and this one. Its value in the form is `scope`.
+ * @param {{chosen: "all" | "album", ofAll: string, ofAlbum: string}} options The texts say what follows from each.
+ */
+export function scopeChoices({ chosen, ofAll, ofAlbum }) {
+  /** @type {(value: string, label: string, effect: string) => HTMLElement} */
+  function choice(value, label, effect) {
+    const input = h("input", { type: "radio", name: "scope", value, checked: value === chosen });
+    return h("label", { class: "vault-option vault-scope" }, input, h("span", null, h("strong", null, label), h("small", { class: "muted" }, effect)));
+  }
+
+  const choices = [choice("all", t("All my albums"), ofAll), choice("album", t("Only this album"), ofAlbum)];
+  return h("div", { class: "vault-scopes", role: "radiogroup", "aria-label": t("For which albums") }, choices);
+}
+
+/**
+ * What was typed into the fields of one of the `KINDS`, as the node takes it.
+ * @param {string} kind
+ * @param {Record<string, string>} values
+ */
+export function placeFields(kind, { place: typed, endpoint, region, user, secret }) {
+  // The file manager of Windows copies a path with quotes.
+  const place = typed.trim().replace(/^"(.*)"$/, "$1");
+  const scheme = kind === "s3" && !place.includes("://") ? "s3://" : "";
+  const others = Object.entries({ endpoint, region, user, secret }).filter(([, value]) => value);
+
+  return { place: scheme + place, ...Object.fromEntries(others) };
+}
+
+/** @type {(text: string, kind: string, place: string | null) => import("../core/dom.js").Child} */
+const placeToWriteDown = (text, kind, place) => [
+  h("p", null, text),
+  h("p", { class: "vault-place" }, place),
+  kind !== "folder" && h("p", null, t("Write the user and the secret down too.")),
+];
+
+/** @param {import("../../replies.js").AddedLibrary} library */
+function libraryResult({ name, kind, place, albums, bytes: size, previews_only: previewsOnly, new_secret: hasNewSecret, told_albums: toldAlbums }) {
+  if (hasNewSecret) {
+    const told = t("The members of {albums} get it too. Keep the old secret working until they all have the new one.", { albums: someNames(toldAlbums) });
+    const body = [
+      toldAlbums.length > 0 && h("p", null, told),
+      h("p", null, t("Enter it on your other computers too, and write it down beside your 24 recovery words.")),
+    ];
+    return { title: t("All albums in {name} use the new secret", { name }), body };
+  }
+
+  const room = bytes(size);
+  const contents = previewsOnly
+    ? tn(albums, "It will hold only the previews of {n} album, encrypted: about {room}.", "It will hold only the previews of {n} albums, encrypted: about {room}.", { room })
+    : tn(albums, "It will hold {n} album, encrypted: about {room}.", "It will hold {n} albums, encrypted: about {room}.", { room });
+  const body = [
+    h("p", null, contents),
+    h("p", null, t("Later albums go there too. No other member is told of it.")),
+    placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring all albums back when all computers are lost:"), kind, place),
+  ];
+  return { title: t("The vault {name} protects all your albums", { name }), body };
+}
+
+/** @param {import("../../replies.js").AddedVault} added */
+function vaultResult({ vault, shared }) {
+  const { name, kind, place } = vault;
+  const room = bytes(vault.bytes + vault.lacking_bytes);
+  const contents = vault.previews_only ? t("It will hold only the previews, encrypted: about {room}.", { room }) : t("It will hold the whole album, encrypted: about {room}.", { room });
+
+  const body = [
+    h("p", null, contents),
+    !shared && h("p", null, t("No other member is told of it.")),
+    kind === "folder" && h("p", null, t("Whoever can write to the folder can delete it.")),
+    kind !== "folder" && shared && h("p", null, t("Whoever has its secret can delete it, and every member gets the secret.")),
+    placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring the album back when all computers are lost:"), kind, place),
+  ];
+  return { title: t("{name} is a vault of this album", { name }), body };
+}
+
+/**
+ * Shows a form, sends the request that is made of its values, and tells what has come of that.
+ * @param {Api} api
+ * @param {{title: string, yes: string, fields: import("../core/dom.js").Child, requestOf: (values: Record<string, string>) => VaultRequest}} form
+ */
+async function askAndAdd(api, { requestOf, ...form }) {
+  const sent = await formDialog({
+    ...form,
+    submit: async (values, options) => {
+      const request = requestOf(values);
+      return { request, reply: await api.run(request.command, request.fields, null, options) };
+    },
+  });
+  if (!sent) return;
+
+  const { request, reply } = sent;
+  let closedCount = closedCountOf(reply);
+  if (closedCount > 0) closedCount = await openClosedFiles(api, request, closedCount);
+
+  const { title, body } = "vault" in reply ? vaultResult(reply) : libraryResult(reply);
   dialog({
-    title: t("{name} is a vault of this album", { name }),
+    title,
     body: [
-      h("p", null, previewsOnly ? t("It will hold only the previews, encrypted: about {room}.", { room }) : t("It will hold the whole album, encrypted: about {room}.", { room })),
-      h("p", null, isFolder ? t("Whoever can write to the folder can delete it.") : t("Whoever has its secret can delete it, and every member gets the secret.")),
-      h("p", null, t("Write this down beside your 24 recovery words. Together they bring the album back when all computers are lost:")),
-      h("p", { class: "vault-place" }, place),
-      !isFolder && h("p", null, t("Write the user and the secret down too.")),
+      reply.moved_from && h("p", { class: "vault-moved" }, t("This computer no longer looks for it at {place}.", { place: reply.moved_from })),
+      closedCount > 0 && h("p", { class: "problem" }, closedText(closedCount)),
+      body,
     ],
     buttons: [{ label: t("Done"), kind: "primary" }],
   });
 }
 
-/**
- * @param {import("../core/api.js").Api} api
- * @param {Vault} [known] One that the album has, to use it on this machine or to give it a new secret.
- */
-export async function addVault(api, known) {
+/** @type {(api: Api, me: {role?: string}) => Promise<void>} */
+export function addVault(api, me) {
+  const scope = scopeChoices({
+    chosen: "all",
+    ofAll: t("Later albums go there too. No other member is told of it."),
+    ofAlbum: isAtLeast(me, "curator") ? t("It is shared with the members, who get each other’s photos through it.") : t("No other member is told of it."),
+  });
+
   const ofKind = h("div", { class: "column" });
-  const showFields = () => fill(ofKind, KINDS[kind.value].fields(known?.place ?? ""));
-  const choices = Object.entries(KINDS).map(([value, { label }]) => h("option", { value, selected: value === known?.kind }, label));
+  const showFields = () => fill(ofKind, KINDS[kind.value].fields(""));
+  const kinds = Object.entries(KINDS).map(([value, { label }]) => h("option", { value }, label));
   /** @type {HTMLSelectElement} */
-  const kind = h("select", { on: { change: showFields } }, choices);
+  const kind = h("select", { on: { change: showFields } }, kinds);
   showFields();
-  const added = await formDialog({
-    title: known ? t("Connect to {name}", { name: known.name }) : t("Add a vault"),
-    fields: known
-      ? [ofKind, known.kind !== "folder" && h("p", { class: "muted" }, t("Leave user and secret empty to use those that the album has."))]
-      : [h("label", { class: "field" }, t("Kind of storage"), kind), ofKind, field(t("Name (optional)"), "name", OPTIONAL), checkbox("previews_only", t("Previews only, no originals"))],
-    yes: known ? t("Connect") : t("Add the vault"),
-    submit: (values, options) => {
-      const given = Object.fromEntries(Object.entries(values).filter(([, value]) => value));
-      const place = values.place.trim().replace(/^"(.*)"$/, "$1");
-      const scheme = kind.value === "s3" && !place.includes("://") ? "s3://" : "";
-      return api.run("add-vault", { ...given, place: scheme + place, previews_only: known?.previews_only ?? "previews_only" in given }, null, options);
+
+  return askAndAdd(api, {
+    title: t("Add a vault"),
+    fields: [scope, h("label", { class: "field" }, t("Kind of storage"), kind), ofKind, field(t("Name (optional)"), "name", OPTIONAL), checkbox("previews_only", t("Previews only, no originals"))],
+    yes: t("Add the vault"),
+    requestOf: (values) => ({
+      command: values.scope === "all" ? "add-library" : "add-vault",
+      // What is left out stays as it is, if the place is in use already.
+      fields: { ...placeFields(kind.value, values), name: values.name || undefined, previews_only: values.previews_only ? true : undefined },
+    }),
+  });
+}
+
+/**
+ * Says where a vault that the album has is on this computer, or gives it a new secret. In a place for all albums that counts for all.
+ * @type {(api: Api, vault: Vault) => Promise<void>}
+ */
+export function connectVault(api, { name, kind, place, library, previews_only: previewsOnly }) {
+  const fields = [
+    library && h("p", null, t("What you enter here counts for all your albums.")),
+    KINDS[kind].fields(library ?? place ?? ""),
+    !library && kind !== "folder" && h("p", { class: "muted" }, t("Leave user and secret empty to use those that the album has.")),
+  ];
+
+  return askAndAdd(api, {
+    title: t("Connect to {name}", { name }),
+    fields,
+    yes: t("Connect"),
+    requestOf: (values) => {
+      const given = placeFields(kind, values);
+      return library ? { command: "add-library", fields: given } : { command: "add-vault", fields: { ...given, previews_only: previewsOnly } };
     },
   });
-  if (added) showAdded(added.vault);
 }

@@ -6,13 +6,16 @@ import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
 import { closed, confirm, dialog } from "../core/dialogs.js";
 import { fill, h } from "../core/dom.js";
-import { progress } from "../core/feedback.js";
+import { errorText, progress } from "../core/feedback.js";
 import { field } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { KINDS } from "../storage/add_vault.js";
+import { sentence } from "../core/text.js";
+import { KINDS, placeFields } from "../storage/add_vault.js";
+import { someNames } from "../storage/vault_texts.js";
 import { noteWordsKept } from "./words.js";
 
-/** @typedef {(values: Record<string, string>, options: import("../core/api.js").PostOptions) => Promise<object | void>} Submit */
+/** @typedef {import("../core/api.js").PostOptions} PostOptions */
+/** @typedef {(values: Record<string, string>, options: PostOptions) => Promise<object | void>} Submit */
 /** @typedef {{title: string, text: string, icon: string, fields: () => import("../core/dom.js").Child, submit: Submit}} WayBack */
 
 /** @param {import("../core/dom.js").Child} body */
@@ -21,28 +24,70 @@ const tellOfReturn = (body) => closed(dialog({ title: t("Your account is back"),
 function recoveryFields() {
   const server = field(t("Server, if one is written beside the words"), "host", { ...EXACT, required: false });
   const ofSource = h("div", { class: "column" }, server);
+  const aboutPlace = h("p", { class: "muted" }, t("Name the place that you wrote beside the words. All your albums in it come back."));
   /** @param {{target: HTMLSelectElement}} event */
-  const change = ({ target }) => fill(ofSource, KINDS[target.value]?.fields("") ?? server);
+  const change = ({ target }) => fill(ofSource, target.value ? [aboutPlace, KINDS[target.value].fields("")] : server);
   const vaults = Object.entries(KINDS).map(([value, { label }]) => h("option", { value }, label));
-  const source = h("select", { on: { change } }, h("option", { value: "" }, t("The other members")), vaults);
+  const source = h("select", { name: "source", on: { change } }, h("option", { value: "" }, t("The other members")), vaults);
   const name = field(t("Your name"), "name", { ...EXACT, autocomplete: "username" });
   return [name, wordsField(), newPasswordFields(), h("label", { class: "field" }, t("Where your albums come from"), source), ofSource];
 }
 
-/** @type {Submit} */
-async function recover({ name, fresh, again, ...others }, options) {
-  const given = Object.fromEntries(Object.entries(others).filter(([, value]) => value));
-  const fields = { ...given, name: accountName(name), password: newPassword({ fresh, again }) };
+/**
+ * Brings the account back. The albums then come from their members.
+ * @type {(fields: {name: string}, options: PostOptions) => Promise<import("../core/dom.js").Child>}
+ */
+async function recoverFromMembers(fields, options) {
   const { albums } = await run("recover", fields, options).catch(async (failure) => {
     const text = t("The server does not know {name} with these words. That is normal if it ran on the lost computer. Go on if the name is right.", { name: fields.name });
-    if (failure.code !== "auth" || given.place || !(await confirm({ title: t("Use your recovery words"), text, yes: t("Go on") }))) throw failure;
+    if (failure.code !== "auth" || !(await confirm({ title: t("Use your recovery words"), text, yes: t("Go on") }))) throw failure;
     return run("recover", { ...fields, anew: true }, options);
   });
+  return albums?.length === 0 && h("p", null, t("Your albums come back when you are in one network with a member, or join with a code that a member makes for you."));
+}
+
+/** @param {import("../../replies.js").MissingPhotos} missing */
+function missingText({ album, names }) {
+  const values = { album, names: someNames(names) };
+  return tn(names.length, "The original of {n} photo of {album} did not come back: {names}.", "The originals of {n} photos of {album} did not come back: {names}.", values);
+}
+
+/**
+ * Brings the account back with all albums in a place, and says what came and what did not.
+ * @type {(fields: object, options: PostOptions) => Promise<import("../core/dom.js").Child>}
+ */
+async function recoverFromVaults(fields, options) {
+  let cause = "";
+  const { albums = [], vault: found } = await run("recover", fields, options).catch((failure) => {
+    // If only some photos are missing, the account and all the rest are here.
+    if (!failure.reply?.vault) throw failure;
+    cause = failure.hint;
+    return /** @type {import("../core/types.js").Commands["recover"]} */ (failure.reply);
+  });
+  if (!found) return null;
+
+  const shortfalls = [...found.missing.map(missingText), ...found.problems.map((message) => errorText({ code: "partial", message }))];
+  return [
+    h("p", null, tn(albums.length, "{n} album is back.", "{n} albums are back."), " ", tn(found.photos, "{n} photo came from the vault.", "{n} photos came from the vault.")),
+    shortfalls.map((text) => h("p", { class: "problem" }, text)),
+    cause && h("p", { class: "muted" }, sentence(cause)),
+    shortfalls.length > 0 && h("p", null, t("Other members or another vault may have the rest. Each album’s Storage shows what is missing.")),
+    found.unopened > 0 && h("p", null, tn(found.unopened, "Your words do not open {n} vault in this place.", "Your words do not open {n} vaults in this place.")),
+    found.libraries.length > 0 && h("p", null, t("All your albums go to this place as before, later ones too.")),
+    found.keeps_old_password && h("p", { class: "problem" }, t("The server cannot be reached, so your password stays the one that this computer had.")),
+  ];
+}
+
+/** @type {Submit} */
+async function recover(values, options) {
+  const account = { name: accountName(values.name), words: values.words, password: newPassword(values) };
+  const fromMembers = { ...account, host: values.host || undefined };
+  const outcome = values.source
+    ? await recoverFromVaults({ ...account, ...placeFields(values.source, values) }, options)
+    : await recoverFromMembers(fromMembers, options);
+
   await noteWordsKept();
-  await tellOfReturn([
-    albums?.length === 0 && h("p", null, t("Your albums come back when you are in one network with a member, or join with a code that a member makes for you.")),
-    h("p", null, t("If a computer was lost, shut it out under Account.")),
-  ]);
+  await tellOfReturn([outcome, h("p", null, t("If a computer was lost, shut it out under Account."))]);
 }
 
 /** It cannot be stopped. @type {Submit} */
