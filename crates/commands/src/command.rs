@@ -151,6 +151,11 @@ pub trait Show {
         None
     }
 
+    /// Whether the page's main text names commands to type, which are then spelled for the shell or the prompt as its notes are.
+    fn names_commands(&self) -> bool {
+        false
+    }
+
     /// The id of the command that was written, for the gallery's Undo.
     fn undo_id(&self) -> Option<&str> {
         None
@@ -168,6 +173,10 @@ impl<T: Show> Show for Box<T> {
 
     fn warning(&self) -> Option<String> {
         (**self).warning()
+    }
+
+    fn names_commands(&self) -> bool {
+        (**self).names_commands()
     }
 
     fn undo_id(&self) -> Option<&str> {

@@ -11,6 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::control::Control;
 use crate::names::Spelling;
+use crate::notices::JobNotices;
 use crate::settings::{Origin, Settings};
 use crate::ui::{Ui, render_reply};
 use node::{self, RunningNode};
@@ -25,6 +26,8 @@ const CONFIRM_MS: u64 = 300;
 const LEAVE_MS: u64 = 2_000;
 /// How long a command waits for a vault without saying so.
 const SILENT_WAIT: Duration = Duration::from_secs(3);
+/// How long the end of a command waits for a notice about a failing job to be delivered.
+const NOTICE_WAIT: Duration = Duration::from_secs(5);
 
 /// A connection to the node.
 pub struct Host {
@@ -32,7 +35,8 @@ pub struct Host {
     pub control: Control,
     /// The node, if it runs in this process.
     own_node: Option<RunningNode>,
-    _notifier: Option<AbortOnDropHandle<()>>,
+    notifier: Option<AbortOnDropHandle<()>>,
+    job_notices: Option<JobNotices>,
 }
 
 impl Host {
@@ -42,7 +46,7 @@ impl Host {
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
                 warn_unused_central_flag(&control, settings).await;
-                return Ok(Host { control, own_node: None, _notifier: None });
+                return Ok(Host { control, own_node: None, notifier: None, job_notices: None });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
             match crate::start(settings.node_config(LOCK_TRY), settings.start_choices()).await {
@@ -52,7 +56,8 @@ impl Host {
                     warn_other_central(&running, settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),
-                        _notifier: crate::start_notifier(&running, settings),
+                        notifier: crate::start_notifier(&running, settings),
+                        job_notices: Some(JobNotices::new(running.handle(), settings)),
                         own_node: Some(running),
                     });
                 }
@@ -121,6 +126,12 @@ impl Host {
 
     /// Disconnects. A node of our own finishes its work and ends.
     pub async fn close(self) {
+        // Most nodes end before the notifier's first look at the jobs. It is stopped first, so that no notice is sent twice.
+        drop(self.notifier);
+        if let Some(job_notices) = self.job_notices {
+            let _ = tokio::time::timeout(NOTICE_WAIT, Box::pin(job_notices.look_if_due())).await;
+        }
+
         if let Some(running) = self.own_node {
             running.stop().await;
         }
@@ -133,6 +144,7 @@ fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
         for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
             ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
         }
+        ui.print_message(&crate::names::respell(&report.other_problems_note(), ui.spelling));
     }
 }
 

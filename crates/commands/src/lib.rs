@@ -92,8 +92,8 @@ use sharing::{
 };
 pub use system::notices::start_notifier;
 use system::{
-    block, complete, config, doctor, net, notices, peers, prompt, shutdown, status, sync, transfers, unblock,
-    unsent, watch,
+    block, complete, config, doctor, health, net, notices, peers, prompt, shutdown, status, sync, transfers,
+    unblock, unsent, watch,
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
 use vaults::{add_library, add_vault, invite_link, list_vaults, remove_vault, trust_vault};

@@ -23,7 +23,7 @@
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
 //! | searching, places and duplicates | [`find`](mod@crate::find) |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
-//! | what `/doctor` and `/net` report | `health` |
+//! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: [`diagnose`]; [`jobs`]; [`computers`] |
 //!
 //! This file itself has only a few helpers that several modules share.
 
@@ -64,7 +64,7 @@ pub use account::{called, devices, display_names, name_keys, recovery, returning
 use control::socket_folders;
 pub use discovery::{address_book, central, internet, lan, more_centrals, relays};
 use discovery::{central_choice, networks};
-pub use health::{diagnose, traffic_counters};
+pub use health::{computers, diagnose, jobs, traffic_counters};
 pub use images::{import, library, pattern, poster, view};
 use run::slot;
 pub use run::{activity, watchdog};

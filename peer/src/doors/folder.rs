@@ -14,11 +14,13 @@ use std::time::{Duration, SystemTime};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
+use super::folder_job::FolderJob;
 use super::perform::{CommandError, ask_with_progress};
-use commands::api::{Appeared, Reply, Result, WatchedFolder};
+use commands::api::{Appeared, Code, Failure, Reply, Result, WatchedFolder};
 use commands::control::Control;
 use commands::ui::Ui;
 use node::import::{self, FoundPath};
+use node::jobs::{JobHealth, JobKind};
 use node::library::{is_in_export, lacks_apple_list};
 
 /// How often it looks into the folder.
@@ -39,17 +41,34 @@ pub async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
+    let job = FolderJob::new(JobKind::Watch, &folder.dir, control);
+    job.run(run_as_job(folder, &job, control, ui, stop)).await
+}
+
+/// As [`run`], for a caller that tries again after a failure, and so keeps the job in the list.
+pub async fn run_as_job(
+    folder: &WatchedFolder,
+    job: &FolderJob<'_>,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
     let mut known_files = KnownFiles::default();
+    let mut not_added = NotAdded::default();
+    let mut reported = None;
     let mut told = BTreeSet::new();
     while !stop.is_cancelled() {
         let dir = folder.dir.clone();
-        let (files, left_out) =
-            tokio::task::spawn_blocking(move || list_pictures(&dir)).await.unwrap_or_default();
+        let look = move || (list_pictures(&dir), reading_error(&dir));
+        let ((files, left_out), folder_error) = tokio::task::spawn_blocking(look).await.unwrap_or_default();
         for line in left_out.difference(&told) {
             ui.print_message(&format!("{}\n", terminal::clean(line)));
         }
         told = left_out;
-        for paths in known_files.take_complete(files, Instant::now()).chunks(GROUP_FILES) {
+
+        let complete = known_files.take_complete(files, Instant::now());
+        not_added.0.retain(|path, _| known_files.0.contains_key(path) && !complete.contains(path));
+        for paths in complete.chunks(GROUP_FILES) {
             let (album, paths) = (folder.album.clone(), paths.to_vec());
             let appeared = Appeared { album, paths, strip_gps: folder.strip_gps };
             match ask_with_progress(appeared.into(), control, ui, stop).await {
@@ -60,16 +79,63 @@ pub async fn run(
                         && added.passed_over.is_empty() => {}
                 Ok(reply) => ui.print_reply(&reply)?,
                 // Some files failed. The failure names each, and the others were added.
-                Err(failure) if failure.reply.is_some() => ui.print_failure(&failure)?,
-                Err(failure) => return Err(failure.into()),
+                Err(failure) if failure.reply.is_some() => {
+                    not_added.note(&failure);
+                    ui.print_failure(&failure)?;
+                }
+                Err(failure) => {
+                    let lacking = complete.len() as u64;
+                    job.report(JobHealth { lacking, ..JobHealth::failed(failure.clone()) }, false).await;
+                    return Err(failure.into());
+                }
             }
         }
+
+        // Until the files have been tried, an earlier failure of this folder is not known to be over.
+        let has_worked = !complete.is_empty();
+        let is_known = has_worked || known_files.0.values().all(|file| file.was_returned);
+        let health = folder_error.map_or_else(|| not_added.health(), JobHealth::failed);
+        if is_known && (has_worked || reported.as_ref() != Some(&health)) {
+            reported = Some(health.clone());
+            job.report(health, has_worked).await;
+        }
+
         tokio::select! {
             () = sleep(POLL_INTERVAL) => {}
             () = stop.cancelled() => {}
         }
     }
     Ok(())
+}
+
+/// Why the folder itself cannot be read. One that is not there may be on a card or a share that comes back.
+fn reading_error(dir: &Path) -> Option<Failure> {
+    let error = std::fs::read_dir(dir).err()?;
+    let (code, hint) = match error.kind() {
+        std::io::ErrorKind::PermissionDenied => (Code::Denied, "check the folder's permissions"),
+        _ => (Code::Unreachable, "plug it in, or mount it"),
+    };
+    Some(Failure::new(code, format!("the folder cannot be read: {error}"), hint))
+}
+
+/// The files that were not added for a reason outside of them, such as a full disk.
+#[derive(Default)]
+struct NotAdded(BTreeMap<PathBuf, Failure>);
+
+impl NotAdded {
+    fn note(&mut self, failure: &Failure) {
+        let Some(Reply::Added(report)) = Reply::from_failure(failure) else { return };
+        for file in report.failed {
+            if matches!(file.code, Code::DiskFull | Code::Busy | Code::Denied) {
+                self.0.insert(file.path.into(), Failure::new(file.code, file.message, file.hint));
+            }
+        }
+    }
+
+    fn health(&self) -> JobHealth {
+        let error = self.0.values().next().cloned();
+        JobHealth { lacking: self.0.len() as u64, error, ..JobHealth::default() }
+    }
 }
 
 /// Size and time of a file. If one of them differs from the last look, the file has changed.

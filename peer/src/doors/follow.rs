@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use commands::api::{AwaitChange, Export, ExportReport, ExportRound, Reply};
+use commands::api::{AwaitChange, Code, Export, ExportReport, ExportRound, Failure, Reply};
 use commands::control::Control;
 use commands::ui::Ui;
+use node::jobs::{JobHealth, JobKind};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
+use super::folder_job::FolderJob;
 use super::perform::{CommandError, ask_with_progress};
 
 /// Files arrive, and get deleted from the folder, without a change of the album. So there is a round after this time anyway.
@@ -23,6 +25,29 @@ pub async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
+    let job = FolderJob::new(JobKind::Export, &export.dir, control);
+    job.run(follow(export, &job, control, ui, stop)).await
+}
+
+/// What a round has left unwritten. Images that are not downloaded yet come by themselves; a clash does not end by itself.
+fn health_after(report: &ExportReport) -> JobHealth {
+    let mut health =
+        JobHealth { lacking: (report.missing.len() + report.clashes.len()) as u64, ..JobHealth::default() };
+    if !report.clashes.is_empty() {
+        let message =
+            format!("other files have the names of {}", terminal::human::list_names(&report.clashes, 5));
+        health.error = Some(Failure::new(Code::Exists, message, "move those files out of the folder"));
+    }
+    health
+}
+
+async fn follow(
+    export: Export,
+    job: &FolderJob<'_>,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
     let (mut round, mut told) = (ExportRound { export, run: rand::random(), is_first: true }, Vec::new());
     while !stop.is_cancelled() {
         let start = Instant::now();
@@ -32,6 +57,7 @@ pub async fn run(
         let seconds_max = if report.missing.is_empty() { IDLE_SECONDS } else { IDLE_SECONDS_WHILE_MISSING };
         let troubles = [&report.missing[..], &report.clashes, &followed.cleared.waiting].concat();
         let changes = report.written + report.sidecars + followed.cleared.deleted;
+        job.report(health_after(&report), round.is_first || changes > 0).await;
         if round.is_first {
             ui.print_reply(&Reply::Exported(report))?;
             ui.print_remark("the folder follows the album until you press Ctrl-C");

@@ -37,6 +37,7 @@ mod cut_off;
 mod demo;
 mod encoding;
 mod folder;
+mod folder_job;
 mod follow;
 mod fsck;
 mod gallery;

@@ -51,7 +51,7 @@ fn holders_are_remembered_while_all_are_off_and_a_former_member_does_not_count()
     photos(&world, 2, 400);
     alice.ok(&["add-image", "photos/0.bmp"]);
     wait_for_copies(&alice, &[3]);
-    assert!(alice.ok(&["status"]).contains("safe on at least 2 machines"));
+    assert!(alice.ok(&["status"]).contains("1 photo: on 3 computers"));
     peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
 
     alice.ok(&["add-image", "photos/1.bmp", "--no-sync"]);
@@ -62,7 +62,7 @@ fn holders_are_remembered_while_all_are_off_and_a_former_member_does_not_count()
     assert!(holders[0]["online"] == false && holders[0]["confirmed"].as_str().unwrap() > "2026");
     let alone = alice.json(&["get-images", "--copies", "1"]);
     assert_eq!((&alone["total"], &alone["images"][0]["name"]), (&1.into(), &"1.bmp".into()));
-    assert!(alice.ok(&["status"]).contains("no second copy known of 1 image"));
+    assert!(alice.ok(&["status"]).contains("1 photo of trip exists only here"));
     alice.ok(&["remove-user", "carol", "--no-sync"]);
     wait_for_copies(&alice, &[2, 1]);
 }

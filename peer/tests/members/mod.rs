@@ -6,6 +6,7 @@ mod copying;
 mod cutting_off;
 mod delivery;
 mod devices;
+mod health;
 mod invite;
 mod keep;
 mod lost_central;

@@ -29,6 +29,8 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 pub struct World {
     dir: tempfile::TempDir,
     has_real_passwords: bool,
+    /// Unless this is set, each home stands for a computer of its own.
+    is_one_computer: bool,
     /// `HF_ENDPOINT` of the commands that are started after it was set.
     pub hub: std::sync::OnceLock<String>,
 }
@@ -149,12 +151,17 @@ impl World {
         std::fs::write(dir.path().join("pw"), "a password of tests\n").unwrap();
         // Killed processes leave their sockets behind. Here they are deleted with the folder.
         std::fs::create_dir(dir.path().join("run")).unwrap();
-        World { dir, has_real_passwords: false, hub: Default::default() }
+        World { dir, has_real_passwords: false, is_one_computer: false, hub: Default::default() }
     }
 
     /// A world in which Argon2 costs what it costs people: for tests of passwords, and of stored accounts.
     pub fn with_real_passwords() -> Self {
         World { has_real_passwords: true, ..Self::new() }
+    }
+
+    /// A world whose homes are on one computer, as they really are.
+    pub fn on_one_computer() -> Self {
+        World { is_one_computer: true, ..Self::new() }
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -232,6 +239,9 @@ impl Home<'_> {
             .env("CALOTYPE_DEVICE_NAME", Path::new(&self.name).file_name().unwrap());
         if !self.world.has_real_passwords {
             command.env("CALOTYPE_TEST_CHEAP_PASSWORDS", "1");
+        }
+        if !self.world.is_one_computer {
+            command.env("CALOTYPE_COMPUTER", &self.name);
         }
         if self.uses_test_model {
             let cache = self.world.path(&format!("{}.models", self.name));

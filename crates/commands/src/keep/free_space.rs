@@ -2,6 +2,7 @@
 
 use node::keep;
 
+use crate::health::safety::count_copied_only_here;
 use crate::image_choice::ImageChoice;
 use crate::prelude::*;
 use crate::select::SelectFlags;
@@ -36,6 +37,9 @@ pub struct FreedSpace {
     pub pinned: Vec<String>,
     /// How many stay because they serve as previews, or lie in the trash of another album too.
     pub needed: u64,
+    /// How many of the freed ones are now only in other homes on this computer.
+    #[serde(default)]
+    pub only_on_this_computer: u64,
 }
 
 impl Command for FreeSpace {
@@ -50,9 +54,9 @@ impl Command for FreeSpace {
                 false => ImageChoice { names: self.names, select: self.select }.find(node, album)?,
             };
             let images: Vec<_> = views.into_iter().map(|view| (view.name, view.image.hash)).collect();
-            Ok::<_, Failure>((album.name().to_owned(), images))
+            Ok::<_, Failure>((album.id(), album.name().to_owned(), images))
         };
-        let (album, images) = node.read(find).await??;
+        let (album_id, album, images) = node.read(find).await??;
         let freed =
             keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
         let is_stopped = progress_sender.is_closed();
@@ -68,6 +72,10 @@ impl Command for FreeSpace {
                 } else {
                     report.needed += u64::from(node.engine.is_here(&blob) && !is_stopped);
                 }
+            }
+            if let Some(album) = node.engine.album(&album_id) {
+                report.only_on_this_computer =
+                    count_copied_only_here(node, album, freed.blobs.iter().copied());
             }
             (report, keep::limits(node).copies)
         };
@@ -105,6 +113,15 @@ impl Show for FreedSpace {
             let images = human::count(self.needed, "image", "images");
             notes += &format!("needed as a preview or for another album's trash, so not freed: {images}\n");
         }
+        notes.extend(self.warning());
         Page { out, notes, next: None }
+    }
+
+    fn warning(&self) -> Option<String> {
+        let originals = human::count(self.only_on_this_computer, "original", "originals");
+        let text = format!(
+            "warning: only another home on this computer has {originals}; no other computer has a copy\n"
+        );
+        (self.only_on_this_computer > 0).then_some(text)
     }
 }

@@ -1,6 +1,7 @@
 //! `holders`: lists which machines have each image.
 
 use engine::KnownHolder;
+use node::computers::Computers;
 use node::view::Losses;
 
 use crate::image_choice::ImageChoice;
@@ -17,7 +18,7 @@ pub(crate) const LOST_HINT: &str =
 /// List which machines have each image
 ///
 /// A machine that is online tells when it gets or loses a file. For one that is off you see when it last confirmed its copies.
-/// Machines that were revoked, or whose users have left the album, do not count.
+/// Machines that were revoked, or whose users have left the album, do not count. Homes on one computer count as one copy.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype holders --copies 1
@@ -36,6 +37,7 @@ impl Holders {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select.limit = self.select.limit.or(context.lines_per_page());
+        self.select.by_computer = self.select.copies.is_some() && !context.flags.json;
         Ok(DoorTask::Ask(self.into()))
     }
 }
@@ -57,6 +59,9 @@ pub struct ImageHolders {
     pub size: u64,
     /// Number of machines that have it, this one included.
     pub copies: u32,
+    /// The same, with the homes on one computer counted as one. An older node does not say.
+    #[serde(default)]
+    pub computers: Option<u32>,
     /// Whether no machine of a member has the original.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lost: bool,
@@ -94,18 +99,22 @@ pub struct Holder {
     /// What the device calls itself.
     pub label: Option<String>,
     pub online: bool,
+    /// Whether it is another home on this computer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub on_this_computer: bool,
     /// When it last confirmed its copies, RFC 3339 UTC.
     pub confirmed: String,
 }
 
 impl Holder {
-    fn of(node: &Node, holder: &KnownHolder) -> Self {
+    fn of(node: &Node, computers: &Computers, holder: &KnownHolder) -> Self {
         let online = node.engine.linked().any(|(device, _)| device == holder.device);
         Holder {
             user: node.name_of(&holder.user),
             device: holder.device.hex(),
             label: node.known_devices.get(&holder.device).and_then(|known| known.label.clone()),
             online,
+            on_this_computer: computers.is_here(&holder.device),
             confirmed: rfc3339(if online || holder.confirmed_ms == 0 {
                 clock_ms()
             } else {
@@ -119,13 +128,15 @@ impl Holder {
         let label = self.label.as_ref().map(|label| format!(" on {}", shorten(label, USER_NAME_COLUMNS)));
         let when =
             if self.online { "online".to_owned() } else { terminal::time::date_and_time(&self.confirmed) };
-        format!("{}{} ({when})", shorten(&self.user, USER_NAME_COLUMNS), label.unwrap_or_default())
+        let place =
+            if self.on_this_computer { " on this computer".to_owned() } else { label.unwrap_or_default() };
+        format!("{}{place} ({when})", shorten(&self.user, USER_NAME_COLUMNS))
     }
 }
 
-fn holders_in(node: &Node, album: &Album, blob: &BlobHash) -> Vec<Holder> {
+fn holders_in(node: &Node, computers: &Computers, album: &Album, blob: &BlobHash) -> Vec<Holder> {
     let mut holders: Vec<_> =
-        node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, it)).collect();
+        node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, computers, it)).collect();
     holders.sort_by(|a, b| (b.online, &b.confirmed, &a.user).cmp(&(a.online, &a.confirmed, &b.user)));
     holders
 }
@@ -133,7 +144,8 @@ fn holders_in(node: &Node, album: &Album, blob: &BlobHash) -> Vec<Holder> {
 /// For a file that is not here: who has it, and what to do.
 pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
     let albums = node.engine.albums().filter(|album| album.names_blob(blob));
-    match &albums.flat_map(|album| holders_in(node, album, blob)).collect::<Vec<_>>()[..] {
+    let computers = Computers::new(&node.known_devices);
+    match &albums.flat_map(|album| holders_in(node, &computers, album, blob)).collect::<Vec<_>>()[..] {
         [] if node.handle.vaults.hold(blob) => {
             "a vault has it; /vaults shows whether that is within reach".to_owned()
         }
@@ -190,9 +202,12 @@ impl Command for Holders {
             let losses = Losses::new(&node.engine, &node.known_devices, album);
             let (vaults, statuses) =
                 (node.handle.vaults.of(album.id()), node.handle.vaults.statuses(&node.engine, album));
+            let computers = Computers::new(&node.known_devices);
+            let copies = node.engine.copies_in(album);
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
-                let (holders, local) = (holders_in(node, album, &blob), node.engine.is_here(&blob));
+                let (holders, local) =
+                    (holders_in(node, &computers, album, &blob), node.engine.is_here(&blob));
                 let holding =
                     statuses.iter().filter(|(id, _)| vaults.iter().any(|it| it.id == *id && it.holds(&blob)));
                 ImageHolders {
@@ -208,6 +223,7 @@ impl Command for Holders {
                     hash: blob.hex(),
                     size: view.image.size,
                     copies: holders.len() as u32 + u32::from(local),
+                    computers: Some(computers.spread(&copies, &blob).computers),
                     local,
                     pinned: node.engine.policy().pinned.contains(&blob),
                     holders,
@@ -234,10 +250,11 @@ impl Show for HolderList {
                     .chain(image.vaults.iter().map(HoldingVault::text))
                     .chain(image.holders.iter().map(Holder::text)),
             );
-            let is_safe = image.copies > 1;
+            let copies = image.computers.unwrap_or(image.copies);
+            let is_safe = copies > 1;
             vec![
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
-                left(human::count(image.copies.into(), "copy", "copies"))
+                left(human::count(copies.into(), "copy", "copies"))
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
                 left(if image.lost {
                     "lost: no member has the original".to_owned()

@@ -225,6 +225,7 @@ commands! {
     add_uploads: changes AddUploads answers AddedUploads(AddedUploads);
     complete: asks Names answers Names(NameList);
     seen: asks Seen answers Away(MissedChanges);
+    health: asks ReportJob says Health answers Health(LibraryHealth);
     unsent: asks Unsent answers NotSent(UnsentImages);
     central: asks TrustCentral answers Trusted(TrustedCentral);
     prompt: says Prompt answers Prompt(PromptFacts);

@@ -1,12 +1,13 @@
 //! `connections`: lists the phones' apps and file managers that are connected to this machine, and ends connections.
 
+use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
+
 use super::{
     ConnectionKind, DavConnection, Ending, GalleryFolder, Record, URL_COLUMNS, change_record, folder_of,
     time_text, unserved_note,
 };
 use crate::prelude::*;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// After so many days without a request, a phone is called silent.
 const SILENT_DAYS: u64 = 7;
 /// So many photos in a row without a place suggest that Android hides places from the app (nextcloud/android #6248).
@@ -74,18 +75,76 @@ pub struct RefusedUpload {
     pub why: String,
 }
 
+fn is_live_phone(connection: &DavConnection) -> bool {
+    connection.kind == ConnectionKind::Phone && connection.ended.is_none()
+}
+
+/// What keeps a connection's photos from reaching the album, the worst first. Each comes with its beginning, if that is known.
+fn errors_of(connection: &DavConnection, summary: &dav::Summary) -> Vec<(Failure, Option<u64>)> {
+    let mut errors = Vec::new();
+    if connection.ended == Some(Ending::LedgerLost) {
+        let message = "ended, as the list of its files was lost or copied; connect it anew";
+        errors.push((Failure::new(Code::Damaged, message, ""), None));
+    }
+
+    // Only the phone knows what it has not sent, so a long silence counts as a failure and not as being away.
+    let last_seen = connection.last_seen.unwrap_or(connection.made);
+    let days = clock_ms().saturating_sub(last_seen) / DAY_MS;
+    if is_live_phone(connection) && days >= SILENT_DAYS {
+        let error =
+            Failure::new(Code::Partial, format!("silent for {days} days"), "open the app on the phone");
+        errors.push((error, Some(last_seen + SILENT_DAYS * DAY_MS)));
+    }
+
+    if let Some(problem) = &summary.problem {
+        errors.push((Failure::new(Code::Partial, format!("its files are not added: {problem}"), ""), None));
+    }
+    errors
+}
+
 fn warnings_of(connection: &DavConnection, summary: &dav::Summary) -> Vec<String> {
-    let days = clock_ms().saturating_sub(connection.last_seen.unwrap_or(connection.made)) / DAY_MS;
-    let is_live_phone = connection.kind == ConnectionKind::Phone && connection.ended.is_none();
-    let warnings = [
-        (connection.ended == Some(Ending::LedgerLost))
-            .then(|| "ended, as the list of its files was lost or copied; connect it anew".to_owned()),
-        (is_live_phone && days >= SILENT_DAYS).then(|| format!("silent for {days} days")),
-        summary.problem.as_ref().map(|problem| format!("its files are not added: {problem}")),
-        (is_live_phone && summary.without_place >= WITHOUT_PLACE_MAX)
-            .then(|| "its last photos have no place; the app may lack the right to read it".to_owned()),
-    ];
-    warnings.into_iter().flatten().collect()
+    let mut warnings: Vec<String> =
+        errors_of(connection, summary).into_iter().map(|(error, _)| error.message).collect();
+    if is_live_phone(connection) && summary.without_place >= WITHOUT_PLACE_MAX {
+        warnings.push("its last photos have no place; the app may lack the right to read it".to_owned());
+    }
+    warnings
+}
+
+/// Tells the list of background jobs how all connections are doing that bring files.
+pub(crate) async fn report_all(node: &Handle) -> Result<()> {
+    let folder = folder_of(node).await?;
+    let read = move || {
+        let mut connections = folder.read().unwrap_or_default().connections;
+        connections
+            .retain(|connection| connection.album.is_some() && connection.ended != Some(Ending::ByUser));
+        connections.iter().map(|connection| report_of(&folder, connection)).collect()
+    };
+    let reports = blocking(read).await;
+
+    node.jobs().replace(JobKind::Phone, reports);
+    Ok(())
+}
+
+/// Blocks.
+fn report_of(folder: &GalleryFolder, connection: &DavConnection) -> (Job, JobHealth) {
+    let mut job = Job::new(JobKind::Phone, &connection.id);
+    if let Some(label) = &connection.label {
+        job.name.clone_from(label);
+    }
+
+    let tree = folder.tree(&connection.id);
+    let summary = tree.summary();
+    let lacking = tree.file_count().saturating_sub(summary.kept);
+    let (error, failing_since) = errors_of(connection, &summary).into_iter().next().unzip();
+    let health = JobHealth {
+        last_success: connection.last_seen.filter(|_| lacking == 0),
+        lacking,
+        error,
+        failing_since: failing_since.flatten(),
+        ..JobHealth::default()
+    };
+    (job, health)
 }
 
 /// The warnings of all connections, for `status`.

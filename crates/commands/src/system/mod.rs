@@ -9,6 +9,7 @@ pub(crate) mod config;
 pub mod demo;
 pub(crate) mod doctor;
 pub mod fsck;
+pub(crate) mod health;
 pub mod man;
 pub(crate) mod net;
 pub(crate) mod notices;

@@ -1,12 +1,14 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
 use node::disk_room::{NoRoomFor, no_room_for};
+use node::jobs::{JobKind, JobState};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
 use crate::api::{VaultState, VaultStatus};
+use crate::health::{JobStatus, LibraryHealth, RiskKind, Safety, jobs};
 use crate::images::twins::LaterTwins;
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::keep::holders::LOST_HINT;
@@ -23,7 +25,9 @@ const LOST_NAMED: usize = 5;
 
 /// Show how things stand: account, album, downloads, connections
 ///
-/// Also tells when you may switch off after adding images, how much disk is used, whether your images are safe on a second machine, whether filtered versions are what they say, and what
+/// Its first line says whether the photos of all albums are safe, and the next what to type if they are not. It names each vault,
+/// link, phone and folder that needs attention.
+/// Also tells when you may switch off after adding images, how much disk is used, whether filtered versions are what they say, and what
 /// was refused from others (docs/errors.md explains the words).
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -108,6 +112,13 @@ pub struct NodeState {
     /// What is wrong with connected phones, in words.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phones: Vec<String>,
+    /// Where the photos of all albums are. Unlike `safe_images`, it counts vaults, and the homes on one computer as one. An older
+    /// node does not say.
+    #[serde(default)]
+    pub safety: Option<Safety>,
+    /// The background jobs of all albums.
+    #[serde(default)]
+    pub jobs: Vec<JobStatus>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -144,6 +155,7 @@ impl CopyCounts {
     /// Without `losses` the album is a hidden one, and counts for `only_copies` alone.
     fn add(&mut self, engine: &engine::Engine, node: &Handle, album: &Album, losses: Option<&Losses<'_>>) {
         let (copies, twins, mut names) = (engine.copies_in(album), LaterTwins::of(album), Vec::new());
+        let vaults = node.vaults.of(album.id());
         for entry in album.entry_refs().filter(|entry| !twins.hides(*entry)) {
             let crdt::Outline { file, size, media, .. } = entry.outline();
             let is_here = engine.is_here(&file);
@@ -156,7 +168,10 @@ impl CopyCounts {
             match u32::from(is_here) + copies.count_elsewhere(&file) {
                 // An entry that was added without a file.
                 0 if media.is_none() => continue,
-                0 if node.vaults.hold(&file) => self.unsafe_images += 1,
+                // Asking the album's own vaults first spares asking those of all other albums.
+                0 if vaults.iter().any(|vault| vault.holds(&file)) || node.vaults.hold(&file) => {
+                    self.unsafe_images += 1
+                }
                 0 => {
                     self.unsafe_images += 1;
                     if let Some(view) = entry.view().filter(|view| losses.is_lost(view)) {
@@ -198,6 +213,7 @@ impl Command for Status {
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
         let phones = crate::connections::warnings(node).await?;
+        let jobs = jobs::statuses(node).await?;
         let count = |node: &Node| {
             let mut counts = CopyCounts::default();
             for album in node.engine.albums() {
@@ -205,9 +221,10 @@ impl Command for Status {
                 let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
                 counts.add(&node.engine, &node.handle, album, losses);
             }
-            (Transfers::of(node, node.engine.albums()), counts)
+            (Transfers::of(node, node.engine.albums()), counts, Safety::of(node))
         };
-        let (Transfers { missing, coming, unsent, has_new_images }, counts) = node.read(count).await?;
+        let (Transfers { missing, coming, unsent, has_new_images }, counts, safety) =
+            node.read(count).await?;
         let CopyCounts { only_copies, safe_images, unsafe_images, unlocated_images, previews_only, lost } =
             counts;
         let read_state = move |node: &mut Node| {
@@ -250,6 +267,8 @@ impl Command for Status {
                 refused,
                 refused_from,
                 phones,
+                safety: Some(safety),
+                jobs,
             }
         };
         Ok(Reply::Status(node.with(read_state).await?))
@@ -280,8 +299,9 @@ impl Show for NodeState {
         if let Some((rate, seconds)) = self.download_rate.zip(self.seconds_left) {
             to_download.push_str(&format!(", {}/s, {} left", human::bytes(rate), human::duration(seconds)));
         }
-        // While nobody is there, the line of the copies says enough.
-        let to_send = self.to_send.filter(|it| it.bytes == 0 || self.peers > 0).map(|it| to_send_text(&it));
+        // While nobody is there, the line of the photos says enough.
+        let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
+        let to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking()));
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
@@ -291,8 +311,6 @@ impl Show for NodeState {
             None => central,
         };
         let images = |count| human::count(count, "image", "images");
-        let without_copy =
-            self.lost.iter().fold(self.unlocated_images, |sum, it| sum.saturating_add(it.count));
         let set_aside = match self.set_aside {
             0 => String::new(),
             n => format!("{} of albums that you have quit, to be deleted; see /storage", images(n)),
@@ -303,14 +321,6 @@ impl Show for NodeState {
                 "no copy known of {}, but not all machines have answered; see /holders --copies 0",
                 images(n)
             ),
-        };
-        let copies = match (self.safe_images, self.unsafe_images.saturating_sub(without_copy)) {
-            (safe, 0) if safe == 0 || without_copy > 0 => String::new(),
-            (_, 0) => "all images are safe on at least 2 machines".to_owned(),
-            (_, n) if !self.vaults.is_empty() => {
-                format!("no second machine is known to have {}; see /holders", images(n))
-            }
-            (_, n) => format!("no second copy known of {}; see /holders --copies 1", images(n)),
         };
         let previews_only = match self.previews_only {
             0 => String::new(),
@@ -326,7 +336,6 @@ impl Show for NodeState {
             ("on disk", human::bytes(self.disk_bytes) + &previews_only),
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("missing", unlocated),
-            ("copies", copies),
             ("set aside", set_aside),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
@@ -341,11 +350,14 @@ impl Show for NodeState {
             before_disk..before_disk,
             self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
         );
+        if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
+            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs));
+        }
         if !self.lost.is_empty() {
             let lost = self.lost.iter().map(|lost| ("LOST", lost.text()));
             lines = lost.chain([("", LOST_HINT.to_owned())]).chain(lines).collect();
         }
-        lines.extend(self.phones.iter().map(|warning| ("phone", format!("{warning}; see /connections"))));
+        lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));
         }
@@ -364,13 +376,74 @@ impl Show for NodeState {
         };
         Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) }
     }
+
+    fn names_commands(&self) -> bool {
+        true
+    }
 }
 
-pub(crate) fn to_send_text(unsent: &Amount) -> String {
-    match unsent.bytes {
-        0 => "a whole copy of your images is out; you may switch off".to_owned(),
-        _ => format!("{} until a whole copy is out; stay on", unsent.text()),
+impl NodeState {
+    fn still_lacking(&self) -> Option<StillLacking> {
+        let only_here = self.safety.as_ref().and_then(|safety| safety.risk(RiskKind::OnlyHere));
+        if !self.lost.is_empty() {
+            Some(StillLacking::LostOriginals)
+        } else if only_here.is_some_and(|risk| risk.in_several_homes > 0) {
+            Some(StillLacking::OtherComputer)
+        } else {
+            StillLacking::in_jobs(&self.jobs)
+        }
     }
+
+    /// Rows for the jobs that are behind but need no attention, and for the remarks about phones that no job has as its error.
+    fn other_job_rows(&self) -> Vec<(&'static str, String)> {
+        let groups = jobs::group(&self.jobs);
+        let working = groups.iter().filter(|group| group.first.state == JobState::Working);
+        let mut rows: Vec<_> = working.map(|group| ("behind", group.line())).collect();
+
+        let phones = self.jobs.iter().filter(|job| job.kind == JobKind::Phone);
+        let errors: Vec<String> =
+            phones.filter_map(|job| Some(format!("{}: {}", job.name, job.error.as_ref()?.message))).collect();
+        let remarks = self.phones.iter().filter(|warning| !errors.contains(warning));
+        rows.extend(remarks.map(|warning| ("phone", format!("{warning}; see /connections"))));
+        rows
+    }
+}
+
+/// Why the user is not told to switch off, although the members need nothing more from this home.
+#[derive(Clone, Copy)]
+pub(crate) enum StillLacking {
+    LostOriginals,
+    /// The other homes that have the images are on this computer.
+    OtherComputer,
+    /// A vault or a published link lacks something.
+    Storage,
+}
+
+impl StillLacking {
+    pub(crate) fn in_jobs(jobs: &[JobStatus]) -> Option<Self> {
+        let is_behind = |job: &JobStatus| {
+            matches!(job.kind, JobKind::Vault | JobKind::Link) && job.state != JobState::Fine
+        };
+        jobs.iter().any(is_behind).then_some(StillLacking::Storage)
+    }
+}
+
+pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>) -> String {
+    if unsent.bytes > 0 {
+        return format!("{} until a whole copy is out; stay on", unsent.text());
+    }
+
+    let text = match still_lacking {
+        None => "a whole copy of your images is out; you may switch off",
+        Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
+        Some(StillLacking::OtherComputer) => {
+            "other homes have your images, but some have not left this computer"
+        }
+        Some(StillLacking::Storage) => {
+            "a whole copy of your images is out, but a vault or a link still lacks something"
+        }
+    };
+    text.to_owned()
 }
 
 /// `12 verified, 1 FALSE, 3 not checked yet, 4 made again here`.

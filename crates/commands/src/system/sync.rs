@@ -5,14 +5,17 @@
 
 use engine::Standing;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
+use node::jobs::JobKind;
 use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
 use crate::api::Progress;
+use crate::health::safety::count_copied_only_here;
+use crate::health::{JobStatus, jobs};
 use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
 use crate::sharing::published::keeper;
-use crate::status::to_send_text;
+use crate::status::{StillLacking, to_send_text};
 use crate::transfers::{Amount, Transfers, is_pending};
 use crate::vaults::waiting::{self, Until};
 use crate::when::parse_duration;
@@ -35,7 +38,8 @@ const PUBLISH_WAIT: Duration = Duration::from_secs(60);
 /// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
 /// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online. In an album of
 /// more than 13 it waits for the few members that this machine is connected with, who pass all on. It also waits for the album's
-/// vaults; with one of those, nobody needs to be online.
+/// vaults; with one of those, nobody needs to be online. It also ends with 7 if a vault, a published link, a phone or a folder of
+/// any album needs attention, and says what to do.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype sync --timeout 10s
@@ -89,6 +93,16 @@ pub struct SyncReport {
     /// Ids of the album's published links that could not be brought up to date.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_links: Vec<String>,
+    /// The background jobs of all albums that are behind or need attention.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub jobs: Vec<JobStatus>,
+    /// Number of this user's images that other homes on this computer have, and no other computer or vault.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub only_on_this_computer: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// A member's device that has `images` out of the `of` images here.
@@ -112,6 +126,38 @@ impl Command for Sync {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let quiet = self.quiet;
+        let (mut report, failure) = match Box::pin(self.wait(node, progress_sender)).await {
+            Ok(Reply::Synced(report)) => (report, None),
+            Err(failure) => match Reply::from_failure(&failure) {
+                Some(Reply::Synced(report)) => (report, Some(failure)),
+                _ => return Err(failure),
+            },
+            other => return other,
+        };
+
+        report.jobs = jobs::statuses(node).await?;
+        report.jobs.retain(|job| job.state != node::jobs::JobState::Fine);
+
+        // The sync after a change only warns of a job, since the change itself has succeeded.
+        let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
+        match failure {
+            Some(failure) => Err(Failure { reply: Reply::Synced(report).for_failure(), ..failure }),
+            None => Ok(Reply::Synced(report)),
+        }
+    }
+}
+
+/// The failure that names the first job that needs attention. The report lists all of them.
+fn attention_failure(statuses: &[JobStatus]) -> Option<Failure> {
+    let groups = jobs::needing_attention(statuses);
+    let first = groups.first()?;
+    Some(Failure::new(Code::Partial, format!("the {} needs attention", first.title()), first.fix()))
+}
+
+impl Sync {
+    /// Waits for the members, vaults and links of one album.
+    async fn wait(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: album_label, timeout_ms, one_copy, quiet } = self;
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);
         let start_comparing = move |node: &mut Node| {
@@ -203,7 +249,8 @@ impl Command for Sync {
                     Progress::new("members are downloading", most_behind - behind_bytes, most_behind, "bytes")
                 }
             });
-            let is_out = state.report.to_send.filter(|it| it.bytes == 0).map(|it| to_send_text(&it));
+            let is_out = state.report.to_send.filter(|it| it.bytes == 0);
+            let is_out = is_out.map(|unsent| to_send_text(&unsent, state.report.still_lacking()));
             let helpers = is_out.into_iter().chain(behind.iter().map(MemberBehind::line)).collect();
             let _ = progress_sender.try_send(Progress { helpers, ..progress });
             sleep(POLL_INTERVAL).await;
@@ -225,6 +272,32 @@ impl SyncReport {
             format!("the published link {} is out of date: see /published\n", shorten(id, USER_NAME_COLUMNS))
         };
         self.stale_links.iter().map(line).collect()
+    }
+
+    /// Lines about the jobs that need attention, without those that the stale links and the album's vaults name already.
+    pub(crate) fn other_problems_note(&self) -> String {
+        let is_named = |job: &JobStatus| match job.kind {
+            JobKind::Link => self.stale_links.contains(&job.name),
+            JobKind::Vault => {
+                let has_error =
+                    self.vaults.iter().any(|vault| vault.name == job.name && vault.error.is_some());
+                has_error && job.lost == 0 && job.album.as_ref() == Some(&self.album)
+            }
+            _ => false,
+        };
+        let others: Vec<JobStatus> = self.jobs.iter().filter(|job| !is_named(job)).cloned().collect();
+        let groups = jobs::needing_attention(&others);
+        groups.iter().map(|group| format!("{}; see /status\n", group.line())).collect()
+    }
+
+    fn still_lacking(&self) -> Option<StillLacking> {
+        if self.only_on_this_computer > 0 {
+            return Some(StillLacking::OtherComputer);
+        }
+        if self.vaults.iter().any(|vault| vault.lacking_files > 0) {
+            return Some(StillLacking::Storage);
+        }
+        StillLacking::in_jobs(&self.jobs)
     }
 
     /// Has the report wait also for the members who lack files.
@@ -334,7 +407,11 @@ fn read_state(node: &Node, id: AlbumId) -> SyncState {
         names
     };
     let pending_images = album.entry_refs().filter(|entry| is_pending(node, &entry.file())).count() as u64;
+    let own_files =
+        album.entry_refs().filter(|entry| Some(entry.user()) == node.user()).map(|entry| entry.file());
     let report = SyncReport {
+        jobs: Vec::new(),
+        only_on_this_computer: count_copied_only_here(node, album, own_files),
         stale_links: Vec::new(),
         album: album.name().to_owned(),
         synced: all_equal && obtainable_count == 0,
@@ -380,7 +457,14 @@ impl Show for SyncReport {
             n => format!("; {} to download", human::count(n, "image", "images")),
         };
         let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
-        let to_send = self.to_send.map(|it| format!("{}\n", to_send_text(&it))).unwrap_or_default();
+        let to_send = match self.to_send {
+            Some(unsent) => format!("{}\n", to_send_text(&unsent, self.still_lacking())),
+            None if self.only_on_this_computer > 0 => {
+                let images = human::count(self.only_on_this_computer, "image", "images");
+                format!("no other computer has {images} of yours, only other homes on this one\n")
+            }
+            None => String::new(),
+        };
         let outdated = match &self.outdated[..] {
             [] => String::new(),
             names => format!(
@@ -390,7 +474,9 @@ impl Show for SyncReport {
         };
         let vaults: String =
             self.vaults.iter().map(|it| format!("vault {}\n", crate::vaults::state_line(it))).collect();
-        format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}{}", self.stale_links_note()).into()
+        let out = format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}{}", self.stale_links_note());
+        let notes = jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
+        Page { out, notes, next: None }
     }
 
     fn shortfall(&self) -> Option<Failure> {

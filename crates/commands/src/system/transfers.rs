@@ -70,11 +70,14 @@ impl Transfers {
                 user.is_some_and(|user| album.role_of(&user) > Role::None)
             };
             // A copy at a member who has gone is enough only as long as nobody else waits for it.
-            let unsent_bytes = |blob, size| match node.handle.vaults.hold_away(&blob)
-                || (!is_anybody_linked && engine.copies(&blob).any(is_members))
-            {
-                true => 0,
-                false => engine.bytes_only_here(&album.id(), &blob, size),
+            let unsent_bytes = |blob, size| {
+                if !is_anybody_linked && engine.copies(&blob).any(is_members) {
+                    return 0;
+                }
+
+                // The vaults come last, because those of all albums are asked.
+                let bytes = engine.bytes_only_here(&album.id(), &blob, size);
+                if bytes > 0 && node.handle.vaults.hold_away(&blob) { 0 } else { bytes }
             };
             let is_sending = is_anybody_linked || has_new_images;
             for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {

@@ -63,7 +63,12 @@ impl Ui {
             }
             return write_out(&reply.json());
         }
-        self.print_page(&render_reply(reply, self.out, screen_columns()))
+
+        let mut page = render_reply(reply, self.out, screen_columns());
+        if reply.as_show().names_commands() {
+            page.out = names::respell(&page.out, self.spelling);
+        }
+        self.print_page(&page)
     }
 
     /// Prints a reply of the node as JSON.

@@ -137,6 +137,13 @@ impl NamedVault {
 /// `attic: all in the vault: you can switch off`
 pub(crate) fn state_line(vault: &VaultStatus) -> String {
     let state = match vault.state {
+        VaultState::Ok if vault.lacking_files > 0 => {
+            let files = human::count(vault.lacking_files, "file", "files");
+            format!(
+                "lacks {files}, {}, which other computers have yet to send",
+                human::bytes(vault.lacking_bytes)
+            )
+        }
         VaultState::Ok if vault.previews_only => {
             "changes and previews are in it; it takes no originals".to_owned()
         }

@@ -33,11 +33,16 @@ struct Hello {
     /// Whether it answers the request `index`.
     #[serde(default)]
     index: bool,
+    /// The same for all homes on one computer (`computers`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    computer: Option<String>,
 }
 
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let label = Some(label.to_owned());
-    let hello = Hello { label, shares_work, lists_albums: true, swarm: true, purges: true, index: true };
+    let computer = crate::computers::own_tag().map(str::to_owned);
+    let hello =
+        Hello { label, shares_work, lists_albums: true, swarm: true, purges: true, index: true, computer };
     serde_json::to_vec(&hello).expect("plain data has a JSON text")
 }
 
@@ -55,6 +60,10 @@ pub(crate) fn knows_purges(hello: &[u8]) -> bool {
 
 pub(crate) fn shares_index(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.index)
+}
+
+pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {
+    serde_json::from_slice::<Hello>(hello).ok()?.computer
 }
 
 impl Node {

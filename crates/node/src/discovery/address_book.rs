@@ -46,6 +46,9 @@ pub struct KnownDevice {
     /// When a link with the device was last up, in milliseconds since 1970.
     #[serde(default, rename = "seen")]
     pub last_seen_ms: Option<u64>,
+    /// The tag of the computer on which it was then (`computers`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub computer: Option<String>,
 }
 
 impl KnownDevice {
@@ -59,6 +62,7 @@ impl KnownDevice {
             local_update_ms: None,
             label: None,
             last_seen_ms: None,
+            computer: None,
         }
     }
 

@@ -42,6 +42,7 @@ pub struct Handle {
     pub running_commands: RunningCommands,
     pub(crate) finding: Arc<Finding>,
     pub vaults: crate::vaults::Vaults,
+    pub(crate) job_records: crate::jobs::JobRecords,
     pub edit_turns: Arc<super::EditTurns>,
 }
 

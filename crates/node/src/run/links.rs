@@ -17,7 +17,7 @@ use super::Node;
 use crate::copied_home::LinkEnd;
 use crate::find::sharing;
 use crate::stage::Stages;
-use crate::{devices, news, purge, returning, version_audit};
+use crate::{computers, devices, news, purge, returning, version_audit};
 
 /// How many live messages may wait to be sent. Further ones are dropped; comparing albums (anti-entropy) brings what
 /// they said.
@@ -49,7 +49,12 @@ impl Node {
                 self.small_blobs.on_link_up(&peer);
                 self.learn_device(peer, certificate.clone(), None, Vec::new());
                 self.learn_hello(peer, &hello);
-                let is_found_there = dialled && self.is_direct(&peer, address);
+                let is_direct = self.is_direct(&peer, address);
+                if let Some(known) = self.known_devices.get_mut(&peer) {
+                    let own_address = is_direct.then_some(address.ip());
+                    known.computer = computers::tag_of_peer(devices::stated_computer(&hello), own_address);
+                }
+                let is_found_there = dialled && is_direct;
                 self.note_link(peer, is_found_there.then_some(address));
                 let is_news = self.swarm.on_link_up(peer);
                 if self.copied_homes.is_link_news(&peer) && is_news {

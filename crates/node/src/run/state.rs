@@ -193,6 +193,7 @@ impl Node {
             running_commands: RunningCommands::default(),
             finding: Arc::new(Finding::new(&home)),
             vaults: crate::vaults::Vaults::load(&db),
+            job_records: crate::jobs::JobRecords::load(&db),
             edit_turns: Arc::default(),
         };
         let engine_config =

@@ -12,6 +12,7 @@ import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
+import { libraryHealth } from "../storage/health.js";
 import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
 
 /** @typedef {import("../core/types.js").Album} Album */
@@ -61,7 +62,7 @@ function invitation({ id, name, owner }) {
 /** @type {(root: HTMLElement, context: {me: Home, signal: AbortSignal}) => Promise<void>} */
 export async function show(root, { me, signal }) {
   if (!me.account) return go("#/welcome", { replace: true });
-  await useStyle(import.meta.url, "albums.css");
+  const [health] = await Promise.all([libraryHealth(signal), useStyle(import.meta.url, "albums.css")]);
   const invitations = h("ul", { class: "card list invitations", "aria-label": t("Invitations") });
   const albums = h("ul", { class: "albums", "aria-label": t("Albums") });
   const none = emptyState({ icon: "albums", title: t("No albums yet"), text: t("Make one, or join somebody’s with their code.") });
@@ -72,6 +73,7 @@ export async function show(root, { me, signal }) {
     fillList(albums, newestFirst, (album) => albumCard(album, load));
     fillList(invitations, known.invited, invitation);
     invitations.hidden = !known.invited.length;
+    health.hidden = !known.albums.length;
     none.hidden = known.albums.length > 0;
   };
   const buttons = me.user
@@ -83,7 +85,7 @@ export async function show(root, { me, signal }) {
   const head = h("header", { class: "page-head" }, h("h1", null, t("Albums")), h("div", { class: "row" }, buttons));
   draw(me);
   root.classList.add("scrolls");
-  root.append(h("div", { class: "page albums-page" }, head, invitations, albums, none));
+  root.append(h("div", { class: "page albums-page" }, head, health, invitations, albums, none));
   keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
   // Only the central server knows of albums into which the user was just let. It may be away.
   const askCentral = () => home.run("list", {}, null, { signal }).then(load).catch(() => {});

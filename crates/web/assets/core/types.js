@@ -47,6 +47,7 @@
  *   "connections": Rust.ConnectionList,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList,
+ *   "health": Rust.LibraryHealth,
  *   "publish": Rust.PublishedLink,
  *   "published": Rust.PublishedList,
  *   "vaults": Rust.VaultList,

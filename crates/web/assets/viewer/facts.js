@@ -60,7 +60,8 @@ function placeFact(api, place, source) {
  * @param {import("./holders.js").Holders} known
  * @param {import("./image.js").Me} me
  */
-function safety({ local, copies, lost, holders }, me) {
+function safety({ local, copies: homes, computers, lost, holders }, me) {
+  const copies = computers ?? homes;
   const others = holders.map((holder) => holderName(holder, me) + (holder.online ? "" : ` (${ago(holder.confirmed)})`));
   const where = listed(local ? [t("This computer"), ...others] : others);
   if (lost) return fact("unsafe", t("Lost"), [t("No member has the original")]);

@@ -93,6 +93,11 @@ export class Member {
     this.variables = {};
   }
 
+  /** Its variables, and the one by which each member stands for a computer of their own. */
+  get ownVariables() {
+    return { CALOTYPE_COMPUTER: this.name, ...this.variables };
+  }
+
   /**
    * A home in which nothing has happened yet. No node runs in it.
    * @param {string} name
@@ -126,7 +131,7 @@ export class Member {
    */
   attempt(...words) {
     return new Promise((done, fail) => {
-      const options = { env: { ...environment(), ...this.variables }, maxBuffer: 1 << 28 };
+      const options = { env: { ...environment(), ...this.ownVariables }, maxBuffer: 1 << 28 };
       const child = execFile(PROGRAM, [...this.flags, "--json", ...words.map(String)], options, (error, out, log) => {
         try {
           done({ code: error?.code ?? 0, reply: JSON.parse(out.trim().split("\n").at(-1)) });
@@ -154,7 +159,7 @@ export class Member {
    * @param {...string} flags of `up`
    */
   async start(...flags) {
-    if (!running(this.name)) await launch(this.name, [...this.flags, "up", ...flags], "ready file", this.variables);
+    if (!running(this.name)) await launch(this.name, [...this.flags, "up", ...flags], "ready file", this.ownVariables);
   }
 
   /**
@@ -174,7 +179,7 @@ export class Member {
    */
   async gallery(...flags) {
     const label = `${this.name}.gallery${readdirSync(inWorld()).filter((name) => name.endsWith(".out")).length}`;
-    const reply = await launch(label, [...this.flags, "gallery", ...flags], "stdout", this.variables);
+    const reply = await launch(label, [...this.flags, "gallery", ...flags], "stdout", this.ownVariables);
     if (reply.error) throw new Error(`${this.name}: gallery: ${JSON.stringify(reply)}`);
     return reply;
   }

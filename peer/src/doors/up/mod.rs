@@ -112,18 +112,22 @@ async fn watch_folder(invocation: &Invocation, control: &Control, ui: &Ui) {
     };
     let album = invocation.flags.album.clone();
     let folder = WatchedFolder { album, dir, strip_gps: invocation.settings.strip_gps.value };
-    let mut last_message = None;
-    loop {
-        let result = folder::run(&folder, control, ui, &CancellationToken::new()).await;
-        if let Err(CommandError::Failure(failure)) = result
-            && last_message.as_ref() != Some(&failure.message)
-        {
-            // This fails only if nobody reads the output.
-            let _ = ui.print_failure(&failure);
-            last_message = Some(failure.message);
+    let job = super::folder_job::FolderJob::new(node::jobs::JobKind::Watch, &folder.dir, control);
+    let keep_trying = async {
+        let mut last_message = None;
+        loop {
+            let result = folder::run_as_job(&folder, &job, control, ui, &CancellationToken::new()).await;
+            if let Err(CommandError::Failure(failure)) = result
+                && last_message.as_ref() != Some(&failure.message)
+            {
+                // This fails only if nobody reads the output.
+                let _ = ui.print_failure(&failure);
+                last_message = Some(failure.message);
+            }
+            tokio::time::sleep(WATCH_RETRY).await;
         }
-        tokio::time::sleep(WATCH_RETRY).await;
-    }
+    };
+    job.run(keep_trying).await
 }
 
 /// Writes the ready file. It appears with all its content at once, so whoever sees it can read it.

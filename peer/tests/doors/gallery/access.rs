@@ -105,6 +105,7 @@ visitor set-cover
 visitor set-top*
 visitor storage
 visitor holders
+visitor health
 visitor purges
 visitor vaults
 phone   vaults {"check":true}

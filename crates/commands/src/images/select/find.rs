@@ -155,6 +155,11 @@ impl SelectFlags {
             sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
         };
         let copies = node.engine.copies_in(album);
+        let computers = self.by_computer.then(|| node::computers::Computers::new(&node.known_devices));
+        let count_copies = |file: &BlobHash| match &computers {
+            Some(computers) => computers.spread(&copies, file).computers,
+            None => copies.count(file),
+        };
         // Each flag that is not given selects every image.
         let is_selected = |view: &ImageView| {
             self.ids.as_ref().is_none_or(|ids| ids.contains(&(view.image.hash, view.id)))
@@ -164,7 +169,7 @@ impl SelectFlags {
                 && self.has_date_and_tags(album, &view.image.hash, view.image.taken.as_deref())
                 && self.filter.as_ref().is_none_or(|filter| filter.selects(&view.image))
                 && pattern.as_ref().is_none_or(|pattern| name_matches(view, pattern))
-                && self.copies.is_none_or(|most| copies.count(&view.image.hash) as usize <= most)
+                && self.copies.is_none_or(|most| count_copies(&view.image.hash) as usize <= most)
                 && self.min_rating.is_none_or(|min_rating| has_min_rating(view, min_rating))
         };
         let mut views: Vec<ImageView> = images.into_iter().filter(is_selected).collect();

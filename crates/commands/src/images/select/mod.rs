@@ -81,6 +81,10 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub twins: bool,
+    /// Whether `copies` counts the homes on one computer as one, as people are told.
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub by_computer: bool,
     /// Selects only these entries, each by the hash of its file and its id in the album. The gallery's requests set it,
     /// within the node. It never travels over the socket: a node that did not know the field would take all images.
     #[arg(skip)]

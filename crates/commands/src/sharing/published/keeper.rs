@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use node::jobs::{Job, JobHealth, JobKind};
 use node::run::sleep_to_beat;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -74,6 +75,35 @@ async fn follow(node: Handle, files: LinkFiles) {
 async fn update_unwatched(node: &Handle, files: &LinkFiles) -> Result<()> {
     let (progress_sender, _receiver) = mpsc::channel(1);
     update(node, files, &files.wait_for_turn().await?, Care::Changes, &progress_sender).await
+}
+
+/// Tells the list of background jobs how all links are doing.
+pub(crate) async fn report_all(node: &Handle) -> Result<()> {
+    let mut reports = Vec::new();
+    for files in LinkFiles::all(&folder_of(node).await?).await {
+        reports.extend(health_of(&files).await.map(|health| (job_of(&files), health)));
+    }
+    node.jobs().replace(JobKind::Link, reports);
+    Ok(())
+}
+
+/// It has no album, because a link's files have to be deleted even after its album was quit.
+pub(super) fn job_of(files: &LinkFiles) -> Job {
+    Job::new(JobKind::Link, &files.id)
+}
+
+/// `None` if the link is gone.
+pub(super) async fn health_of(files: &LinkFiles) -> Option<JobHealth> {
+    let link = match files.link().await {
+        Ok(link) => link?,
+        Err(error) => return Some(JobHealth::failed(error)),
+    };
+    let status = files.status().await;
+
+    // A changed caption or a deletion is counted in no photo, but is lacking all the same.
+    let is_current = status.state == LinkState::Current && !link.is_over();
+    let lacking = if is_current { 0 } else { status.lacking.max(1) };
+    Some(JobHealth { lacking, error: status.error, ..JobHealth::default() })
 }
 
 /// For `sync`, and for a command whose node ends with it. Returns the ids of the album's links that are not current after `wait`.

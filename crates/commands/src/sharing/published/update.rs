@@ -7,6 +7,7 @@ use std::time::Instant;
 use tokio::task::JoinSet;
 
 use super::format::Purpose;
+use super::keeper::{health_of, job_of};
 use super::link::{Link, LinkFiles, Turn};
 use super::list_published::{LinkState, LinkStatus};
 use super::making::Maker;
@@ -67,6 +68,12 @@ pub(super) async fn update(
     if let Err(failure) = &result {
         let error = Some(failure.clone());
         files.keep_status(&LinkStatus { state: LinkState::Failed, error, ..files.status().await }).await?;
+    }
+
+    match health_of(files).await {
+        Some(health) if health.lacking == 0 && health.error.is_none() => node.jobs().succeeded(job_of(files)),
+        Some(health) => node.jobs().report(job_of(files), health),
+        None => node.jobs().end(&job_of(files)),
     }
     result
 }

@@ -21,7 +21,8 @@ use self::at_central::{CentralFindings, ask_central};
 use self::members::{MemberRoute, member_routes, note_results, possible_senders, try_members};
 use self::missing::{learn_names, missing_albums, missing_by_name, wait_for_albums};
 use self::own_node::{OwnNode, ask_internet, check_guests, collect_facts, try_own_addresses};
-use crate::api::Progress;
+use crate::api::{Finding, JobStatus, PassedCheck, Progress};
+use crate::health::jobs;
 use crate::prelude::*;
 
 /// Time limit for asking the central and the internet, and for trying this node's own addresses.
@@ -36,7 +37,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Find out why this machine and the other members do not reach each other
 ///
 /// Checks your account, the disk, the network, the central server and the clock, and tries to connect to each member
-/// once. Whatever is wrong is told with the reason and with what to do. Takes 10 seconds at most; ends with 0 if
+/// once. Also names vaults, links, phones and folders that need attention. Whatever is wrong is told with the reason and with what to do. Takes 10 seconds at most; ends with 0 if
 /// nothing is wrong, else with 7.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -94,7 +95,32 @@ impl Command for Doctor {
             facts.local_centrals = listening.await.ok().flatten();
         }
         facts.films = check_films(node).await?;
-        Ok(Reply::Diagnosis(diagnose(&facts)))
+
+        let mut diagnosis = diagnose(&facts);
+        add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
+        Ok(Reply::Diagnosis(diagnosis))
+    }
+}
+
+/// Adds a finding for the background jobs that need attention, and one line for all the others.
+fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
+    for group in jobs::needing_attention(statuses) {
+        diagnosis.healthy = false;
+        diagnosis.findings.push(Finding {
+            check: "job".to_owned(),
+            kind: if group.first.lost > 0 { "loss" } else { "failing" }.to_owned(),
+            about: Some(group.first.name.clone()),
+            what: format!("the {} needs attention", group.title()),
+            why: group.trouble(),
+            next: group.fix(),
+        });
+    }
+
+    let others = statuses.iter().filter(|job| !job.needs_attention()).count() as u64;
+    if others > 0 {
+        let what =
+            format!("{} no attention", human::count(others, "background job needs", "background jobs need"));
+        diagnosis.passed.push(PassedCheck { check: "job".to_owned(), what });
     }
 }
 

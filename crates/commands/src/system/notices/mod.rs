@@ -1,7 +1,9 @@
 //! `notices`: switches an album's notices on or off, or tries them. A notice tells a person who is not looking that others have
 //! added photos or written comments. `bursts` decides when one is due, `wording` what it says, and `notifier` sends it.
+//! `job_notices` tells of background jobs that fail.
 
 mod bursts;
+mod job_notices;
 mod notifier;
 mod wording;
 
@@ -9,6 +11,7 @@ use clap::ValueEnum;
 use remote::ntfy::Topic;
 use store::Db;
 
+pub(crate) use self::job_notices::JobNotices;
 pub use self::notifier::start_notifier;
 use crate::prelude::*;
 

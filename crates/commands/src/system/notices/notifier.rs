@@ -10,6 +10,7 @@ use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::bursts::Bursts;
+use super::job_notices::JobNotices;
 use super::wording::{Arrivals, Subject};
 use crate::prelude::*;
 use crate::settings::Settings;
@@ -20,6 +21,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const WAITING_MAX: usize = 32;
 /// The pause before each try to post a notice, in intervals.
 const POST_PAUSES: [u32; 3] = [0, 30, 300];
+/// The pause between two looks at the background jobs, in intervals.
+const JOBS_PAUSE: u32 = 60;
 
 /// Sends notices until the handle is dropped. `None` if they have nowhere to go.
 #[must_use]
@@ -43,8 +46,17 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
             node::run::sleep_to_beat(interval).await;
         }
     };
+    let job_notices = JobNotices::new(node.handle(), settings);
+    let follow_jobs = async move {
+        loop {
+            node::run::sleep_to_beat(interval * JOBS_PAUSE).await;
+            if let Err(failure) = job_notices.look().await {
+                tracing::debug!("the jobs were not looked at: {failure}");
+            }
+        }
+    };
     Some(AbortOnDropHandle::new(tokio::spawn(async move {
-        tokio::join!(follow, show_all(for_desktop), post_all(for_topic, topic, interval));
+        tokio::join!(follow, follow_jobs, show_all(for_desktop), post_all(for_topic, topic, interval));
     })))
 }
 

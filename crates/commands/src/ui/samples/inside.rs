@@ -110,6 +110,8 @@ pub(super) fn net() -> Traffic {
 /// A node with something of everything, and what fails in its self-test.
 pub(super) fn status(inexact: Vec<String>) -> Reply {
     Reply::Status(NodeState {
+        safety: Some(super::health::at_risk()),
+        jobs: super::health::jobs(),
         phones: Vec::new(),
         vaults: Vec::new(),
         user: Some("alice".into()),

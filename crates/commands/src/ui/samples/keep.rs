@@ -5,7 +5,14 @@ use crate::api::*;
 
 fn holder(user: &str, label: Option<&str>, online: bool) -> Holder {
     let (device, confirmed) = (OTHER_HASH.into(), "2026-11-21T08:30:00Z".into());
-    Holder { user: user.into(), device, label: label.map(Into::into), online, confirmed }
+    Holder {
+        user: user.into(),
+        device,
+        label: label.map(Into::into),
+        online,
+        on_this_computer: false,
+        confirmed,
+    }
 }
 
 fn image(name: &str, local: bool, holders: Vec<Holder>) -> ImageHolders {
@@ -16,6 +23,7 @@ fn image(name: &str, local: bool, holders: Vec<Holder>) -> ImageHolders {
         hash: HASH.into(),
         size: 3_200_000,
         copies,
+        computers: Some(copies),
         lost: false,
         local,
         pinned: copies == 3,
@@ -52,6 +60,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         kept: vec!["only.jpg".into()],
         pinned: vec![HOSTILE_TEXT.into()],
         needed: 2,
+        only_on_this_computer: 1,
     };
     vec![
         (

@@ -10,6 +10,7 @@ mod codes;
 mod devices;
 mod files;
 mod find;
+mod health;
 mod history;
 mod inside;
 mod keep;
@@ -239,6 +240,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let behind =
             |user: &&str| MemberBehind { user: (*user).into(), images: 3, of: 40, missing_bytes: 12_500_000 };
         Reply::Synced(SyncReport {
+            jobs: Vec::new(),
+            only_on_this_computer: 0,
             stale_links: Vec::new(),
             vaults: Vec::new(),
             album: album(),
@@ -631,6 +634,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());
+    all.extend(health::replies());
     all.extend(vaults::replies());
     all.extend(notes::replies());
     all.extend(purge::replies());

@@ -381,15 +381,17 @@ fn request_for(command: &str, page: &mut Input<'_>, sender: Access) -> Result<Re
             }
             .into()
         }
+        "health" => Request::Health,
         "holders" => {
             let mut flags = page.within("select")?;
             let (copies, limit, offset) = (flags.get("copies")?, flags.limit(200)?, flags.get("offset")?);
             flags.finish()?;
+            let by_computer = Option::is_some(&copies);
             let chosen = page.if_chosen(Input::select)?.unwrap_or_default();
             Holders {
                 album: page.album()?,
                 names,
-                select: SelectFlags { copies, limit, offset, twins: true, ..chosen },
+                select: SelectFlags { copies, limit, offset, twins: true, by_computer, ..chosen },
             }
             .into()
         }

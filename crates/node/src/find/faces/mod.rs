@@ -152,6 +152,7 @@ pub async fn turn_on(handle: &Handle, album: AlbumId) -> Result<(), Failure> {
 
 /// Deletes the album's faces.
 pub async fn turn_off(handle: &Handle, album: AlbumId) -> Result<(), Failure> {
+    handle.jobs().end(&scanning::background_job(album));
     in_index(handle, move |index| index.turn_off(album)).await
 }
 

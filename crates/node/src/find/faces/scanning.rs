@@ -16,16 +16,26 @@ use super::{albums, in_index, in_table, model};
 use crate::blobs::blocking;
 use crate::find::index::{PERIODS_AFTER_FAILURE, forget_if_purged, period, until_stopped};
 use crate::find::kept::lock;
+use crate::jobs::{self, JobHealth, JobKind};
 use crate::run::Handle;
 use crate::{ProgressSender, news};
 
 /// Photos that are grouped and stored together.
 const BATCH_PHOTOS: usize = 8;
 
+/// The faces of an album among the background jobs.
+pub(super) fn background_job(album: AlbumId) -> jobs::Job {
+    jobs::Job { album: Some(album), ..jobs::Job::new(JobKind::Index, "faces") }
+}
+
 /// Looks at all photos that are here, and tries those again that have failed. Stops when `progress` is closed.
 pub async fn scan(handle: &Handle, album: AlbumId, progress: &ProgressSender) -> Result<FaceCounts, Failure> {
     in_table(handle, album, FaceTable::retry_failed).await?;
-    until_stopped(progress, Scanner::new(handle, album).scan(Some(progress))).await.transpose()?;
+    let finished =
+        until_stopped(progress, Scanner::new(handle, album).scan(Some(progress))).await.transpose()?;
+    if finished.is_some() {
+        handle.jobs().succeeded(background_job(album));
+    }
     let plan = plan::current(handle, album).await?;
     in_table(handle, album, move |table| Ok(table.counts(&plan))).await
 }
@@ -59,12 +69,14 @@ async fn keep_scanning(handle: &Handle) {
                 break;
             }
             let Err(failure) = Scanner::new(handle, album).scan(None).await else {
+                handle.jobs().succeeded(background_job(album));
                 settled.insert(album, stamp);
                 continue;
             };
             if super::consent(handle, album).await != Ok(super::FaceConsent::On) {
                 continue;
             }
+            handle.jobs().report(background_job(album), JobHealth::failed(failure.clone()));
             // A full disk is told by those who miss more by it.
             if failure.code != Code::DiskFull && !std::mem::replace(&mut has_warned, true) {
                 let text = format!("faces are not looked for: {}; {}", failure.message, failure.hint);

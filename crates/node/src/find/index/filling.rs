@@ -135,7 +135,11 @@ pub async fn retry_failed(handle: &Handle) -> Result<(), Failure> {
     lock(&state.put_off).clear();
     lock(&state.settled).clear();
     let retry = move |kind| index.rows(kind).remove_where(|row| row.value.is_none());
-    blocking(move || Kind::ALL.into_iter().try_for_each(retry)).await
+    blocking(move || Kind::ALL.into_iter().try_for_each(retry)).await?;
+
+    // A node that runs for one command has no spare time in which a success would end an earlier failure.
+    handle.jobs().end(&super::spare_time::job());
+    Ok(())
 }
 
 /// Those of the files whose row is still to be made here, sorted.

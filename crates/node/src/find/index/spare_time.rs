@@ -8,6 +8,7 @@ use messages::{Code, Failure};
 
 use super::Kind;
 use super::filling::update_in_spare_time;
+use crate::jobs::{Job, JobHealth, JobKind};
 use crate::run::{Handle, Node};
 use crate::{albums, news};
 
@@ -21,6 +22,11 @@ pub(crate) const PERIODS_AFTER_FAILURE: u32 = 20;
 pub(crate) fn period() -> Duration {
     let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
     test_ms.map_or(PERIOD, Duration::from_millis)
+}
+
+/// The index among the background jobs.
+pub(super) fn job() -> Job {
+    Job::new(JobKind::Index, "photos")
 }
 
 /// Has the task look now.
@@ -41,7 +47,13 @@ pub(crate) async fn run(handle: Handle) {
         let result = if is_due { fill_all(&handle).await } else { Ok(()) };
         filled_at = result.is_ok().then_some(stamp);
         Kind::ALL.iter().for_each(|kind| handle.finding.index.rows(*kind).stored().rest());
-        let Err(failure) = result else { continue };
+        let Err(failure) = result else {
+            if is_due {
+                handle.jobs().succeeded(job());
+            }
+            continue;
+        };
+        handle.jobs().report(job(), JobHealth::failed(failure.clone()));
         tracing::info!("the index is not filled: {failure}");
         // A full disk is told by those who miss more by it.
         if failure.code != Code::DiskFull && !std::mem::replace(&mut has_warned, true) {

@@ -39,7 +39,7 @@ pub struct Diagnosis {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PassedCheck {
-    /// `account`, `disk`, `home`, `files`, `films`, `listen`, `port`, `central`, `relay`, `clock`, `member` or `internet`.
+    /// `account`, `disk`, `home`, `files`, `films`, `listen`, `port`, `central`, `relay`, `clock`, `member`, `internet` or `job`.
     pub check: String,
     pub what: String,
 }

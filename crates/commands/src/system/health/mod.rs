@@ -1,0 +1,88 @@
+//! Answers "are my photos safe?" for the whole library. `safety` counts where the photos are, and `jobs` says how the background
+//! jobs are doing. `status` shows both; the gallery asks for them by [`Health`].
+
+pub(crate) mod jobs;
+pub(crate) mod safety;
+
+use node::jobs::{Job, JobHealth};
+
+pub use self::jobs::JobStatus;
+pub use self::safety::{Risk, RiskKind, Safety};
+use crate::prelude::*;
+
+/// Asks for the part of `status` that says whether the photos are safe.
+#[derive(Debug)]
+pub struct Health {}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct LibraryHealth {
+    pub safety: Safety,
+    pub jobs: Vec<JobStatus>,
+}
+
+impl Command for Health {
+    const ACCESS: Access = Access::Visitor;
+    const ONLY_LOOKS: bool = true;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let jobs = jobs::statuses(node).await?;
+        let safety = node.read(Safety::of).await?;
+        Ok(Reply::Health(LibraryHealth { safety, jobs }))
+    }
+}
+
+impl LibraryHealth {
+    /// The rows at the top of `status`, each with its label.
+    pub(crate) fn rows(safety: &Safety, jobs: &[JobStatus]) -> Vec<(&'static str, String)> {
+        let mut rows = vec![("photos", safety.line())];
+        rows.extend(safety.fix().map(|fix| ("to fix", fix)));
+
+        for group in jobs::needing_attention(jobs) {
+            rows.push(("PROBLEM", group.line()));
+            rows.push(("to fix", group.fix()));
+        }
+        rows
+    }
+}
+
+impl Show for LibraryHealth {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let rows = Self::rows(&self.safety, &self.jobs);
+        let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), left(text)]).collect();
+        lay_out_rows("", &rows).into()
+    }
+}
+
+/// What a job that runs outside the node tells it: a followed or a watched folder. The job sends this again and again, and leaves
+/// the list when that stops ([`node::jobs::SILENCE_MAX`]).
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ReportJob {
+    pub job: Job,
+    pub news: JobNews,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum JobNews {
+    StillRuns,
+    /// It has done some work, and has none left.
+    Succeeded,
+    Health(Box<JobHealth>),
+    Ended,
+}
+
+impl Command for ReportJob {
+    const ACCESS: Access = Access::Terminal;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        match self.news {
+            JobNews::StillRuns => node.jobs().still_runs(self.job),
+            JobNews::Succeeded => node.jobs().succeeded(self.job),
+            JobNews::Health(health) => node.jobs().report(self.job, *health),
+            JobNews::Ended => node.jobs().end(&self.job),
+        }
+        reply_done("noted")
+    }
+}

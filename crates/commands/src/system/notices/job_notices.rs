@@ -1,0 +1,74 @@
+//! Sends one notice about a background job that has failed for a day or found a loss. `node::jobs` decides when one is due, and
+//! remembers which were delivered. One that was not delivered stays due.
+
+use node::jobs::Channel;
+use platform::desktop;
+use remote::ntfy::Topic;
+
+use crate::health::jobs;
+use crate::prelude::*;
+use crate::settings::Settings;
+
+/// Sends the notices about the jobs of one node.
+pub(crate) struct JobNotices {
+    node: Handle,
+    topic: Option<Topic>,
+}
+
+impl JobNotices {
+    pub fn new(node: &Handle, settings: &Settings) -> Self {
+        JobNotices { node: node.clone(), topic: settings.notify_url.value.clone() }
+    }
+
+    /// Asks all jobs, and sends what is due. Fails when the node has ended.
+    pub async fn look(&self) -> Result<()> {
+        jobs::refresh(&self.node).await?;
+
+        // At the same time, so that a server that hangs does not keep the desktop waiting.
+        let (desktop, ntfy) = tokio::join!(self.send_due(Channel::Desktop), self.send_due(Channel::Ntfy));
+        desktop.and(ntfy)
+    }
+
+    /// For a node that ends with its command. It costs nothing unless the jobs' last reports say that a notice is due.
+    pub async fn look_if_due(&self) -> Result<()> {
+        let is_due = |channel| self.is_open(channel) && !self.node.jobs().untold(channel).is_empty();
+        if is_due(Channel::Desktop) || is_due(Channel::Ntfy) { self.look().await } else { Ok(()) }
+    }
+
+    fn is_open(&self, channel: Channel) -> bool {
+        match channel {
+            Channel::Desktop => !desktop::is_off(),
+            Channel::Ntfy => self.topic.is_some(),
+        }
+    }
+
+    async fn send_due(&self, channel: Channel) -> Result<()> {
+        if !self.is_open(channel) {
+            return Ok(());
+        }
+
+        let due = self.node.jobs().untold(channel);
+        let statuses = jobs::describe(&self.node, due.clone()).await?;
+        for group in jobs::group(&statuses) {
+            let text = format!("{}. `calotype status` says what to do.", group.line());
+            if let Err(why) = self.deliver(channel, &text).await {
+                tracing::info!("a notice about a job was not delivered: {why}");
+                break;
+            }
+
+            for position in group.positions {
+                let (job, health) = &due[position];
+                self.node.jobs().note_told(channel, job, health);
+            }
+        }
+        Ok(())
+    }
+
+    async fn deliver(&self, channel: Channel, text: &str) -> Result<(), String> {
+        match (channel, &self.topic) {
+            (Channel::Desktop, _) => desktop::show_notice(text).await.map_err(|error| error.to_string()),
+            (Channel::Ntfy, Some(topic)) => topic.post(text).await.map_err(|why| why.to_string()),
+            (Channel::Ntfy, None) => Err("notify_url is not set".to_owned()),
+        }
+    }
+}

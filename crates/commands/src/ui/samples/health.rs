@@ -1,0 +1,49 @@
+//! Sample replies about the safety of the photos and the health of background jobs.
+
+use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
+
+use super::HOSTILE_TEXT;
+use crate::api::*;
+
+/// 2026-11-21 08:30 UTC.
+const NOW: u64 = 1_795_249_800_000;
+
+fn job(kind: JobKind, name: &str, album: Option<&str>, health: JobHealth) -> JobStatus {
+    JobStatus::new(Job::new(kind, name), health, album.map(str::to_owned), NOW)
+}
+
+/// One place that refuses the vaults of two albums, a loss, and a link that is on its way.
+pub(super) fn jobs() -> Vec<JobStatus> {
+    let refused = JobHealth {
+        last_success: Some(NOW - 3 * DAY_MS),
+        lacking: 6,
+        lacking_since: Some(NOW - DAY_MS),
+        failing_since: Some(NOW - 2 * DAY_MS),
+        ..JobHealth::failed(Failure::new(Code::Denied, "the bucket refuses the key", "check the key"))
+    };
+    let loss = JobHealth { lost: 1, lost_names: vec!["lake.jpg".into()], ..JobHealth::default() };
+    let sending = JobHealth { lacking: 2, lacking_since: Some(NOW), ..JobHealth::default() };
+    vec![
+        job(JobKind::Vault, "attic", Some("trip"), refused.clone()),
+        job(JobKind::Vault, "attic", Some("camera"), refused),
+        job(JobKind::Vault, "stick", Some(HOSTILE_TEXT), loss),
+        job(JobKind::Link, "3f2a9c1b", None, sending),
+    ]
+}
+
+pub(super) fn at_risk() -> Safety {
+    let only_here = Risk {
+        kind: RiskKind::OnlyHere,
+        photos: 312,
+        albums: vec!["camera".into()],
+        in_several_homes: 0,
+        in_vault_on_own_disk: 0,
+        fix: "/addVault PLACE --all-albums".into(),
+    };
+    Safety { photos: 41_200, safe: 40_888, computers: 1, in_vault: 0, risks: vec![only_here] }
+}
+
+pub(super) fn replies() -> Vec<(&'static str, Reply)> {
+    let safe = Safety { photos: 41_200, safe: 41_200, computers: 2, in_vault: 41_200, risks: Vec::new() };
+    vec![("health", Reply::Health(LibraryHealth { safety: safe, jobs: Vec::new() }))]
+}

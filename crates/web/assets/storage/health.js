@@ -1,0 +1,130 @@
+// Whether the photos of all albums are safe, and which background jobs need attention.
+
+import { home } from "../core/api.js";
+import { fill, h, icon, useStyle } from "../core/dom.js";
+import { errorText } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
+import { dateTime, listed } from "../core/text.js";
+
+/** @typedef {import("../core/types.js").Commands["health"]} Health */
+/** @typedef {Health["safety"]["risks"][number]} Risk */
+/** @typedef {Health["jobs"][number]} Job */
+
+/** No news tells of a new copy or of a job's failure, so the page asks again after this time. */
+const ASK_AGAIN_MS = 5000;
+/** Share of the time that asking may take, as the answer reads all albums: 1/20. */
+const PAUSE_FACTOR = 20;
+const NAMES_SHOWN = 3;
+
+/** @param {string[]} names */
+const someOf = (names) => (names.length > NAMES_SHOWN ? `${names.slice(0, NAMES_SHOWN).join(", ")}, …` : listed(names));
+
+/** @param {Health["safety"]} safety */
+function safeText({ photos, computers, in_vault: inVault }) {
+  if (!photos) return t("No photos yet");
+  const values = { computers };
+  if (computers === 1 && inVault === photos) return tn(photos, "{n} photo: on a computer and in a vault", "{n} photos: all on a computer and in a vault");
+  if (computers < 2) return tn(photos, "{n} photo: in two places", "{n} photos: all in two places");
+  if (inVault === photos) return tn(photos, "{n} photo: on {computers} computers and in a vault", "{n} photos: all on {computers} computers and in a vault", values);
+  return tn(photos, "{n} photo: on {computers} computers", "{n} photos: all on {computers} computers", values);
+}
+
+/** @param {Risk} risk */
+function riskText({ kind, photos, albums: names }) {
+  const values = { albums: someOf(names) };
+  if (kind === "lost") return tn(photos, "{n} photo of {albums} is lost", "{n} photos of {albums} are lost", values);
+  if (kind === "only_here") return tn(photos, "{n} photo of {albums} exists only here", "{n} photos of {albums} exist only here", values);
+  if (kind === "unlocated") return tn(photos, "No copy is known of {n} photo of {albums}", "No copy is known of {n} photos of {albums}", values);
+  if (kind === "only_in_vault") return tn(photos, "{n} photo of {albums} exists only in a vault", "{n} photos of {albums} exist only in a vault", values);
+  return tn(photos, "{n} photo of {albums} exists only on one other computer", "{n} photos of {albums} exist only on one other computer", values);
+}
+
+/** @param {Risk} risk */
+function riskAdvice({ kind, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }) {
+  if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
+  if (kind === "unlocated") return t("The files arrive when a member who has them is online.");
+  const sentences = [
+    inSeveralHomes > 0 && t("Copies on one computer count as one."),
+    onOwnDisk > 0 && t("A vault on the same disk helps only if a sync program copies it away."),
+    kind === "only_here" ? t("A vault or another computer makes a second copy: see the album’s Storage.") : t("Download the originals in the album’s Storage."),
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
+/** @type {(job: Job, albums: string[]) => string} */
+function jobTitle({ kind, name }, albums) {
+  const titles = {
+    vault: t("The vault {name} needs attention", { name }),
+    link: t("The published link {name} needs attention", { name }),
+    phone: t("The connection {name} needs attention", { name }),
+    export: t("The folder {name} needs attention", { name }),
+    watch: t("The folder {name} needs attention", { name }),
+    index: t("The search index needs attention"),
+  };
+  return albums.length ? `${titles[kind]} (${someOf(albums)})` : titles[kind];
+}
+
+/** @param {Job} job */
+function jobDetails({ lost, lost_names: names, error, failing_since: since }) {
+  const sentences = [
+    lost > 0 && tn(lost, "It has lost {n} original: {names}.", "It has lost {n} originals: {names}.", { names: someOf(names) }),
+    error && errorText(error),
+    since && t("Failing since {when}.", { when: dateTime(since) }),
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
+/**
+ * One place may hold the vaults of hundreds of albums, which all fail together. They get one row.
+ * @param {Job[]} jobs
+ * @returns {{job: Job, albums: string[]}[]}
+ */
+function problemsOf(jobs) {
+  const problems = new Map();
+  for (const job of jobs.filter(({ state }) => state === "attention")) {
+    const key = JSON.stringify([job.kind, job.name, job.error?.code, job.lost_names]);
+    if (!problems.has(key)) problems.set(key, { job, albums: [] });
+    if (job.album) problems.get(key).albums.push(job.album);
+  }
+  return [...problems.values()];
+}
+
+/** @type {(level: "safe" | "unsafe" | "warning", title: string, details?: string) => HTMLElement} */
+function row(level, title, details) {
+  const words = h("div", { class: "grows" }, h("strong", { dir: "auto" }, title), details && h("p", { class: "muted", dir: "auto" }, details));
+  return h("li", { class: `is-${level}` }, icon(level), words);
+}
+
+/**
+ * A card that keeps itself current until `signal` is aborted. The view does not wait for its first answer.
+ * @param {AbortSignal} signal
+ * @returns {Promise<HTMLElement>}
+ */
+export async function libraryHealth(signal) {
+  const element = h("ul", { class: "card list health", "aria-label": t("Safety of all albums") });
+  let shown = "";
+
+  async function load() {
+    const { safety, jobs } = await home.run("health", {}, null, { signal });
+    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk), riskAdvice(risk)));
+    const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
+    const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems];
+
+    // Drawing the same text again would end a selection in it.
+    const text = rows.map((item) => item.textContent).join("\n");
+    if (text !== shown) fill(element, rows);
+    shown = text;
+  }
+
+  async function keepAsking() {
+    if (signal.aborted) return;
+    const start = performance.now();
+    // The page's banner tells when the node is away.
+    if (!document.hidden) await load().catch(() => {});
+    setTimeout(keepAsking, Math.max(ASK_AGAIN_MS, PAUSE_FACTOR * (performance.now() - start)));
+  }
+
+  keepAsking();
+  await useStyle(import.meta.url, "health.css");
+  return element;
+}
