@@ -55,8 +55,10 @@ async fn follow(node: Handle, files: LinkFiles) {
     let (mut seen, mut pause, mut retry_at, mut has_warned) = (None, LOOK_INTERVAL, Instant::now(), false);
     while let Ok(Some(link)) = files.link().await {
         let is_current = files.status().await.state == LinkState::Current && !link.is_over();
+        // A link without standing is never done with. It also has none while `publish` is making it, so that may be what was seen last.
         if let Ok(standing) = standing(&node, &link).await
-            && (seen.replace(standing) != Some(standing) || (!is_current && Instant::now() >= retry_at))
+            && let is_done = (is_current && standing.is_some())
+            && (seen.replace(standing) != Some(standing) || (!is_done && Instant::now() >= retry_at))
         {
             let failure = update_unwatched(&node, &files).await.err();
             if !std::mem::replace(&mut has_warned, failure.is_some())
