@@ -25,7 +25,7 @@ const LOST_NAMED: usize = 5;
 
 /// Show how things stand: account, album, downloads, connections
 ///
-/// Its first line says whether the photos of all albums are safe, and the next what to type if they are not. It names each vault,
+/// It begins by saying whether the photos of all albums are safe, and what to type if they are not. It names each vault,
 /// link, phone and folder that needs attention.
 /// Also tells when you may switch off after adding images, how much disk is used, whether filtered versions are what they say, and what
 /// was refused from others (docs/errors.md explains the words).

@@ -102,7 +102,7 @@ impl Command for Doctor {
     }
 }
 
-/// Adds a finding for the background jobs that need attention, and one line for all the others.
+/// Adds a finding for the background jobs that need attention, or one line if none does.
 fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
     for group in jobs::needing_attention(statuses) {
         diagnosis.healthy = false;
@@ -116,10 +116,8 @@ fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
         });
     }
 
-    let others = statuses.iter().filter(|job| !job.needs_attention()).count() as u64;
-    if others > 0 {
-        let what =
-            format!("{} no attention", human::count(others, "background job needs", "background jobs need"));
+    if !statuses.iter().any(JobStatus::needs_attention) {
+        let what = "no vault, link, phone, folder or index needs attention".to_owned();
         diagnosis.passed.push(PassedCheck { check: "job".to_owned(), what });
     }
 }
