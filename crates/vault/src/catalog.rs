@@ -54,6 +54,8 @@ pub struct Catalog {
     pub(crate) files: BTreeMap<Name, Arc<LogFile>>,
     keys: BTreeMap<Name, Key>,
     unreadable: BTreeMap<Name, Unreadable>,
+    /// The incomplete files that are to be read again. They stay unreadable until that has worked.
+    to_retry: BTreeSet<Name>,
     /// How many ops the album had when a file was last read.
     read_at: BTreeMap<Name, usize>,
 }
@@ -62,7 +64,8 @@ impl Catalog {
     /// Begins with what an earlier run has stored.
     pub fn new(album: AlbumId, stored: impl IntoIterator<Item = LogFile>) -> Catalog {
         let (listed, files, keys, unreadable, read_at) = Default::default();
-        let mut catalog = Catalog { album, listed, files, keys, unreadable, read_at };
+        let mut catalog =
+            Catalog { album, listed, files, keys, unreadable, to_retry: BTreeSet::new(), read_at };
         stored.into_iter().for_each(|file| catalog.insert(file));
         catalog
     }
@@ -90,7 +93,9 @@ impl Catalog {
     /// Has the files read again that were incomplete, or whose ops the album did not take.
     pub fn try_again(&mut self) {
         // One that has rotted since it was read must not count again unread.
-        self.unreadable.retain(|name, why| *why != Unreadable::Incomplete || self.files.contains_key(name));
+        let incomplete = self.unreadable.iter().filter(|(_, why)| **why == Unreadable::Incomplete);
+        self.to_retry =
+            incomplete.map(|(name, _)| *name).filter(|name| !self.files.contains_key(name)).collect();
         self.read_at.clear();
     }
 
@@ -102,7 +107,7 @@ impl Catalog {
     /// The files to read now. A file is done only when the album knows all its ops.
     pub fn to_read(&self, album: &Album) -> Vec<Name> {
         let is_due = |name: &&Name| match self.files.get(name) {
-            _ if self.unreadable.contains_key(name) => false,
+            _ if self.unreadable.contains_key(name) => self.to_retry.contains(name),
             None => true,
             Some(file) => {
                 self.read_at.get(name) != Some(&album.op_count())
@@ -132,6 +137,10 @@ impl Catalog {
     /// Notes what came of reading a file while the album had `op_count` ops.
     pub fn note_read(&mut self, name: Name, read: Result<LogFile, Unreadable>, op_count: usize) {
         self.read_at.insert(name, op_count);
+        if self.to_retry.remove(&name) {
+            self.unreadable.remove(&name);
+        }
+
         match read {
             Ok(file) if file.log.album == self.album => self.insert(file),
             other => drop(self.unreadable.insert(name, other.err().unwrap_or(Unreadable::Malformed))),
@@ -154,6 +163,7 @@ impl Catalog {
     /// Notes that this device has deleted a file.
     pub fn note_deleted(&mut self, name: &Name) {
         self.listed.remove(name);
+        self.unreadable.remove(name);
     }
 
     /// Forgets the files that are gone, once all that is needed of them has been written again.

@@ -20,7 +20,7 @@ const SERVER_PAUSE_MAX_MS: u64 = 30 * MINUTE_MS;
 /// So often all packs are listed, and a few are read.
 const CHECK_MS: u64 = 7 * DAY_MS;
 /// The pause between the checks of two dormant vaults of one storage. It lets 250 of them have their turn in a week.
-const DORMANT_CHECK_PAUSE_MS: u64 = 40 * MINUTE_MS;
+const DORMANT_CHECK_PAUSE_MS: u64 = 39 * MINUTE_MS;
 
 /// How often a vault is asked while this computer has nothing to send.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

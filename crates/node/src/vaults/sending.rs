@@ -104,6 +104,11 @@ impl Vault {
 
         // If the answer is lost or the visit is dropped, the storage may have the pack all the same.
         self.state().unlogged.doubtful_packs.push(pack.clone());
+
+        // A command does not wait for a vault that has failed, so the node may end during this upload.
+        if self.handle.vaults.record_of((self.album, self.id)).has_error() {
+            self.store_unlogged().await;
+        }
         store.put(&pack.name.pack_path(), file.into()).await?;
 
         let unlogged = &mut self.state().unlogged;

@@ -143,3 +143,20 @@ fn a_new_member_can_read_what_a_former_one_has_written() {
     assert_eq!(carol.catalog.unread(&carol.album), []);
     assert_eq!(carol.album.held_images(), 1);
 }
+
+#[test]
+fn a_damaged_log_file_stays_unreadable_while_it_is_tried_again() {
+    let mut alice = Device::owner();
+    alice.visit();
+    let mut damaged = alice.folder.clone();
+    damaged.values_mut().for_each(|bytes| bytes[900] ^= 1);
+
+    let mut reader = Device::recovered(0, alice.album.id(), &damaged);
+    reader.catalog.try_again();
+    assert_eq!(reader.catalog.unreadable().count(), 1);
+
+    reader.folder = alice.folder;
+    reader.read();
+    assert_eq!(reader.catalog.unreadable().count(), 0);
+    assert_eq!(reader.album.digest(), alice.album.digest());
+}
