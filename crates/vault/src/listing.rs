@@ -8,6 +8,9 @@ use crate::Name;
 
 /// Most paths that are tried for one file. Whoever can write to the storage could offer any number.
 const PATHS_MAX: usize = 8;
+/// Those of Synology, QNAP and Windows.
+const SYSTEM_FOLDERS: [&str; 6] =
+    ["@eaDir", "#recycle", "#snapshot", "@Recycle", "@Recently-Snapshot", "$RECYCLE.BIN"];
 
 /// The files in the log folders or in the pack folders of a vault. Lengths are `None` where the storage does not tell them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -27,8 +30,18 @@ impl Listing {
         !ending.starts_with(char::is_alphabetic)
     }
 
+    /// Whether a folder is one in which a NAS or Windows keeps its notes about files, their old versions, or a recycle bin.
+    pub fn is_system_folder(folder: &str) -> bool {
+        SYSTEM_FOLDERS.iter().any(|name| name.eq_ignore_ascii_case(folder))
+    }
+
     /// Notes that there is a file at this path.
     pub fn add(&mut self, path: String, bytes: Option<u64>) {
+        // A note such as `@eaDir/NAME@SynoEAStream` may outlive its file, and would be taken for damaged remains of it.
+        if path.split('/').any(Listing::is_system_folder) {
+            return;
+        }
+
         match (Name::found_in(&path), bytes) {
             (Some(name), _) => {
                 self.named.entry(name).or_default().insert(path, bytes);

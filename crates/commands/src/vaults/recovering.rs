@@ -138,7 +138,7 @@ impl FoundVaults {
         node.with(move |node| enter_one_of(node, &ids)).await?;
         let vaults = waiting::exchange_all(node, albums.clone(), Until::Fetched, progress_sender).await?;
 
-        let mut hint = None;
+        let mut cause = None;
         for (album, statuses) in vaults {
             let missing = node.read(move |node| AlbumResult::of(node, album)).await;
             let Ok(Some(result)) = missing else { continue };
@@ -153,13 +153,20 @@ impl FoundVaults {
             }
             report.photos += result.photos;
             if !result.missing.is_empty() {
-                hint = hint.or(statuses.into_iter().find_map(|vault| vault.error));
+                cause =
+                    cause.or(statuses.into_iter().find_map(|vault| vault.error).map(|error| error.message));
                 report.missing.push(MissingPhotos { album: result.name, names: result.missing });
             }
         }
         report.missing.sort_by(|one, other| one.album.cmp(&other.album));
 
-        let shortfall = report.shortfall(hint);
+        let blobs = node.blobs.clone();
+        let room = blocking(move || blobs.room()).await;
+        if node.with(move |node| node::disk_room::no_room_for(node, room)).await?.is_some() {
+            cause = Some("this computer's disk is full; the rest comes once there is room".to_owned());
+        }
+
+        let shortfall = report.shortfall(cause);
         let reply = node.with(move |node| {
             let albums = node.engine.albums().filter(|album| is_kept(node, album));
             let mut names: Vec<String> = albums.map(|album| album.name().to_owned()).collect();
@@ -256,8 +263,8 @@ impl AlbumResult {
 }
 
 impl VaultRecovery {
-    /// The failure if anything did not come. `cause` is the error of a vault that may explain it.
-    fn shortfall(&self, cause: Option<Failure>) -> Option<Failure> {
+    /// The failure if anything did not come. `cause` may explain it.
+    fn shortfall(&self, cause: Option<String>) -> Option<Failure> {
         let mut parts = self.problems.clone();
         for MissingPhotos { album, names } in &self.missing {
             let count = human::count(names.len() as u64, "original", "originals");
@@ -270,12 +277,8 @@ impl VaultRecovery {
             return None;
         }
 
-        let hint = match cause {
-            Some(cause) => cause.message,
-            None => {
-                "see /vaults --all-albums and /storage; other members or vaults may have the rest".to_owned()
-            }
-        };
+        let usual_hint = "see /vaults --all-albums and /storage; other members or vaults may have the rest";
+        let hint = cause.unwrap_or(usual_hint.to_owned());
         Some(Failure::new(Code::Partial, parts.join("; "), hint))
     }
 

@@ -89,6 +89,7 @@ impl Search {
 async fn look_into(place: &Place) -> Result<Look> {
     let store = place.open()?;
     let mut folders = store.list_folders("").await?;
+    folders.retain(|folder| !Listing::is_system_folder(folder));
 
     let mut vault = None;
     let is_part_of_vault =

@@ -108,6 +108,7 @@ fn a_file_is_found_under_the_names_that_sync_programs_give_it() {
         let mut listing = Listing::default();
         listing.add(path.clone(), Some(6));
         listing.add(name.copy_path(), Some(6));
+        listing.add(format!("log/@eaDir/{hex}@SynoEAStream"), Some(6));
         listing.add("log/notes.txt".to_owned(), Some(7));
 
         assert_eq!(listing.paths_to_try(&name, Some(6)), [name.copy_path(), path]);
