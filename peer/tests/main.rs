@@ -15,4 +15,5 @@ mod released;
 #[path = "../../scripts/lib/skip.rs"]
 mod skip;
 mod tidy;
+mod vaults;
 mod world;
