@@ -1,6 +1,7 @@
 """Measures a vault in MinIO, beside `rclone copy` of the same files to the same server, and prints a Markdown table.
 
 CALOTYPE names the program. At full size it needs 30 GB in TMPDIR and hours, four of them for `idle`. Linux only.
+`many` needs libfaketime.
 """
 
 import argparse
@@ -13,16 +14,20 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
+from mock_bucket import MockBucket
 from storages import (
+    FAKETIME,
     SECRET,
     USER,
     Machine,
     Minio,
     environment,
+    fake_clock,
     files_in,
     make_photos,
     until,
@@ -34,6 +39,9 @@ from dated_jpegs import NEWEST, with_date
 UP, DOWN = 0, 1
 CAMERA = (3_000_000, (1600, 1200))
 PHOTOS_A_DAY = 20
+MANY_ALBUMS = 200
+# Of `many`. A vault looks at the clock after 0.5 to 4 s, which makes its pauses up to a sixth too long.
+REAL_SECONDS_A_DAY = 144
 Rows = Iterator[tuple[str, str, str]]
 
 
@@ -84,6 +92,11 @@ def peak_mb(node: subprocess.Popen[bytes]) -> float:
     return int(Path(f"/proc/{node.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024 / 1e6
 
 
+def processor_seconds(node: subprocess.Popen[bytes]) -> float:
+    user_ticks, system_ticks = Path(f"/proc/{node.pid}/stat").read_text().split()[13:15]
+    return (int(user_ticks) + int(system_ticks)) / os.sysconf("SC_CLK_TCK")
+
+
 class Bench:
     """Alice sends the files in `source` to the vault, and Bob fetches them. The two nodes never run together."""
 
@@ -96,6 +109,7 @@ class Bench:
         self.bob.register()
         self.alice("create-album", "bench")
         self.peaks: list[float] = []
+        self.stack = stack
 
     def scaled(self, number: int) -> int:
         return max(1, round(number * self.scale))
@@ -204,9 +218,49 @@ class Bench:
         seen = f"{len(times)} requests in {minutes} min, at last {len(last_visit)} in {pause / 60:.0f} min"
         yield "an idle member", f"{seen}: {day:.0f} a day at that pace", "≤ 100"
 
+    def many(self) -> Rows:
+        """Eight days pass on a fast clock. MinIO would refuse that clock, so the bucket is a mock."""
+        assert FAKETIME, "no libfaketime here"
+        bucket = MockBucket(self.world / "bucket", self.stack)
+        (photo,) = make_photos(self.source, 1, 100_000, (160, 120))
+        self.alice("add-image", photo)
+        self.alice.script(line for number in range(1, MANY_ALBUMS) for line in (f"/createAlbum album-{number}", f"/addImage {photo}"))
+
+        status_without = min(seconds(lambda: self.alice("status")) for _ in range(3))
+        took = seconds(lambda: self.alice("add-vault", *bucket.place("library"), "--all-albums"))
+        yield f"`add-vault --all-albums` for {MANY_ALBUMS} albums", f"{took:.1f} s, {len(bucket.requests):,} requests", ""
+
+        bucket.requests.clear()
+        status_with = min(seconds(lambda: self.alice("status")) for _ in range(3))
+        yield "one `status` then", f"{status_with:.2f} s, {len(bucket.requests) // 3} requests; {status_without:.2f} s without vaults", ""
+
+        with self.alice.up() as node:
+            # The index and the check of files begin after 30 s.
+            time.sleep(60)
+            before = processor_seconds(node)
+            time.sleep(60)
+            share = (processor_seconds(node) - before) / 60
+        yield "the idle node", f"{100 * share:.2f} % of a core", ""
+
+        days = self.scaled(8)
+        bucket.requests.clear()
+        begun = time.monotonic()
+        with self.alice.up(**fake_clock(f"+0 x{86_400 // REAL_SECONDS_A_DAY}")):
+            time.sleep(days * REAL_SECONDS_A_DAY)
+        by_day = Counter(int((request.at - begun) / REAL_SECONDS_A_DAY) for request in bucket.requests)
+        counts = [by_day[day] for day in range(days)]
+        seen = f"{sum(counts) / days:,.0f} requests a day ({', '.join(map(str, counts))})"
+        yield f"an idle member with {MANY_ALBUMS} albums, for {days} days", seen, ""
+
+        # The weekly check waits on a timer that the false clock does not reach. It reads at most what `--check` reads.
+        bucket.requests.clear()
+        self.alice("vaults", "--check", "--all-albums")
+        for_checks = len(bucket.requests) / 7
+        yield "its busiest day and a seventh of a full check", f"{max(counts)} + {for_checks:.0f} = {max(counts) + for_checks:,.0f}", "≤ 2,000"
+
 
 def main() -> None:
-    parts = {part.__name__: part for part in (Bench.photos, Bench.small, Bench.slow, Bench.film, Bench.newcomer, Bench.idle)}
+    parts = {part.__name__: part for part in (Bench.photos, Bench.small, Bench.slow, Bench.film, Bench.newcomer, Bench.idle, Bench.many)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--scale", type=float, default=1, help="the share of the full sizes and times")
     parser.add_argument("--parts", nargs="+", choices=parts, default=parts)

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -20,6 +20,7 @@ from syncthing import Device, free_port, until
 PROGRAM = Path(os.environ.get("CALOTYPE", SCRIPTS.parent / "target/debug/calotype")).resolve()
 USER, SECRET = "family", "the-secret-of-the-storage"
 DAV_MODULE = Path("/usr/lib/nginx/modules/ngx_http_dav_ext_module.so")
+FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 Words = list[str | Path]
 
 
@@ -33,7 +34,12 @@ def files_in(folder: Path) -> list[Path]:
 
 def environment(folder: Path, **more: str) -> dict[str, str]:
     """One with nothing of the user's own: no settings, keys or proxy."""
-    return {"PATH": os.environ["PATH"], "HOME": str(folder), "XDG_RUNTIME_DIR": str(folder), "CALOTYPE_TEST_CHEAP_PASSWORDS": "1", **more}
+    return {"PATH": os.environ["PATH"], "HOME": str(folder), "XDG_RUNTIME_DIR": str(folder), "CALOTYPE_TEST_CHEAP_PASSWORDS": "1", "CALOTYPE_NO_DESKTOP": "1", **more}
+
+
+def fake_clock(setting: str) -> dict[str, str]:
+    """The variables that give a process another wall clock, such as "+31d", or "+0 x60" for a faster one. Timeouts keep their length."""
+    return {"LD_PRELOAD": str(FAKETIME), "FAKETIME": setting, "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
 
 
 @contextmanager
@@ -53,16 +59,18 @@ def running(words: Words, folder: Path, is_ready: Callable[[], bool], **variable
 class Machine:
     """It has a home and a central of its own, and looks for no peer."""
 
-    def __init__(self, world: Path, name: str) -> None:
+    def __init__(self, world: Path, name: str, program: Path = PROGRAM) -> None:
         self.name, self.folder = name, world / name
         self.folder.mkdir(mode=0o700)
         (self.folder / ".config/calotype").mkdir(parents=True)
         (self.folder / ".config/calotype/config.toml").write_text('purge_delay = "0s"\nlan = false\nmdns = false\ninternet = false\n')
         (self.folder / "password").write_text("correct horse battery staple\n")
-        self.command: Words = [PROGRAM, "--home", "home", "--device-name", name, "--no-input"]
+        self.command: Words = [program, "--home", "home", "--device-name", name, "--no-input"]
+        # For the environment of its single commands.
+        self.variables: dict[str, str] = {}
 
     def attempt(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
-        command, env = [*self.command, "--json", *words], environment(self.folder)
+        command, env = [*self.command, "--json", *words], environment(self.folder, **self.variables)
         run = subprocess.run(command, cwd=self.folder, env=env, input="", capture_output=True, text=True, check=False)
         assert SECRET not in run.stdout + run.stderr, f"{words[0]} shows the secret"
         return run
@@ -72,6 +80,12 @@ class Machine:
         run = self.attempt(*words)
         assert run.returncode == 0, f"{self.name}: {words[0]} ended with {run.returncode}: {run.stdout[-2000:]}{run.stderr}"
         return json.loads(run.stdout.splitlines()[-1])
+
+    def script(self, lines: Iterable[str]) -> None:
+        """Runs lines such as `/createAlbum trip` in one process. All have to work."""
+        text = "\n".join(lines)
+        run = subprocess.run(self.command, cwd=self.folder, env=environment(self.folder), input=text, capture_output=True, text=True, check=False)
+        assert run.returncode == 0, f"{self.name}: a script ended with {run.returncode}: {run.stdout[-2000:]}{run.stderr}"
 
     def register(self) -> str:
         """Returns the 24 words."""
@@ -87,10 +101,10 @@ class Machine:
         return self("--no-sync", "get-or-set", "--limit", "0")["digest"]
 
     @contextmanager
-    def up(self) -> Iterator[subprocess.Popen[bytes]]:
+    def up(self, **variables: str) -> Iterator[subprocess.Popen[bytes]]:
         ready = self.folder / "ready"
         ready.unlink(missing_ok=True)
-        with running([*self.command, "up", "--ready-file", ready], self.folder, ready.exists) as process:
+        with running([*self.command, "up", "--ready-file", ready], self.folder, ready.exists, **variables) as process:
             yield process
 
 
