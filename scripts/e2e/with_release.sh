@@ -145,3 +145,9 @@ share() {
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" 2 2000 1500
 share old alice new bob
 share new carol old dave
+
+if "$released" add-vault --help >/dev/null 2>&1; then
+  CALOTYPE="$today" python3 scripts/vault/with_released.py "$released"
+else
+  say "skipped: a vault for both programs, since this release has none"
+fi
