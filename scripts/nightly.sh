@@ -17,6 +17,8 @@ export CALOTYPE_NO_DESKTOP=1 CARGO_TERM_COLOR=never
 BUILT="${CARGO_TARGET_DIR:-target}/debug"
 TESTS=scripts/lib/tests.sh
 PASSED="tests? run: "
+# It has the libraries that .ci/run installs.
+SYSTEM_PYTHON="$(command -v /usr/bin/python3 || echo python3)"
 
 declare -a names
 declare -A minutes figure command has_own_build
@@ -53,6 +55,7 @@ part connections 15 "ok:" "bash scripts/phone/connections.sh"
 part firefox 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=firefox bash scripts/e2e/gallery.sh --output target-browser/firefox"
 part webkit 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=webkit bash scripts/e2e/gallery.sh --output target-browser/webkit"
 part vaults 20 "all held" "python3 scripts/vault/apart.py"
+part vault-losses 90 "seeds, .* failed" "$SYSTEM_PYTHON scripts/vault/losses.py --seeds {200}"
 part library 30 "files came|nothing lost" "bash scripts/e2e/library.sh {2000}"
 part model 30 "real model finds|spare time" "bash scripts/e2e/find_real_model.sh"
 part faces 30 "purity|later photos|against OpenCV" \

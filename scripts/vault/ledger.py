@@ -1,0 +1,130 @@
+"""Knows what vaults really hold, without asking calotype: it reads their files with libsodium, as docs/internals/protocol.md §25 describes them.
+
+Each file is read when it is new. So the ledger can still tell what it held after it was damaged.
+"""
+
+import base64
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from nacl.bindings import crypto_aead_xchacha20poly1305_ietf_decrypt
+from nacl.exceptions import CryptoError
+from nacl.public import SealedBox
+from nacl.signing import SigningKey
+from storages import files_in
+
+SEGMENT_BYTES = 64 << 10
+TAG_BYTES = 16
+BOX_BYTES = 80
+SIGNATURE_BYTES = 64
+NAME_DIGITS = 64
+
+
+@dataclass
+class Piece:
+    """A file of an album within a pack."""
+
+    blob: str
+    start: int
+    ciphertext: bytes
+
+
+@dataclass
+class LogFile:
+    content: bytes
+    ops: str
+
+
+def name_of(path: Path) -> str:
+    """The name that a file of a vault was written under. Copies and sync programs only add to it."""
+    return path.name[:NAME_DIGITS]
+
+
+def from_json(text: str) -> bytes:
+    return base64.urlsafe_b64decode(text + "=")
+
+
+def decrypt(ciphertext: bytes, key: bytes) -> bytes:
+    step = SEGMENT_BYTES + TAG_BYTES
+    segments = []
+    for number, start in enumerate(range(0, len(ciphertext), step)):
+        is_last = start + step >= len(ciphertext)
+        nonce = bytes(19) + number.to_bytes(4, "big") + bytes([is_last])
+        segments.append(crypto_aead_xchacha20poly1305_ietf_decrypt(ciphertext[start : start + step], None, nonce, key))
+    return b"".join(segments)
+
+
+def texts_in(plain: bytes) -> Iterator[str]:
+    position = SIGNATURE_BYTES
+    # The padding reads as a length of zero.
+    while length := int.from_bytes(plain[position : position + 4], "big"):
+        yield plain[position + 4 : position + 4 + length].decode()
+        position += 4 + length
+
+
+def sealed_position(plain_position: int) -> int:
+    return plain_position + plain_position // SEGMENT_BYTES * TAG_BYTES
+
+
+class Ledger:
+    def __init__(self) -> None:
+        self.readers: dict[str, SealedBox] = {}
+        self.logs: dict[str, LogFile] = {}
+        self.packs: dict[str, list[Piece]] = {}
+
+    def add_reader(self, home: Path) -> None:
+        """Takes the key of a machine, which opens all that the machine writes."""
+        seed = json.loads((home / "account.json").read_text())["device_seed"]
+        self.readers[seed] = SealedBox(SigningKey(bytes.fromhex(seed)).to_curve25519_private_key())
+
+    def read_new_files(self, folder: Path) -> None:
+        files = {name_of(path): path for path in files_in(folder) if not path.name.startswith(".")}
+        for name, path in files.items():
+            if path.parent.name != "log" or name in self.logs:
+                continue
+            content = path.read_bytes()
+            head, *ops = texts_in(self.open_log(content))
+            self.logs[name] = LogFile(content, "\n".join(ops))
+            for pack in json.loads(head)["packs"]["added"]:
+                pack_name = from_json(pack["name"]).hex()
+                if pack_name in files and pack_name not in self.packs:
+                    self.packs[pack_name] = list(self.pieces_of(pack, files[pack_name].read_bytes()))
+
+    def open_log(self, content: bytes) -> bytes:
+        body_start = 3 + BOX_BYTES * int.from_bytes(content[1:3], "big")
+        for reader in reversed(self.readers.values()):
+            for start in range(3, body_start, BOX_BYTES):
+                with suppress(CryptoError):
+                    return decrypt(content[body_start:], reader.decrypt(content[start : start + BOX_BYTES]))
+        raise AssertionError("a new log file opens for no machine")
+
+    @staticmethod
+    def pieces_of(pack: dict[str, Any], content: bytes) -> Iterator[Piece]:
+        """Only for files of up to 16 MiB, which are one piece each."""
+        position = 0
+        for piece in pack["pieces"]:
+            start = sealed_position(position)
+            position += piece["size"]
+            end = sealed_position(position - 1) + 1
+            yield Piece(from_json(piece["blob"]).hex(), start, content[start:end])
+
+    def intact_blobs(self, folder: Path) -> set[str]:
+        """The files of albums whose own bytes are unchanged in some pack below a folder."""
+        blobs = set()
+        for path in files_in(folder):
+            if pieces := self.packs.get(name_of(path)):
+                content = path.read_bytes()
+                blobs |= {piece.blob for piece in pieces if content.startswith(piece.ciphertext, piece.start)}
+        return blobs
+
+    def ops_in(self, folder: Path) -> str:
+        """The ops that were written to the log files below a folder, whether those are damaged now or not."""
+        return "\n".join(self.logs[name_of(path)].ops for path in files_in(folder) if name_of(path) in self.logs)
+
+    def intact_copies(self, folder: Path, log_name: str) -> list[Path]:
+        copies = [path for path in files_in(folder) if name_of(path) == log_name]
+        return [path for path in copies if path.read_bytes() == self.logs[log_name].content]
