@@ -198,3 +198,27 @@ fn members_get_the_secret_only_for_an_album_that_is_shared_and_then_its_successo
     assert_eq!(recovered["vault"]["unopened"], 1);
     assert_eq!(recovered["vault"]["libraries"], json!([]), "the place is not his");
 }
+
+#[test]
+fn a_place_that_was_emptied_on_its_server_is_not_called_a_copy() {
+    let world = World::new();
+    let Some(share) = Share::start(&world.path("share")) else { return };
+    let alice = begin(&world);
+    alice.ok(&["add-image", "photo1.bmp"]);
+    alice.ok(&["add-vault", &share.address, "--all-albums"]);
+    assert_eq!(alice.json(&["status"])["safety"]["in_vault"], 1);
+
+    // All files go, and the folders stay, as in a bucket.
+    for path in files_in(&world.path("share")) {
+        std::fs::remove_file(path).unwrap();
+    }
+    assert_fails(&alice, &["sync"], "there is no vault");
+
+    let status = alice.json(&["status"]);
+    assert_eq!(status["safety"]["in_vault"], 0);
+    assert_eq!(status["jobs"][0]["state"], "attention");
+
+    alice.ok(&["add-vault", &share.address, "--all-albums"]);
+    alice.ok(&["sync"]);
+    assert_eq!(alice.json(&["status"])["safety"]["in_vault"], 1);
+}

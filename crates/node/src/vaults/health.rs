@@ -21,7 +21,7 @@ pub struct VaultHealth {
     /// The last visit that left nothing to send.
     pub last_success: Option<u64>,
     pub failing_since: Option<u64>,
-    /// `unreachable` if the storage is only away, and `damaged` for a damaged log or marker.
+    /// `unreachable` if the storage is only away, `not_found` if its server no longer has it, and `damaged` for a damaged log or marker.
     pub error: Option<Failure>,
     /// The files that it lacks. Unsent changes count as one if it lacks nothing else.
     pub lacking_files: u64,
@@ -44,6 +44,8 @@ pub(super) struct Record {
     incomplete_since: Option<u64>,
     /// Whether it was on another disk than the home when it was last seen.
     is_separate: bool,
+    /// Whether its server has last answered that it is not there.
+    pub is_gone: bool,
 }
 
 impl Record {
@@ -69,7 +71,7 @@ impl Record {
             )
         };
 
-        essence(self) != essence(old)
+        essence(self) != essence(old) || self.is_gone != old.is_gone
     }
 }
 
@@ -137,6 +139,13 @@ impl Vault {
 
         // Until this run has tried the vault, what the last run found still holds.
         let error = if state.progress.has_tried { state.error(&record) } else { record.error.clone() };
+
+        // A vault that was emptied is not merely away, and waiting does not bring it back.
+        let error = match error {
+            Some(error) if state.progress.is_gone => Some(Failure { code: Code::NotFound, ..error }),
+            other => other,
+        };
+
         let lacking_files = state.lacking_count();
         let (lost_files, lost_names) = state.lost_names(engine);
 
@@ -180,6 +189,7 @@ impl Vault {
 
         {
             let state = self.state();
+            new.is_gone = state.progress.is_gone;
             if !state.progress.is_away {
                 let has_incomplete = !state.damaged_log_paths().is_empty();
                 new.incomplete_since = has_incomplete.then(|| old.incomplete_since.unwrap_or(now));

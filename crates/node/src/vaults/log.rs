@@ -51,6 +51,9 @@ impl Vault {
             .await;
             self.state().stored_unlogged = unlogged.clone();
             self.state().unlogged = unlogged;
+
+            let is_gone = self.handle.vaults.record_of((self.album, self.id)).is_gone;
+            self.state().progress.is_gone = is_gone;
             self.state().stored = catalog.files().keys().copied().collect();
             self.state().catalog = catalog;
             self.take_stock().await
@@ -111,6 +114,8 @@ impl Vault {
         }
         let Ok(listing) = list(store, &Folders::default().log).await else { return failure };
         if !listing.names().any(|name| self.state().catalog.files().contains_key(&name)) {
+            let state = &mut *self.state();
+            state.progress.is_gone = !state.settings.place.is_folder();
             return failure;
         }
 

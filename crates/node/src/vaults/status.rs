@@ -148,7 +148,8 @@ impl State {
 
 impl Vault {
     pub fn holds(&self, blob: &BlobHash) -> bool {
-        self.survey().holds(*blob)
+        let state = self.state();
+        !state.progress.is_gone && state.survey.holds(*blob)
     }
 
     /// About how much room it takes once it has all of the album.

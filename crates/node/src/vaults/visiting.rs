@@ -79,6 +79,8 @@ pub(super) struct Progress {
     pub has_seen_marker: bool,
     /// Whether the last try to read it failed. One that is read-only or full still gives its files.
     pub is_away: bool,
+    /// Whether its server has answered that it is not there. Of a folder that is never known: it may be an empty mount point.
+    pub is_gone: bool,
     pub failure: Option<Failure>,
     pub fetch_failure: Option<Failure>,
     /// Whether a visit has tried to write, or has failed. Until then `failure` says nothing.
@@ -430,8 +432,14 @@ impl Vault {
             done => done,
         };
 
+        let is_folder = self.place().is_folder();
         let has_other_offers = {
             let progress = &mut self.state().progress;
+            match &read {
+                Ok(()) => progress.is_gone = false,
+                Err(failure) => progress.is_gone |= !is_folder && failure.code == Code::NotFound,
+            }
+
             let is_away = read.is_err();
             let was_away = std::mem::replace(&mut progress.is_away, is_away);
             if was_away && !is_away {
