@@ -36,6 +36,7 @@ part_with_build() {
   has_own_build[$1]=yes
 }
 
+part convergence 60 "$PASSED" "PROPTEST_CASES={5000} PROPTEST_RNG_SEED=$(date -u +%Y%m%d) $TESTS proptests peers_that_send peers_with_different"
 part sim 60 "seeds, .* converged" "$BUILT/sim --peers 7 --seeds {10000} --jobs 2"
 part crowd 30 "members|links|reach all|converged" "$BUILT/sim --crowd {1000}"
 part sim-200 30 "seeds, .* converged" "$BUILT/sim --peers 200 --seeds {5}"

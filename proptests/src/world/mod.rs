@@ -32,7 +32,7 @@ use rand_chacha::ChaCha12Rng;
 use serde_json::value::RawValue;
 
 pub use disk::{Copy, Disk, Write};
-pub use net::{Net, Shape};
+pub use net::{Fault, Net, Shape};
 pub use peer::Peer;
 use villain::Reply;
 pub use villain::{Evil, Mood};

@@ -1,7 +1,7 @@
 //! The simulated net: links with latency, loss, duplicates, flipped bits and partitions. As in the real program, a link needs the
 //! consent of both peers' guards.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 
 use crdt::fact::Role;
@@ -15,6 +15,19 @@ use super::{Input, PeerIndex, World};
 
 /// After this time without progress the asking program gives up a request, in milliseconds.
 const STALLED_MS: u64 = 10_000;
+
+/// How much later a delayed or repeated message arrives, in milliseconds. Later messages overtake it under every strategy.
+const LATE_MS: u64 = 700;
+
+/// What happens to one gossip message because a test says so, and not by chance.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Fault {
+    Lost,
+    /// It arrives on time, and once more later.
+    Repeated,
+    /// It arrives late, and so out of order.
+    Delayed,
+}
 
 /// Which peers can reach each other at all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -53,6 +66,10 @@ pub struct Net {
     numbers: u64,
     /// No gossip arrives.
     pub mute: bool,
+    /// For each peer, what happens to the next gossip messages that are sent to it.
+    planned_faults: BTreeMap<PeerIndex, VecDeque<Fault>>,
+    /// The planned faults that have hit a message.
+    pub past_faults: Vec<Fault>,
     /// Peers whose links must be checked again. `None` means all.
     recheck: Option<BTreeSet<PeerIndex>>,
     is_recheck_due: bool,
@@ -75,6 +92,8 @@ impl Default for Net {
             up: BTreeMap::new(),
             numbers: 0,
             mute: false,
+            planned_faults: BTreeMap::new(),
+            past_faults: Vec::new(),
             recheck: Some(BTreeSet::new()),
             is_recheck_due: false,
         }
@@ -93,6 +112,11 @@ impl Net {
     /// The number of the link between two, if it is up.
     pub fn link(&self, a: PeerIndex, b: PeerIndex) -> Option<u64> {
         self.up.get(&pair(a, b)).copied()
+    }
+
+    /// Plans a fault for the next gossip message to this peer that has none yet.
+    pub fn plan_fault(&mut self, to: PeerIndex, fault: Fault) {
+        self.planned_faults.entry(to).or_default().push_back(fault);
     }
 
     /// How many links are up.
@@ -251,9 +275,20 @@ impl World {
         if self.net.mute || self.rng.gen_bool(self.net.loss) {
             return;
         }
-        let copies = 1 + u64::from(self.rng.gen_bool(self.net.duplicates));
-        for _ in 0..copies {
-            let time = self.now + self.net.latency(&mut self.rng);
+
+        let fault = self.net.planned_faults.get_mut(&to).and_then(VecDeque::pop_front);
+        self.net.past_faults.extend(fault);
+
+        // Each copy that arrives has a delay, on top of the latency.
+        let delays: &[u64] = match fault {
+            Some(Fault::Lost) => &[],
+            Some(Fault::Repeated) => &[0, LATE_MS],
+            Some(Fault::Delayed) => &[LATE_MS],
+            None if self.rng.gen_bool(self.net.duplicates) => &[0, 0],
+            None => &[0],
+        };
+        for delay in delays {
+            let time = self.now + self.net.latency(&mut self.rng) + delay;
             let payload = self.flip_sometimes(payload.to_vec());
             self.schedule(time, Input::Gossip { to, from: at, link, album, payload });
         }
