@@ -36,5 +36,6 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   await expect(rows).toHaveText(["3 photos: all on 2 computers"]);
   await shot(page, "health-safe");
   await bob.run("quit-album", "--album", albums[0].album_id, "--yes");
+  await page.close();
   await hana.stop();
 });
