@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use serde_json::json;
 
 use super::vaults::{assert_fails, begin, files_in};
-use crate::world::{Home, World};
+use crate::world::{Home, World, wait_for};
 
 pub(super) fn recover_from(place: &str) -> [&str; 8] {
     ["recover", "alice", "--vault", place, "--words-file", "words", "--password-file", "pw"]
@@ -125,7 +125,9 @@ impl Share {
     fn start(folder: &Path) -> Option<Share> {
         std::fs::create_dir(folder).unwrap();
         let mut command = Command::new("rclone");
-        command.args(["serve", "webdav", "--addr=127.0.0.1:0", "--dir-cache-time=0"]).arg(folder);
+
+        // With no cache at all, rclone at times takes seconds for each listing.
+        command.args(["serve", "webdav", "--addr=127.0.0.1:0", "--dir-cache-time=1s"]).arg(folder);
         let Ok(mut server) = command.stderr(Stdio::piped()).spawn() else {
             crate::skip::skip("there is no rclone");
             return None;
@@ -212,7 +214,7 @@ fn a_place_that_was_emptied_on_its_server_is_not_called_a_copy() {
     for path in files_in(&world.path("share")) {
         std::fs::remove_file(path).unwrap();
     }
-    assert_fails(&alice, &["sync"], "there is no vault");
+    wait_for("rclone to notice", || alice.run(&["sync"], "").err.contains("there is no vault").then_some(()));
 
     let status = alice.json(&["status"]);
     assert_eq!(status["safety"]["in_vault"], 0);
