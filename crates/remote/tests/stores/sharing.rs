@@ -19,7 +19,8 @@ fn albums(count: usize, place: impl Fn(&str) -> String, options: &Options) -> Ve
 
 async fn read_at_once(stores: &[Store]) -> Vec<remote::Result<Option<remote::Bytes>>> {
     let mut reads = JoinSet::new();
-    for store in stores.iter().cloned() {
+    for store in stores {
+        let store = store.clone();
         reads.spawn(async move { store.get("a", 9).await });
     }
     reads.join_all().await
