@@ -65,6 +65,10 @@ pub(super) async fn update(
         forget(node, &link, files, turn).await
     };
     let result = Box::pin(attempt).await;
+
+    // An update also fails when its node ends, and that says nothing about the link.
+    node.with(|_| ()).await?;
+
     if let Err(failure) = &result {
         let error = Some(failure.clone());
         files.keep_status(&LinkStatus { state: LinkState::Failed, error, ..files.status().await }).await?;
