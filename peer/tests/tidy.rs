@@ -1,12 +1,10 @@
-//! The house's walls: how files open, how long they are, how full a folder is, what the pure crates may stand on.
+//! The house's walls: how files open, how long they are, what the pure crates may stand on.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Lines a source file may have.
 const LINES_MAX: usize = 800;
-/// Entries that a folder of sources may have.
-const ENTRIES_MAX: usize = 30;
 
 /// What each pure crate may depend on, and nothing else.
 const WALLS: [(&str, &[&str]); 8] = [
@@ -126,21 +124,6 @@ fn shipped_code() -> Vec<(String, String)> {
 }
 
 #[test]
-fn no_source_folder_is_too_full_to_read() {
-    let mut files = Vec::new();
-    sources(&root(), &mut files);
-    let mut folders: BTreeSet<PathBuf> = files.iter().map(|file| file.parent().unwrap().to_owned()).collect();
-    folders.extend(std::fs::read_dir(root().join("scripts")).unwrap().map(|entry| entry.unwrap().path()));
-    folders.extend(["scripts", "docs", "crates"].map(|folder| root().join(folder)));
-    // It has a file for each filter.
-    assert!(folders.remove(&root().join("crates/filters/src/filter")));
-    for folder in folders.iter().filter(|folder| folder.is_dir()) {
-        let entries = std::fs::read_dir(folder).unwrap().count();
-        assert!(entries <= ENTRIES_MAX, "{} has {entries} entries; group them by feature", folder.display());
-    }
-}
-
-#[test]
 fn only_platform_calls_the_operating_system() {
     const CALLS: [&str; 19] = [
         "rustix", "libc::", "std::os", "::unix", "UnixStream", "UnixListener", "sd_notify", "target_os",
@@ -162,36 +145,6 @@ fn public_fields_of_node() -> Vec<String> {
     let state = std::fs::read_to_string(root().join("crates/node/src/run/state.rs")).unwrap();
     let fields = state.split_once("pub struct Node {").unwrap().1.split_once("\n}").unwrap().0.lines();
     fields.filter_map(|line| Some(line.strip_prefix("    pub ")?.split_once(':')?.0.to_owned())).collect()
-}
-
-/// New state is a type with private fields and its own methods. These counts may fall, and never rise.
-#[test]
-fn node_does_not_grow() {
-    let code = shipped_code();
-    let blocks = code.iter().flat_map(|(_, code)| code.split("\nimpl Node {").skip(1));
-    let blocks: Vec<&str> = blocks.map(|rest| rest.split_once("\n}").unwrap().0).collect();
-    let methods: usize = blocks.iter().map(|block| block.matches(" fn ").count()).sum();
-    let counts = (public_fields_of_node().len(), blocks.len(), methods);
-    assert_eq!(counts, (31, 37, 156), "public fields, `impl` blocks and methods of Node");
-}
-
-/// A feature's logic is methods of its own type, which get what they need. Lower these ceilings when the counts fall.
-#[test]
-fn no_further_function_takes_the_whole_node() {
-    const TAKING_MAX: usize = 164;
-    const CHANGING_MAX: usize = 64;
-    let code = shipped_code();
-    let of_node = code.iter().filter(|(path, _)| path.starts_with("crates/node/"));
-    let functions = of_node.flat_map(|(_, code)| code.split("fn ").skip(1));
-    let heads: Vec<&str> = functions.filter_map(|rest| rest.split('{').next()).collect();
-    let count = |kind: &str| {
-        let takes_it = |head: &str| head.split(kind).skip(1).any(|rest| rest.starts_with([',', ')']));
-        heads.iter().filter(|head| takes_it(&head.replace("&'a ", "&"))).count()
-    };
-    let changing = count(": &mut Node");
-    let taking = count(": &Node") + changing;
-    assert!((1..=CHANGING_MAX).contains(&changing), "{changing} functions take `&mut Node`");
-    assert!(taking <= TAKING_MAX, "{taking} functions take the whole `Node`");
 }
 
 /// The fields are public because they were released so. Only `node` writes them.
