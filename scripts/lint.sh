@@ -34,7 +34,7 @@ case "${1:-}" in
     needs "$tools/eslint"
     files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
     node scripts/lint/texts.js
-    python3 scripts/lint/reply_types.py >crates/web/replies.ts
+    python3 scripts/lint/reply_types.py >crates/page/replies.ts
     # tsc also reads the older files that new ones import; what it says of those is dropped. It has no types for what node runs.
     complaints="$(files '*.js' | grep -v -e /tests/ -e lint/texts.js |
       xargs "$tools/tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module preserve |

@@ -123,7 +123,7 @@ documents() {
   install -D -m 644 -t "$1/internals" docs/internals/glossary.md
   install -m 644 crates/painting/weights/README.md "$1/networks.md"
   install -m 644 crates/find/places/README.md "$1/places.md"
-  install -m 644 crates/web/assets/map/README.md "$1/map.md"
+  install -m 644 crates/page/assets/map/README.md "$1/map.md"
   libraries >"$1/libraries"
 }
 

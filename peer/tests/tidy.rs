@@ -7,7 +7,14 @@ use std::path::{Path, PathBuf};
 const LINES_MAX: usize = 800;
 
 /// What each pure crate may depend on, and nothing else.
-const WALLS: [(&str, &[&str]); 8] = [
+const WALLS: [(&str, &[&str]); 9] = [
+    (
+        "crates/publish",
+        &[
+            "blake3", "crdt", "futures-util", "messages", "rand", "ring", "serde", "serde_json",
+            "unicode-normalization",
+        ],
+    ),
     (
         "crates/vault",
         &["base64", "blake3", "chacha20poly1305", "crdt", "crypto_box", "rand", "serde", "serde_json"],
@@ -121,6 +128,34 @@ fn shipped_code() -> Vec<(String, String)> {
     let is_shipped =
         |path: &str| path.contains("/src/") && !path.contains("/tests/") && !path.ends_with("tests.rs");
     files.into_iter().map(read).filter(|(path, _)| is_shipped(path)).collect()
+}
+
+/// Such a path is a dependency that Cargo does not know, so it could point the wrong way. Tests may share files.
+#[test]
+fn no_crate_includes_a_file_of_another_crate() {
+    let crate_of = |file: &Path| {
+        let folder = file.ancestors().find(|folder| folder.join("Cargo.toml").exists());
+        folder.unwrap().canonicalize().unwrap()
+    };
+
+    let mut checked_count = 0;
+    for (path, code) in shipped_code() {
+        let source = root().join(&path);
+        let calls = ["include_str!(", "include_bytes!(", "include!("].map(|call| code.split(call).skip(1));
+
+        for arguments in calls.into_iter().flatten() {
+            // A path that is put together by `concat!` cannot be followed here.
+            let Some(quoted) = arguments.trim_start().strip_prefix('"') else { continue };
+            let relative = quoted.split_once('"').unwrap().0;
+            let owner = crate_of(&source.with_file_name(relative).canonicalize().unwrap());
+
+            // The docs and the scripts belong to no crate.
+            let is_in_no_crate = owner == root().canonicalize().unwrap();
+            assert!(is_in_no_crate || owner == crate_of(&source), "{path} includes {relative}");
+            checked_count += 1;
+        }
+    }
+    assert!(checked_count > 10, "only {checked_count} included files were found");
 }
 
 #[test]

@@ -5,7 +5,7 @@
 #
 #   CALOTYPE=FILE   the program
 #   ENGINE=NAME     firefox or webkit, in place of chromium
-#   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/web/assets
+#   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/page/assets
 #   SHOTS=DIR       leaves screenshots there, light and dark
 #   PHOTOS=DIR      shows these JPEGs instead of painted ones
 #   KEEP=yes        leaves the homes and their logs

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 REGISTRY = Path("crates/commands/src/registry/mod.rs")
 GOLDENS = Path("crates/commands/src/ui/snapshots/commands__ui__goldens__replies_as_json.snap")
-PAGE_TYPES = Path("crates/web/assets/core/types.js")
+PAGE_TYPES = Path("crates/page/assets/core/types.js")
 
 ATTRIBUTES = r"(?:#\[(?:[^\]\"]|\"[^\"]*\")*\]\s*)*"
 PUB = r"(?:pub(?:\(\w+\))? )?"

@@ -8,8 +8,8 @@ import { fileURLToPath } from "node:url";
 
 import ts from "typescript";
 
-const SOURCES = ["crates/web/assets", "crates/commands/src/images/export_web/page"];
-const CATALOGS = "crates/web/translations";
+const SOURCES = ["crates/page/assets", "crates/commands/src/images/export_web/page"];
+const CATALOGS = "crates/page/translations";
 
 /** A word with a capital, or a word beside another or beside a value. */
 const PROSE = /^[A-Z][a-z]+([ ,.:?!…]|$)|(^| )([a-z]{2,}|\{\}),? [a-z]{2,}([ ,.:?]|$)|^ ?[a-z]{2,} \{\}/;

@@ -17,6 +17,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 use crate::api::Result;
+pub use page::languages;
 pub use terminal::Color;
 
 mod account;
@@ -97,8 +98,8 @@ use system::{
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
 use vaults::{add_library, add_vault, invite_link, list_vaults, remove_vault, trust_vault};
+pub use web::gallery;
 use web::{add_uploads, browse, gallery_acts, page_command, page_find, stored_files};
-pub use web::{gallery, languages};
 
 pub use cli::{
     Cli, GlobalFlags, NodeFlags, ProcessFlags, PromptCommand, PromptLine, Replication, ShellCommand,

@@ -4,7 +4,7 @@
 //! (`entrances`). `pairing` lets the user's browsers in, and `routes` says what they can ask for. Whatever the page does becomes a
 //! request to the node (the running peer), with the rights of the user who is logged in. `guests` has another gate, and a short
 //! list of routes; `connections` has a third, for WebDAV.
-//! `limits` says how much anybody may take. The page's own files are in `assets/`.
+//! `limits` says how much anybody may take. The page's own files are in the crate `page`.
 
 #![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
@@ -26,7 +26,7 @@ use uploads::Uploads;
 
 pub use entrances::Server;
 pub use gallery_command::{Ending, print_link, run_server};
-pub use page_files::published as published_page;
+pub use page::published as published_page;
 
 mod changes;
 mod clips;

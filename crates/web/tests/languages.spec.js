@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 
 import { MARKUP, expect, newFolder, shot, test } from "./harness/index.js";
 
-const CATALOGS = new URL("../translations/", import.meta.url);
+const CATALOGS = new URL("../../page/translations/", import.meta.url);
 /** @param {string} language */
 const catalogOf = (language) => JSON.parse(readFileSync(new URL(`${language}.json`, CATALOGS), "utf8"));
 

@@ -114,7 +114,6 @@ impl Invocation {
 
 pub fn main() -> ExitCode {
     terminal::time::use_local();
-    commands::sharing::provide_page(web::published_page);
     let words: Vec<OsString> = std::env::args_os().collect();
     ExitCode::from(run(words))
 }

@@ -1,4 +1,4 @@
-//! The *fingerprint* by which page and server know a file before it is sent. `assets/upload/fingerprint.js` computes the same.
+//! The *fingerprint* by which page and server know a file before it is sent. `crates/page/assets/upload/fingerprint.js` computes the same.
 //!
 //! It is the SHA-256 of the SHA-256s of the file's blocks; a browser has no BLAKE3, and hashes only what it holds in memory. The
 //! blocks cover the whole file, except in a long film. Of that they are *samples*: both ends, and places spread evenly between.

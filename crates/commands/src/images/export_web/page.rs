@@ -5,13 +5,14 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
+use page::languages;
+
 use super::entry::{Entry, public_id};
 use super::folder::WebFolder;
 use crate::prelude::*;
-use crate::web::languages;
 
 const FIXED_FILES: [(&str, &str); 4] = [
-    ("start.js", include_str!("../../../../web/assets/languages/start.js")),
+    ("start.js", languages::START_SCRIPT),
     ("page.css", include_str!("page/page.css")),
     ("timeline.js", include_str!("page/timeline.js")),
     ("viewer.js", include_str!("page/viewer.js")),
@@ -24,7 +25,7 @@ pub(super) const MARK_START: &str = "calotype album ";
 pub(super) fn files() -> Vec<(&'static str, String)> {
     let mut files = languages::catalogs_for(FIXED_FILES.map(|(_, text)| text));
     files.extend(FIXED_FILES.map(|(name, text)| (name, text.to_owned())));
-    let code = include_str!("../../../../web/assets/core/language.js").replace("\nexport ", "\n");
+    let code = languages::LOOKUP_MODULE.replace("\nexport ", "\n");
     files.push(("language.js", format!("{{\n{code}window.language = {{ t, tn }};\n}}\n")));
     files
 }

@@ -3,11 +3,10 @@
 use std::fs::{self, File, TryLockError};
 
 use node::vaults::Place;
+use publish::{Keys, Ledger};
 use serde::de::DeserializeOwned;
 
-use super::format::Keys;
 use super::list_published::LinkStatus;
-use super::site::Ledger;
 use super::to_json;
 use crate::prelude::*;
 use crate::select::SelectFlags;

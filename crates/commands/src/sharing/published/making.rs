@@ -9,13 +9,12 @@ use decoder::explain::{self, ExplainedError as _};
 use decoder::{Decoding, PictureRows, RowsPiece, Series};
 use filters::{Raster, Recipe, Samples, Shape};
 use metadata::NameMask;
-use tokio::io::AsyncRead;
+use publish::{FILM_PIECE_BYTES, Keys, Made, PIECE_BYTES, Sealed, Source, Step, send_piece};
+use rand::rngs::OsRng;
+use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::Mutex;
 
-use super::format::{FILM_PIECE_BYTES, Keys, PIECE_BYTES, Sealed};
-use super::site::{self, Made, Source};
 use super::space::WebSpace;
-use super::wanted::Step;
 use crate::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
 use crate::prelude::*;
 use crate::show::turned;
@@ -95,15 +94,8 @@ impl Maker {
         };
         let mut made = Vec::new();
         for jpeg in jpegs.as_deref().unwrap_or_default() {
-            made.push(
-                self.send(
-                    Sealed::new(jpeg.len() as u64, PIECE_BYTES),
-                    jpeg.as_slice(),
-                    NameMask::default(),
-                    None,
-                )
-                .await?,
-            );
+            let file = Sealed::new(jpeg.len() as u64, PIECE_BYTES, &mut OsRng);
+            made.push(self.send(file, jpeg.as_slice(), NameMask::default(), None).await?);
         }
         Ok(jpegs.map(|_| made))
     }
@@ -117,7 +109,8 @@ impl Maker {
     ) -> Result<Result<Vec<Made>>> {
         let content = tokio::fs::File::open(path).await.map_err(disk_failure)?;
         let size = content.metadata().await.map_err(disk_failure)?.len();
-        match self.send(Sealed::new(size, piece), content, mask, duration_ms).await {
+        let file = Sealed::new(size, piece, &mut OsRng);
+        match self.send(file, content, mask, duration_ms).await {
             // A server that takes no files of this size still gets the pictures.
             Err(Failure { code: Code::Usage, message, hint, .. }) => {
                 Ok(Err(Failure::new(Code::TooLarge, format!("{message}; {hint}"), "")))
@@ -126,18 +119,28 @@ impl Maker {
         }
     }
 
+    /// Seals and sends content, with one piece in memory.
     async fn send(
         &self,
         file: Sealed,
-        content: impl AsyncRead + Unpin,
+        mut content: impl AsyncRead + Unpin,
         mask: NameMask,
         duration_ms: Option<u64>,
     ) -> Result<Made> {
-        let prepare = |start: u64, piece: &mut [u8]| {
-            mask.apply(start, piece);
-            if self.running.is_closed() { Err(Failure::new(Code::Busy, "stopped", "")) } else { Ok(()) }
+        let unread = |error| {
+            Failure::new(Code::Damaged, format!("cannot read a file of the album: {error}"), "calotype fsck")
         };
-        site::send(&self.space, &self.keys, &file, content, prepare).await?;
+
+        for (number, piece) in file.pieces().into_iter().enumerate() {
+            let mut plain = vec![0; piece.plain_bytes as usize];
+            content.read_exact(&mut plain).await.map_err(unread)?;
+            mask.apply(number as u64 * file.piece, &mut plain);
+
+            if self.running.is_closed() {
+                return Err(Failure::new(Code::Busy, "stopped", ""));
+            }
+            send_piece(&self.space, &self.keys, &piece, plain).await?;
+        }
         Ok(Made::Sent { file, duration_ms })
     }
 

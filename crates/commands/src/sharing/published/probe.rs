@@ -1,9 +1,9 @@
 //! Opens a link as a visitor's browser would, and says what keeps it from working.
 
+use publish::ROOT;
 use remote::Address;
 use remote::web::{Fetched, fetch};
 
-use super::format::ROOT;
 use super::link::Link;
 use crate::prelude::*;
 use crate::sharing::new_secret;

@@ -2,13 +2,12 @@
 
 use crdt::note::{Field, Note};
 use node::vaults::Place;
+use publish::{Contents, Heading, Keys, Ledger, Site};
+use rand::rngs::OsRng;
 
-use super::format::{Heading, Keys};
 use super::link::{Link, LinkFiles, Turn};
 use super::list_published::PublishedLink;
-use super::page_files;
 use super::probe::probe;
-use super::site::{Contents, Ledger, Site};
 use super::space::WebSpace;
 use super::update::{Care, update};
 use crate::prelude::*;
@@ -184,7 +183,7 @@ impl Publish {
             place: *place,
             address: remote::web::secure_address(&url)?,
             folder: new_secret()[..16].to_owned(),
-            keys: blocking(move || Keys::new(password.as_ref().map(|it| it.0.as_str()))).await,
+            keys: blocking(move || Keys::new(password.as_ref().map(|it| it.0.as_str()), &mut OsRng)).await,
             select,
             originals,
             names,
@@ -203,7 +202,7 @@ async fn begin(node: &Handle, link: &Link, album: &str, files: &LinkFiles, _turn
     space.create().await?;
     files.create(link.clone()).await?;
     let mut site = Site::new(space, link.keys.clone(), Ledger::default());
-    site.open(page_files()?, 0).await?;
+    site.open(page::published(), 0).await?;
     let heading = Heading { album: album.to_owned(), ..Heading::default() };
     site.show(&Contents { heading, wishes: Vec::new() }).await?;
     site.close().await?;

@@ -1,24 +1,15 @@
 //! All that a site does to the world: to its folder on the web space, and to its ledger in the home.
 
+use publish::{Random, Space, is_piece};
+use rand::rngs::OsRng;
 use remote::{Address, Options, Served, Store};
 
-use super::format::is_piece;
 use super::link::{Link, LinkFiles};
 use crate::prelude::*;
 
 const ROOT_BYTES_MAX: u64 = 16 << 20;
 /// Short, as a command waits this long when the machine is offline. The keeper tries again.
 const RETRY_FOR: Duration = Duration::from_secs(5);
-
-pub(super) trait Space: Sync {
-    fn put(&self, name: &str, bytes: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
-    fn get(&self, name: &str) -> impl Future<Output = Result<Option<Vec<u8>>>> + Send;
-    /// All names, with their sizes where those are known.
-    fn list(&self) -> impl Future<Output = Result<BTreeMap<String, Option<u64>>>> + Send;
-    fn delete(&self, name: String) -> impl Future<Output = Result<()>> + Send;
-    /// Replaces the ledger, durably.
-    fn keep_ledger(&self, json: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
-}
 
 #[derive(Clone)]
 pub(super) struct WebSpace {
@@ -90,5 +81,9 @@ impl Space for WebSpace {
 
     async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {
         self.files.keep_ledger(json).await
+    }
+
+    fn random(&self) -> impl Random {
+        OsRng
     }
 }

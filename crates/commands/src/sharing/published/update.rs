@@ -4,17 +4,15 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Instant;
 
+use publish::{Made, Site, Source, Step};
 use tokio::task::JoinSet;
 
-use super::format::Purpose;
 use super::keeper::{health_of, job_of};
 use super::link::{Link, LinkFiles, Turn};
 use super::list_published::{LinkState, LinkStatus};
 use super::making::Maker;
-use super::page_files;
-use super::site::{Made, Site, Source};
 use super::space::WebSpace;
-use super::wanted::{Step, Wanted, standing};
+use super::wanted::{Wanted, standing};
 use crate::export_web::LeftOut;
 use crate::prelude::*;
 use crate::progress::report_progress;
@@ -60,7 +58,7 @@ pub(super) async fn update(
         }
         files.change(|link| link.is_ended = true).await?;
         let _ = report_progress(progress_sender, "deleting the published files", 0, 0, "nothing");
-        site.erase(page_files()?).await?;
+        site.erase(page::published()).await?;
         space.remove_empty_folders().await;
         forget(node, &link, files, turn).await
     };
@@ -130,7 +128,7 @@ impl Update<'_> {
         if self.jobs().await?.iter().all(VecDeque::is_empty) && self.site.shows(&self.wanted.contents) {
             return self.keep_status(LinkState::Current).await.map(|()| Ending::Done);
         }
-        self.site.open(page_files()?, clock_ms().saturating_sub(self.link.made) / 1000).await?;
+        self.site.open(page::published(), clock_ms().saturating_sub(self.link.made) / 1000).await?;
         self.keep_status(LinkState::Sending).await?;
         let ((sender, go_on), mut running) = (tokio::sync::mpsc::channel(1), Running::new());
         let maker = Arc::new(Maker::new(self.node, space, self.link.keys.clone(), sender));
@@ -202,25 +200,11 @@ impl Update<'_> {
         }
     }
 
-    fn lacking(&self, steps: &[Step]) -> Vec<Step> {
-        let mut has_small = false;
-        let is_lacking = |step: &Step| {
-            let mut is_lacking = false;
-            for (purpose, source) in step.sources() {
-                let (made, is_small) = (self.site.made(&source), purpose == Purpose::Small);
-                is_lacking |= made.is_none() && !(is_small && has_small);
-                has_small |= is_small && matches!(made, Some(Made::Sent { .. }));
-            }
-            is_lacking
-        };
-        steps.iter().copied().filter(is_lacking).collect()
-    }
-
     /// What is lacking and can be had now. Items that visitors see already come first, then the newest.
     async fn jobs(&self) -> Result<Queues> {
         let mut queues = Queues::default();
         for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
-            let mut steps = self.lacking(steps);
+            let mut steps = self.site.lacking(steps);
             steps.retain(|step| !self.begun.contains(step));
             let queue = &mut queues[usize::from(wish.about.kind == "film")];
             match (Job { name: wish.about.name.clone(), steps }) {
@@ -242,7 +226,7 @@ impl Update<'_> {
         let (before, (images, bytes)) = (self.files.status().await, self.site.items_and_bytes());
         let mut status = LinkStatus { state, images, bytes, ..LinkStatus::default() };
         for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
-            let is_lacking = !self.lacking(steps).is_empty();
+            let is_lacking = !self.site.lacking(steps).is_empty();
             let unfit = wish.sources.iter().find_map(|(_, source)| match self.site.made(source)? {
                 Made::Unfit(why) => Some(why.as_str()),
                 Made::Sent { .. } => None,

@@ -3,60 +3,15 @@
 use std::sync::Arc;
 
 use codec::UndecodedMedia;
+use publish::{About, Contents, Heading, Step, Wish};
 
-use super::format::{About, Heading, Purpose};
 use super::link::Link;
-use super::site::{Contents, Source, Wish};
 use crate::export_web::entry::{Entry, undecoded_kind};
 use crate::prelude::*;
 use crate::sharing::admit_guest::shared_album;
 
 /// An entry is large, and the node waits while it is read.
 const ENTRIES_AT_ONCE: usize = 500;
-
-/// Work that gives one or two files of an item.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step {
-    Pictures {
-        file: BlobHash,
-        turn: u16,
-        pixels: u64,
-    },
-    /// A small picture, where there is no better.
-    Preview {
-        file: BlobHash,
-        turn: u16,
-    },
-    Film {
-        file: BlobHash,
-        format: &'static str,
-    },
-    Original {
-        file: BlobHash,
-        with_names: bool,
-    },
-}
-
-impl Step {
-    pub fn file(self) -> BlobHash {
-        let (Step::Pictures { file, .. }
-        | Step::Preview { file, .. }
-        | Step::Film { file, .. }
-        | Step::Original { file, .. }) = self;
-        file
-    }
-
-    pub fn sources(self) -> Vec<(Purpose, Source)> {
-        let (purposes, turn): (&[Purpose], u16) = match self {
-            Step::Pictures { turn, .. } => (&[Purpose::Small, Purpose::Large], turn),
-            Step::Preview { turn, .. } => (&[Purpose::Small], turn),
-            Step::Film { .. } => (&[Purpose::Film], 0),
-            Step::Original { .. } => (&[Purpose::Original], 0),
-        };
-        let hash = self.file().hex();
-        purposes.iter().map(|purpose| (*purpose, format!("{} {purpose:?} {turn}", &hash[..32]))).collect()
-    }
-}
 
 pub(super) struct Wanted {
     pub contents: Contents,

@@ -1,11 +1,15 @@
 //! The pages' own files (HTML, CSS, JavaScript, icons). `build.rs` puts all of `assets/` into the program.
+//!
+//! There are three pages: the user's gallery, that of guests, and that of a published album. The crate `web` serves the first
+//! two, a [`file()`] at a time. The crate `commands` puts the [`published()`] page on a web space. `modules` joins their scripts,
+//! and [`languages`] has their texts.
 
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+pub mod languages;
 mod modules;
 
-use axum::body::Body;
-
-use super::responses::{Answer, response};
-use commands::languages;
+use std::borrow::Cow;
 
 /// Each file's path within `assets/` and its content, sorted by path.
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
@@ -14,14 +18,28 @@ const START: &str = "languages/start.js";
 const WORKER: &str = "published/worker.js";
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// The response with a file of the page, if there is one with this path.
-pub fn page_file(path: &str) -> Option<Answer> {
+/// A file as a browser gets it.
+pub struct PageFile {
+    /// The value of the header `Content-Type`.
+    pub content_type: &'static str,
+    /// A module comes joined with those that it imports.
+    pub content: Cow<'static, [u8]>,
+}
+
+impl PageFile {
+    fn script(code: String) -> Self {
+        PageFile { content_type: JAVASCRIPT, content: code.into_bytes().into() }
+    }
+}
+
+/// The file of the page with this path, if there is one.
+pub fn file(path: &str) -> Option<PageFile> {
     if let Some(catalog) = path.strip_prefix("languages/").and_then(languages::catalog) {
-        return Some(response(JAVASCRIPT, Body::from(catalog)));
+        return Some(PageFile::script(catalog));
     }
     let content = content_of(path)?;
     let content_type = match path.rsplit_once('.')?.1 {
-        "js" if is_module(path) => return Some(response(JAVASCRIPT, Body::from(modules::joined(path)))),
+        "js" if is_module(path) => return Some(PageFile::script(modules::joined(path))),
         "js" => JAVASCRIPT,
         "html" => "text/html; charset=utf-8",
         "css" => "text/css; charset=utf-8",
@@ -31,7 +49,7 @@ pub fn page_file(path: &str) -> Option<Answer> {
         "png" => "image/png",
         _ => return None,
     };
-    Some(response(content_type, Body::from(content)))
+    Some(PageFile { content_type, content: content.into() })
 }
 
 /// The files of a published album's page, by their names on the host.

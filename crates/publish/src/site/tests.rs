@@ -1,12 +1,15 @@
 //! A site against a plain model, on a web space in memory that is cut off at any step. A visitor looks after each step.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use rand::rngs::StdRng;
+use messages::Failure;
+use rand::rngs::{OsRng, StdRng};
 use rand::{Rng as _, SeedableRng as _};
 use serde_json::Value;
 
 use super::*;
+use crate::Random;
 
 /// Captions by the photos' numbers.
 type Model = BTreeMap<u32, String>;
@@ -54,7 +57,7 @@ impl World {
 
 impl Memory {
     fn new() -> Self {
-        Memory(Arc::default(), Keys::new(None))
+        Memory(Arc::default(), Keys::new(None, &mut OsRng))
     }
 
     fn world(&self) -> std::sync::MutexGuard<'_, World> {
@@ -90,8 +93,7 @@ impl Memory {
         site.open(page(), 0).await?;
         for (_, source) in contents.wishes.iter().flat_map(|wish| &wish.sources) {
             if site.made(source).is_none() {
-                let file = Sealed::new(source.len() as u64, 3);
-                send(self, &self.1, &file, source.as_bytes(), |_, _| Ok(())).await?;
+                let file = send(self, &self.1, source.as_bytes(), 3).await?;
                 site.note(source.clone(), Made::Sent { file, duration_ms: None });
             }
         }
@@ -133,6 +135,10 @@ impl Space for Memory {
                 world.ledger = json;
             }
         })
+    }
+
+    fn random(&self) -> impl Random {
+        OsRng
     }
 }
 

@@ -1,16 +1,22 @@
-//! The catalogs of the pages' texts, as scripts. They are here and not in `web`, because `export --web` writes them too.
+//! The catalogs of the pages' texts, as scripts.
 
 use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
+/// The script that chooses the language, and loads its catalog.
+pub const START_SCRIPT: &str = include_str!("../assets/languages/start.js");
+
+/// The module with `t` and `tn`, which look a text up in the catalog.
+pub const LOOKUP_MODULE: &str = include_str!("../assets/core/language.js");
+
 /// The name of each catalog's script, and its JSON. `assets/languages/start.js` lists the same languages.
 const CATALOGS: [(&str, &str); 5] = [
-    ("de.js", include_str!("../../../web/translations/de.json")),
-    ("es.js", include_str!("../../../web/translations/es.json")),
-    ("fr.js", include_str!("../../../web/translations/fr.json")),
-    ("pt.js", include_str!("../../../web/translations/pt.json")),
-    ("zh.js", include_str!("../../../web/translations/zh.json")),
+    ("de.js", include_str!("../translations/de.json")),
+    ("es.js", include_str!("../translations/es.json")),
+    ("fr.js", include_str!("../translations/fr.json")),
+    ("pt.js", include_str!("../translations/pt.json")),
+    ("zh.js", include_str!("../translations/zh.json")),
 ];
 
 /// The whole catalog with this name, such as `de.js`.

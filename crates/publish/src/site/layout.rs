@@ -1,8 +1,9 @@
 //! Cuts the list of a site's items into parts. Parts begin where they began before, so that one new photo rewrites one of them.
 
-use super::super::format::{Counts, Item, Purpose};
+use std::collections::{BTreeMap, BTreeSet};
+
 use super::{Contents, Digest, Ledger, Made, Source, Wish, digest, to_json};
-use crate::prelude::*;
+use crate::format::{Counts, Item, Purpose};
 
 pub(super) const PART_BYTES_MAX: usize = 64_000;
 /// A part that is too long is cut into ones of about this size, which have room to grow.

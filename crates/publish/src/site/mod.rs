@@ -8,34 +8,38 @@ mod layout;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
+
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
-use tokio::io::{AsyncRead, AsyncReadExt as _};
+use messages::Code;
+use serde::{Deserialize, Serialize};
 
 use self::layout::Layout;
-use super::format::{
-    self, About, Heading, Keys, PIECE_BYTES, Purpose, ROOT, Root, RootPart, SPARE_ROOT, Sealed,
+use crate::format::{
+    self, About, Heading, Keys, PIECE_BYTES, Piece, Purpose, ROOT, Root, RootPart, SPARE_ROOT, Sealed,
 };
-use super::space::Space;
-use super::{PageFiles, to_json};
-use crate::prelude::*;
+use crate::{PageFiles, Result, Space, Step, to_json};
 
 /// How many replaced parts stay, for hosts that serve an old root from their cache.
 const RETIRED_PARTS_MAX: usize = 16;
 const DELETIONS_AT_ONCE: usize = 8;
 
 /// Says what a file is made of, and how. Files with the same source are alike.
-pub(super) type Source = String;
+pub type Source = String;
 type Digest = u64;
 
 /// What a site is to show.
 #[derive(Default)]
-pub(super) struct Contents {
+pub struct Contents {
+    /// What the root says of the album.
     pub heading: Heading,
     /// The newest first.
     pub wishes: Vec<Wish>,
 }
 
-pub(super) struct Wish {
+/// A photo or film that a site is to show.
+pub struct Wish {
+    /// What visitors learn of it.
     pub about: About,
     /// Of several for one purpose, the first that was sent counts.
     pub sources: Vec<(Purpose, Source)>,
@@ -44,9 +48,12 @@ pub(super) struct Wish {
 /// What became of a source.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Made {
+pub enum Made {
+    /// It is on the web space.
     Sent {
+        /// Where its pieces are.
         file: Sealed,
+        /// The length of a film.
         duration_ms: Option<u64>,
     },
     /// It cannot be made, for this reason.
@@ -61,7 +68,7 @@ impl Made {
 
 /// What this machine knows of the web space. Without it, everything is sent anew.
 #[derive(Default, Serialize, Deserialize)]
-pub(super) struct Ledger {
+pub struct Ledger {
     is_closed: bool,
     serial: u64,
     /// Of the root's bytes.
@@ -101,30 +108,26 @@ fn names_of<'a>(files: impl IntoIterator<Item = &'a Sealed>) -> Vec<String> {
     files.into_iter().flat_map(Sealed::pieces).map(|piece| piece.name).collect()
 }
 
-/// Seals and sends content, with one piece in memory. `prepare` gets each piece with its position, and may change it or stop the work.
-pub(super) async fn send(
-    space: &impl Space,
-    keys: &Keys,
-    file: &Sealed,
-    mut content: impl AsyncRead + Unpin,
-    prepare: impl Fn(u64, &mut [u8]) -> Result<()>,
-) -> Result<()> {
-    for (number, piece) in file.pieces().into_iter().enumerate() {
-        let mut plain = vec![0; piece.plain_bytes as usize];
-        let unread = |error| {
-            Failure::new(Code::Damaged, format!("cannot read a file of the album: {error}"), "calotype fsck")
-        };
-        content.read_exact(&mut plain).await.map_err(unread)?;
-        prepare(number as u64 * file.piece, &mut plain)?;
-        let sealed = keys.seal(piece.name.as_bytes(), &plain);
-        drop(plain);
-        space.put(&piece.name, sealed).await?;
-    }
-    Ok(())
+/// Seals and sends one piece. Its plain bytes are freed before the upload begins.
+pub async fn send_piece(space: &impl Space, keys: &Keys, piece: &Piece, plain: Vec<u8>) -> Result<()> {
+    let sealed = keys.seal(piece.name.as_bytes(), &plain, &mut space.random());
+    drop(plain);
+
+    space.put(&piece.name, sealed).await
 }
 
-/// After a failure it is of no further use.
-pub(super) struct Site<S> {
+/// Seals and sends content that is in memory, in pieces of `piece_bytes`.
+async fn send(space: &impl Space, keys: &Keys, content: &[u8], piece_bytes: u64) -> Result<Sealed> {
+    let file = Sealed::new(content.len() as u64, piece_bytes, &mut space.random());
+
+    for (piece, plain) in file.pieces().iter().zip(content.chunks(piece_bytes as usize)) {
+        send_piece(space, keys, piece, plain.to_vec()).await?;
+    }
+    Ok(file)
+}
+
+/// The files of one link on its web space. After a failure it is of no further use.
+pub struct Site<S> {
     space: S,
     keys: Keys,
     ledger: Ledger,
@@ -133,23 +136,43 @@ pub(super) struct Site<S> {
 }
 
 impl<S: Space> Site<S> {
+    /// The web space is not asked yet.
     pub fn new(space: S, keys: Keys, ledger: Ledger) -> Self {
         Site { space, keys, ledger, strays: Vec::new() }
     }
 
+    /// What became of a source. `None` if it is still to be made.
     pub fn made(&self, source: &Source) -> Option<&Made> {
         self.ledger.made.get(source)
     }
 
+    /// Those of the steps of one item that would give a file that is still to be made.
+    pub fn lacking(&self, steps: &[Step]) -> Vec<Step> {
+        let mut has_small = false;
+        let is_lacking = |step: &Step| {
+            let mut is_lacking = false;
+            for (purpose, source) in step.sources() {
+                let (made, is_small) = (self.made(&source), purpose == Purpose::Small);
+                is_lacking |= made.is_none() && !(is_small && has_small);
+                has_small |= is_small && matches!(made, Some(Made::Sent { .. }));
+            }
+            is_lacking
+        };
+        steps.iter().copied().filter(is_lacking).collect()
+    }
+
+    /// Records what became of a source. A file that it had before is deleted after the next root.
     pub fn note(&mut self, source: Source, made: Made) {
         let replaced = self.ledger.made.insert(source, made);
         self.strays.extend(names_of(replaced.as_ref().and_then(Made::file)));
     }
 
+    /// Whether visitors see the item with this id.
     pub fn has_item(&self, id: &str) -> bool {
         self.ledger.items.contains_key(id)
     }
 
+    /// How many items visitors see, and the size of all pieces.
     pub fn items_and_bytes(&self) -> (u64, u64) {
         (self.ledger.items.len() as u64, self.ledger.files().map(Sealed::stored_bytes).sum())
     }
@@ -228,16 +251,13 @@ impl<S: Space> Site<S> {
         for part in layout.parts {
             let file = match before.remove(&part.digest) {
                 Some(file) => file,
-                None => {
-                    let file = Sealed::new(part.json.len() as u64, PIECE_BYTES);
-                    send(&self.space, &self.keys, &file, part.json.as_slice(), |_, _| Ok(())).await?;
-                    file
-                }
+                None => send(&self.space, &self.keys, &part.json, PIECE_BYTES).await?,
             };
             self.ledger.parts.push(Part { first_id: part.first_id, digest: part.digest, file: file.clone() });
             root.parts.push(RootPart { file, counts: part.counts });
         }
-        let (root, ledger) = (self.keys.seal_root(&to_json(&root)), &mut self.ledger);
+        let root = self.keys.seal_root(&to_json(&root), &mut self.space.random());
+        let ledger = &mut self.ledger;
         // An old part must not outlive a name or a caption in it.
         let only_adds = ledger.items.iter().all(|(id, item)| layout.items.get(id) == Some(item));
         ledger.retired.extend(before.into_values());

@@ -1,29 +1,35 @@
 //! The keys, names and bytes of a published album. All of it is what a browser's WebCrypto has.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
-use rand::{Rng as _, rngs::OsRng};
+use crdt::id::BlobHash;
+use rand::Rng as _;
 use ring::{aead, digest, hkdf, pbkdf2};
+use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::prelude::*;
+use crate::Random;
 
 const VERSION: u8 = 1;
 /// As OWASP advises for PBKDF2 with SHA-256.
 const PASSWORD_ROUNDS: NonZeroU32 = NonZeroU32::new(600_000).expect("it is not 0");
 /// A film begins after one or two pieces, whether or not its host knows `Range`.
-pub(super) const FILM_PIECE_BYTES: u64 = 512 << 10;
-pub(super) const PIECE_BYTES: u64 = 8 << 20;
+pub const FILM_PIECE_BYTES: u64 = 512 << 10;
+/// The size of the pieces of all other files.
+pub const PIECE_BYTES: u64 = 8 << 20;
 /// What sealing adds: nonce and tag.
 const SEAL_BYTES: u64 = 12 + 16;
 const PADDED_BYTES_MIN: u64 = 1024;
 
-pub(super) const ROOT: &str = "root/main";
+/// The name of the file that a visitor reads first. It leads to all others.
+pub const ROOT: &str = "root/main";
 /// Stands in while the root is half written.
-pub(super) const SPARE_ROOT: &str = "root/spare";
+pub(crate) const SPARE_ROOT: &str = "root/spare";
 
+/// The secrets of one link.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Keys {
+pub struct Keys {
     link: [u8; 16],
     /// What PBKDF2 made of the password, which is kept nowhere.
     password: Option<[u8; 32]>,
@@ -31,8 +37,8 @@ pub(super) struct Keys {
 
 impl Keys {
     /// With a password it takes a while.
-    pub fn new(password: Option<&str>) -> Self {
-        let link: [u8; 16] = OsRng.r#gen();
+    pub fn new(password: Option<&str>, random: &mut dyn Random) -> Self {
+        let link: [u8; 16] = random.r#gen();
         let stretch = |password: &str| {
             let (password, mut key) = (password.trim().nfc().collect::<String>(), [0; 32]);
             pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA256, PASSWORD_ROUNDS, &link, password.as_bytes(), &mut key);
@@ -46,6 +52,7 @@ impl Keys {
         hex(&self.link)
     }
 
+    /// Whether visitors need a password beside the link.
     pub fn has_password(&self) -> bool {
         self.password.is_some()
     }
@@ -62,13 +69,13 @@ impl Keys {
         [&[VERSION][..], &rounds.to_be_bytes(), &link[..8], &password[..8]].concat()
     }
 
-    pub fn seal_root(&self, json: &[u8]) -> Vec<u8> {
-        [self.head(), self.seal(&self.head(), json)].concat()
+    pub(crate) fn seal_root(&self, json: &[u8], random: &mut dyn Random) -> Vec<u8> {
+        [self.head(), self.seal(&self.head(), json, random)].concat()
     }
 
     /// `place` is the name of the piece's file. Nonces are random, so that no crash or restored home repeats one.
-    pub fn seal(&self, place: &[u8], plain: &[u8]) -> Vec<u8> {
-        let nonce: [u8; aead::NONCE_LEN] = OsRng.r#gen();
+    pub fn seal(&self, place: &[u8], plain: &[u8], random: &mut dyn Random) -> Vec<u8> {
+        let nonce: [u8; aead::NONCE_LEN] = random.r#gen();
         let padded = padded_bytes(plain.len() as u64);
         let mut sealed = Vec::with_capacity((padded + SEAL_BYTES) as usize);
         sealed.extend_from_slice(&nonce);
@@ -80,6 +87,7 @@ impl Keys {
         sealed
     }
 
+    /// `None` if the root was changed, or sealed with other keys.
     pub fn open_root(&self, root: &[u8]) -> Option<Vec<u8>> {
         self.open(&self.head(), root.strip_prefix(self.head().as_slice())?)
     }
@@ -127,23 +135,30 @@ fn hex(bytes: &[u8]) -> String {
 
 /// Content on the web space, in pieces that are a file each.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct Sealed {
+pub struct Sealed {
+    /// The names of the pieces are derived from it.
     pub id: String,
+    /// The size of the content in bytes.
     pub size: u64,
+    /// How many of those bytes each piece but the last has.
     pub piece: u64,
 }
 
-pub(super) struct Piece {
+/// One file of a [`Sealed`] content.
+pub struct Piece {
+    /// Its name on the web space.
     pub name: String,
+    /// Its size without padding, nonce and tag.
     pub plain_bytes: u64,
 }
 
 impl Sealed {
     /// The id is random, so a name never gets other content.
-    pub fn new(size: u64, piece: u64) -> Self {
-        Sealed { id: hex(&OsRng.r#gen::<[u8; 12]>()), size, piece }
+    pub fn new(size: u64, piece: u64, random: &mut dyn Random) -> Self {
+        Sealed { id: hex(&random.r#gen::<[u8; 12]>()), size, piece }
     }
 
+    /// The pieces, in the order of the content.
     pub fn pieces(&self) -> Vec<Piece> {
         let piece = |number: u64| {
             let hash =
@@ -155,24 +170,26 @@ impl Sealed {
         (0..self.size.div_ceil(self.piece)).map(piece).collect()
     }
 
-    pub fn stored_bytes(&self) -> u64 {
+    pub(crate) fn stored_bytes(&self) -> u64 {
         let (whole, rest) = (self.size / self.piece, self.size % self.piece);
         whole * stored_bytes(self.piece) + if rest > 0 { stored_bytes(rest) } else { 0 }
     }
 }
 
-pub(super) fn stored_bytes(plain_bytes: u64) -> u64 {
+pub(crate) fn stored_bytes(plain_bytes: u64) -> u64 {
     padded_bytes(plain_bytes) + SEAL_BYTES
 }
 
-pub(super) fn is_piece(name: &str) -> bool {
+/// Whether a name on the web space has the form that pieces have.
+pub fn is_piece(name: &str) -> bool {
     let fits = |(at, byte): (usize, u8)| if at == 1 { byte == b'/' } else { byte.is_ascii_hexdigit() };
     name.len() == 33 && name.bytes().enumerate().all(fits)
 }
 
 /// What the root says of the album.
 #[derive(Clone, Default, Serialize)]
-pub(super) struct Heading {
+#[allow(missing_docs, reason = "protocol.md §26 describes the fields")]
+pub struct Heading {
     pub album: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub description: Option<String>,
@@ -182,7 +199,7 @@ pub(super) struct Heading {
 }
 
 #[derive(Serialize)]
-pub(super) struct Root<'a> {
+pub(crate) struct Root<'a> {
     #[serde(flatten)]
     pub heading: &'a Heading,
     pub serial: u64,
@@ -190,7 +207,7 @@ pub(super) struct Root<'a> {
 }
 
 #[derive(Serialize)]
-pub(super) struct RootPart {
+pub(crate) struct RootPart {
     pub file: Sealed,
     #[serde(flatten)]
     pub counts: Counts,
@@ -198,14 +215,15 @@ pub(super) struct RootPart {
 
 /// How many items a part has of each month, and from each serial.
 #[derive(Serialize)]
-pub(super) struct Counts {
+pub(crate) struct Counts {
     pub months: Vec<(String, usize)>,
     pub added: Vec<(u64, usize)>,
 }
 
 /// All that visitors learn of a photo or film. It has no place, tag, comment or member.
 #[derive(Clone, Default, Serialize)]
-pub(super) struct About {
+#[allow(missing_docs, reason = "protocol.md §26 describes the fields")]
+pub struct About {
     pub id: String,
     pub name: String,
     pub kind: &'static str,
@@ -223,7 +241,7 @@ pub(super) struct About {
 
 /// An element of a part.
 #[derive(Serialize)]
-pub(super) struct Item<'a> {
+pub(crate) struct Item<'a> {
     #[serde(flatten)]
     pub about: &'a About,
     pub added: u64,
@@ -236,9 +254,13 @@ pub(super) struct Item<'a> {
 /// What a file is to its item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Purpose {
+pub enum Purpose {
+    /// The picture in the timeline.
     Small,
+    /// The picture in the viewer.
     Large,
+    /// A copy of the film that browsers can play.
     Film,
+    /// The file that visitors may download.
     Original,
 }

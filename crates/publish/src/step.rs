@@ -1,0 +1,44 @@
+//! The kinds of work that give the files of an item, and the sources under which the ledger knows those files.
+
+use crdt::id::BlobHash;
+
+use crate::{Purpose, Source};
+
+/// Work that gives one or two files of an item.
+///
+/// `file` is the album's file from which they are made, and `turn` the degrees by which its picture is turned.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the fields are described with the type and its variants")]
+pub enum Step {
+    /// The small and the large picture.
+    Pictures { file: BlobHash, turn: u16, pixels: u64 },
+    /// A small picture, where there is no better.
+    Preview { file: BlobHash, turn: u16 },
+    /// A copy that browsers can play. `format` is ffmpeg's name for the container of `file`.
+    Film { file: BlobHash, format: &'static str },
+    /// The file itself. People's names are blanked in it, unless it is sent `with_names`.
+    Original { file: BlobHash, with_names: bool },
+}
+
+impl Step {
+    /// The album's file that it reads.
+    pub fn file(self) -> BlobHash {
+        let (Step::Pictures { file, .. }
+        | Step::Preview { file, .. }
+        | Step::Film { file, .. }
+        | Step::Original { file, .. }) = self;
+        file
+    }
+
+    /// The files that it gives.
+    pub fn sources(self) -> Vec<(Purpose, Source)> {
+        let (purposes, turn): (&[Purpose], u16) = match self {
+            Step::Pictures { turn, .. } => (&[Purpose::Small, Purpose::Large], turn),
+            Step::Preview { turn, .. } => (&[Purpose::Small], turn),
+            Step::Film { .. } => (&[Purpose::Film], 0),
+            Step::Original { .. } => (&[Purpose::Original], 0),
+        };
+        let hash = self.file().hex();
+        purposes.iter().map(|purpose| (*purpose, format!("{} {purpose:?} {turn}", &hash[..32]))).collect()
+    }
+}
