@@ -175,11 +175,21 @@ fn only_platform_calls_the_operating_system() {
     }
 }
 
-/// The names of the public fields of `Node`.
+/// The names of the public fields of `Node`, with those of the `Snapshot` to which it dereferences.
 fn public_fields_of_node() -> Vec<String> {
     let state = std::fs::read_to_string(root().join("crates/node/src/run/state.rs")).unwrap();
-    let fields = state.split_once("pub struct Node {").unwrap().1.split_once("\n}").unwrap().0.lines();
-    fields.filter_map(|line| Some(line.strip_prefix("    pub ")?.split_once(':')?.0.to_owned())).collect()
+
+    let mut names = Vec::new();
+    for head in ["pub struct Node {", "pub struct Snapshot {"] {
+        let body = state.split_once(head).unwrap().1.split_once("\n}").unwrap().0;
+        let public_fields = body.lines().filter_map(|line| line.strip_prefix("    pub ")?.split_once(':'));
+        names.extend(public_fields.map(|(name, _)| name.to_owned()));
+    }
+
+    for name in ["net", "engine"] {
+        assert!(names.iter().any(|found| found == name), "the field {name} was not found");
+    }
+    names
 }
 
 /// The fields are public because they were released so. Only `node` writes them.

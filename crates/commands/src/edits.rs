@@ -60,16 +60,16 @@ pub(crate) struct PlannedEdit {
 /// Calls `plan` off the loop. It returns whatever the command needs later, the album, and what to write there.
 pub(crate) async fn plan_edit<T: Send + 'static>(
     node: &Handle,
-    plan: impl FnOnce(&Node) -> Result<(T, AlbumId, Wish)> + Send + 'static,
+    plan: impl FnOnce(&Snapshot) -> Result<(T, AlbumId, Wish)> + Send + 'static,
 ) -> Result<(T, PlannedEdit)> {
     let turn = node.edit_turns.wait().await;
-    let read = move |node: &Node| {
+    let read = move |node: &Snapshot| {
         let (outcome, album, wish) = plan(node)?;
         let (seen, author) =
             (Box::new(album_here(node, album)?.clone()), node.engine.me().map(|me| me.author.clone()));
         Ok((outcome, PlannedEdit { wish, seen, author, turn }))
     };
-    node.read(read).await?
+    node.read_snapshot(read).await?
 }
 
 impl PlannedEdit {
@@ -161,7 +161,7 @@ pub async fn wait_until_stored(durable: impl Into<Option<Durable>>) -> Result<()
 
 /// Finds an album that was here when the command began. It can be missing only for a moment: if a change could not be
 /// stored, the engine drops the album and reads it from disk again.
-pub fn album_here(node: &Node, id: AlbumId) -> Result<&Album> {
+pub fn album_here(node: &Snapshot, id: AlbumId) -> Result<&Album> {
     node.engine.album(&id).ok_or_else(|| edit_failure(EditError::NoAlbum))
 }
 

@@ -12,7 +12,7 @@ pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
 pub use messages::{Code, Failure, Secret};
 pub use node::blobs::blocking;
-pub use node::run::{Durable, Handle, Node, Wish, clock_ms, rfc3339};
+pub use node::run::{Durable, Handle, Node, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::{Deserialize, Serialize};

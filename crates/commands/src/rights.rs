@@ -9,13 +9,13 @@ use crate::prelude::*;
 
 /// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
-pub fn require_role(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
+pub fn require_role(node: &Snapshot, album: &Album, needed_role: Role) -> Result<()> {
     refuse_if_deleted(node, album)?;
     require_role_even_if_deleted(node, album, needed_role)
 }
 
 /// Errors: `denied` if the owner has deleted the album.
-pub(crate) fn refuse_if_deleted(node: &Node, album: &Album) -> Result<()> {
+pub(crate) fn refuse_if_deleted(node: &Snapshot, album: &Album) -> Result<()> {
     let Some(owner) = node::albums::deleted_by(node, album) else { return Ok(()) };
     let name = album.name();
     let (message, hint) = match node.my_role(album) {
@@ -31,7 +31,7 @@ pub(crate) fn refuse_if_deleted(node: &Node, album: &Album) -> Result<()> {
     Err(Failure::new(Code::Denied, message, hint))
 }
 
-pub(crate) fn require_role_even_if_deleted(node: &Node, album: &Album, needed_role: Role) -> Result<()> {
+pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role: Role) -> Result<()> {
     let not_logged_in = || edit_failure(EditError::NoUser);
     // The engine has a user only during a login. `node.user()` is the user of the account, also after a logout.
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
@@ -61,7 +61,7 @@ pub(crate) fn require_role_even_if_deleted(node: &Node, album: &Album, needed_ro
 
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say
 /// that somebody did.
-pub fn removal_in_album(node: &Node, album: &Album) -> Option<Failure> {
+pub fn removal_in_album(node: &Snapshot, album: &Album) -> Option<Failure> {
     let me = node.user().filter(|me| album.role_of(me) == Role::None)?;
     match album.lowered(&me) {
         Some((remover, Role::None, _removed_at)) => Some(removal_failure(album, &node.name_of(&remover))),
@@ -101,7 +101,12 @@ pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
 
 /// Checks that the user may change a member's role; `Role::None` as the new role removes the member.
 /// Errors: `denied`.
-pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, new_role: Role) -> Result<()> {
+pub fn require_role_for_change(
+    node: &Snapshot,
+    album: &Album,
+    former_role: Role,
+    new_role: Role,
+) -> Result<()> {
     if former_role == Role::Owner {
         // No role would help, so nobody is sent to ask for one. Only who is no member is told that first.
         require_role(node, album, Role::Viewer)?;
@@ -119,13 +124,13 @@ pub fn require_role_for_change(node: &Node, album: &Album, former_role: Role, ne
 
 /// Whether the user, who has to be a contributor at least, may bring a removed image back. The album would take the edit
 /// from any contributor, as it cannot tell it from adding a file; so each command that brings images back asks here.
-pub(crate) fn may_restore(node: &Node, album: &Album, image: &GoneView) -> bool {
+pub(crate) fn may_restore(node: &Snapshot, album: &Album, image: &GoneView) -> bool {
     let is_allowed = |me| me == image.added_by || me == image.removed_by || album.may(&me, Role::Curator);
     node.user().is_some_and(is_allowed)
 }
 
 /// A hint that names who can do something: these `users` if they may still add images, the curators and the owner.
-pub(crate) fn whom_to_ask(node: &Node, album: &Album, users: &[UserId]) -> String {
+pub(crate) fn whom_to_ask(node: &Snapshot, album: &Album, users: &[UserId]) -> String {
     /// How many members are named.
     const NAMED_MAX: usize = 5;
     let concerned = users.iter().copied().filter(|user| album.may(user, Role::Contributor));

@@ -86,7 +86,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
     let revocation = Revocation::issue(&root, &device);
     let revocation_for_albums = revocation.clone();
     let tell_albums = move |node: &mut Node| {
-        let before = node.snapshot();
+        let before = Box::new(node.snapshot());
         // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
         // signs in there next.
         node.learn_revocation(&revocation_for_albums);
@@ -111,7 +111,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
         Ok(client) => client.revoke_device(&revocation).await.is_ok(),
         Err(_) => false,
     };
-    let last_copies = before.read(move |node| LastCopy::of_device(node, device)).await;
+    let last_copies = before.read_off_loop(move |node| LastCopy::of_device(node, device)).await;
     let build_reply = move |node: &mut Node| {
         let user = node.user();
         let is_aware = |album: &&Album| user.is_some_and(|user| album.device_revoked(&user, &device));
@@ -129,7 +129,7 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
 }
 
 /// Finds the other device of this account that a label, or the first digits of a key, mean. It may be revoked already.
-pub(crate) fn find_device(node: &Node, label_or_digits: &str) -> Result<PublicKey> {
+pub(crate) fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<PublicKey> {
     let digits = label_or_digits.to_ascii_lowercase();
     let is_match = |device: &PublicKey, label: Option<&str>| {
         label == Some(label_or_digits) || (digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits))

@@ -76,7 +76,7 @@ pub(super) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
 }
 
 /// The albums here and those that the central lists, each once.
-pub fn known_albums(node: &Node) -> Vec<AlbumEntry> {
+pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
     let listed =
         node.central.listed_albums.iter().filter(|listed| !node::albums::is_hidden(node, &listed.album));
     let listed = listed.map(|listed| {

@@ -124,7 +124,7 @@ impl Command for QuitAlbum {
         // Later lists tell whether the quit was confirmed.
         refresh_album_list(node).await?;
         node.vaults.loaded_for(id).await?;
-        let question = node.read(move |node| QuitQuestion::about(node, id)).await?;
+        let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             QuitConsent::Ask => return Ok(Reply::QuitQuestion(question)),
             QuitConsent::CannotAsk => return Err(question.unasked_failure()),
@@ -184,7 +184,7 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bo
 }
 
 impl QuitQuestion {
-    fn about(node: &Node, id: AlbumId) -> Self {
+    fn about(node: &Snapshot, id: AlbumId) -> Self {
         let Some(album) = node.engine.album(&id).filter(|album| album.has_genesis()) else {
             let listed = node.central.listed_albums.iter().find(|listed| listed.album == id);
             let album = listed.map_or_else(|| human::short_id(&id.hex()), |listed| listed.name.clone());

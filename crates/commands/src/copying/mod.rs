@@ -80,7 +80,13 @@ struct Plan {
 
 impl Plan {
     /// Checks the user's rights in both albums, and finds the images. Copying needs no right in the album that has them.
-    fn make(node: &Node, from: Option<&str>, which: &ImageChoice, to: &str, is_move: bool) -> Result<Self> {
+    fn make(
+        node: &Snapshot,
+        from: Option<&str>,
+        which: &ImageChoice,
+        to: &str,
+        is_move: bool,
+    ) -> Result<Self> {
         let (from, to) = (node.album(from)?, node.album(Some(to))?);
         if from.id() == to.id() {
             let message = format!("these images are in {} already", to.name());
@@ -103,7 +109,7 @@ impl Plan {
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
-    fn missing_files(&self, node: &Node) -> Result<Vec<BlobHash>> {
+    fn missing_files(&self, node: &Snapshot) -> Result<Vec<BlobHash>> {
         let to = album_here(node, self.to)?;
         let images =
             self.views.iter().map(|view| &view.image).filter(|it| to.images_of_blob(&it.hash).is_empty());
@@ -113,7 +119,7 @@ impl Plan {
     }
 
     /// The entries and notes for the other album, with the report and the files that they name.
-    fn copies(&self, node: &Node) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
+    fn copies(&self, node: &Snapshot) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
         let (from, to) = (album_here(node, self.from)?, album_here(node, self.to)?);
         rights::require_role(node, to, Role::Contributor)?;
         let (mut facts, mut copied, mut already, mut files) =
@@ -152,7 +158,7 @@ impl Plan {
     }
 
     /// The removal of those of the images that are still in their album.
-    fn removal(&self, node: &Node) -> Result<((), AlbumId, Wish)> {
+    fn removal(&self, node: &Snapshot) -> Result<((), AlbumId, Wish)> {
         let from = album_here(node, self.from)?;
         require_right_to_remove(node, from, &self.removed)?;
         let ids = self.removed.iter().map(|view| view.id).filter(|id| from.is_fact_live(id)).collect();
@@ -162,7 +168,7 @@ impl Plan {
 
 /// The entry of an image in the other album, with the name that it has now. A mended date stays a note, so that it can be cleared.
 /// Errors: `not_found` if the file is not here.
-fn new_entry(node: &Node, from: &Album, view: &ImageView, now: u64) -> Result<Image> {
+fn new_entry(node: &Snapshot, from: &Album, view: &ImageView, now: u64) -> Result<Image> {
     let stays_here = |file: &BlobHash| node.engine.is_here(file) && !node.engine.is_being_freed(file);
     if !stays_here(&view.image.hash) {
         let failure = transfers::not_here(node, &view.image.hash, &view.name);
@@ -185,16 +191,16 @@ async fn copy(
     is_move: bool,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
-    let make_plan = move |node: &Node| {
+    let make_plan = move |node: &Snapshot| {
         let plan = Plan::make(node, from.as_deref(), &which, &to, is_move)?;
         Ok::<_, Failure>((plan.missing_files(node)?, plan))
     };
-    let (missing_files, plan) = node.read(make_plan).await??;
+    let (missing_files, plan) = node.read_snapshot(make_plan).await??;
     if !missing_files.is_empty() {
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }
     let make_copies =
-        move |node: &Node| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
+        move |node: &Snapshot| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
     let (((mut report, files), plan), edit) = plan_edit(node, make_copies).await?;
     let are_still_here = |node: &Node, files: &BTreeSet<BlobHash>| {
         let message = "one of these files was freed while it was being copied; nothing was changed";

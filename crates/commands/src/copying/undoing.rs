@@ -32,7 +32,7 @@ pub(super) async fn link(node: &Handle, adding: Half, removal: Half) {
 }
 
 /// If the command that `undo` means is half of a move whose other half is still in effect on this machine: both.
-fn find_move(node: &Node, undo: &Undo) -> Option<(Half, Link)> {
+fn find_move(node: &Snapshot, undo: &Undo) -> Option<(Half, Link)> {
     let album = node.album_id(undo.album.as_deref()).ok()?;
     // Most albums have no move, and planning an undo reads the history.
     node.db().scan(SPACE, &album.0).ok()?.first()?;
@@ -47,7 +47,7 @@ fn find_move(node: &Node, undo: &Undo) -> Option<(Half, Link)> {
 /// Takes a command back, and if it is half of a move, the other half too. The images come back first, so that they are in one
 /// of the albums whenever this is cut off.
 pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<UndoReport> {
-    let (found, undo) = node.read(move |node| (find_move(node, &undo), undo)).await?;
+    let (found, undo) = node.read_snapshot(move |node| (find_move(node, &undo), undo)).await?;
     let Some((half, link)) = found else { return undo.carry_out(node).await };
     let other_half = (link.album, link.command);
     let (removal, adding) = if link.is_removal { (other_half, half) } else { (half, other_half) };

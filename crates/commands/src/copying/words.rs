@@ -9,7 +9,7 @@ use crate::prelude::*;
 
 /// One file on its way from one album to another.
 pub(super) struct Words<'a> {
-    pub(super) node: &'a Node,
+    pub(super) node: &'a Snapshot,
     pub(super) from: &'a Album,
     pub(super) to: &'a Album,
     pub(super) file: BlobHash,
@@ -81,7 +81,7 @@ impl Words<'_> {
 
 /// Names in `to` the people whom `from` has in these files, unless it hides them.
 pub(super) fn people<'a>(
-    node: &Node,
+    node: &Snapshot,
     from: &Album,
     to: &Album,
     files: impl Iterator<Item = &'a BlobHash>,
@@ -98,7 +98,7 @@ pub(super) fn people<'a>(
 }
 
 /// The text of a comment as this user can write it. Nobody can sign for another member, so theirs is quoted.
-pub(crate) fn as_own(node: &Node, comment: &NoteView) -> Option<String> {
+pub(crate) fn as_own(node: &Snapshot, comment: &NoteView) -> Option<String> {
     let text = comment.note.value.as_deref()?;
     match Some(comment.user) == node.user() {
         true => fitting(text),

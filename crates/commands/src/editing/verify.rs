@@ -50,7 +50,7 @@ impl Command for Verify {
     const ACCESS: Access = Access::Visitor;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let find_version = move |node: &Node| {
+        let find_version = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let Some(version) = view.image.version.clone() else {
@@ -68,7 +68,7 @@ impl Command for Verify {
             }
             Ok((album.name().to_owned(), view, version, source_name))
         };
-        let (album, view, version, source_name) = node.read(find_version).await??;
+        let (album, view, version, source_name) = node.read_snapshot(find_version).await??;
         let hash = view.image.hash;
         let source_text = source_name.as_deref().unwrap_or("its source");
         crate::transfers::require(node, version.source, source_text, progress_sender).await?;

@@ -72,11 +72,11 @@ impl Meant {
         read: impl FnOnce(&Shelf<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let (Self { scope, is_all }, handle) = (self.clone(), node.clone());
-        let off_loop = move |node: &Node| {
+        let off_loop = move |node: &Snapshot| {
             let albums = scope.albums().iter().map(|id| album_here(node, *id)).collect::<Result<_>>()?;
             read(&Shelf { node, handle, albums, is_all, timelines: OnceCell::new(), merged: OnceCell::new() })
         };
-        node.read(off_loop).await?
+        node.read_snapshot(off_loop).await?
     }
 }
 
@@ -85,7 +85,7 @@ pub(crate) type Shelved = (usize, ImageView);
 
 /// The albums of a scope, at one moment.
 pub(crate) struct Shelf<'a> {
-    pub node: &'a Node,
+    pub node: &'a Snapshot,
     pub albums: Vec<&'a Album>,
     handle: Handle,
     is_all: bool,

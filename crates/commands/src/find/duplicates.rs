@@ -128,7 +128,7 @@ impl GroupChoice {
     /// Looks the names up at once, so that a typo is told before the photos are compared.
     /// Errors: `not_found`; `ambiguous`.
     pub(super) fn new(
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         ImageChoice { names, select }: ImageChoice,
     ) -> Result<Self> {
@@ -141,7 +141,7 @@ impl GroupChoice {
     /// first of its copies.
     pub(super) fn matching(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         groups: &[Vec<BlobHash>],
     ) -> Result<Vec<Vec<ImageView>>> {

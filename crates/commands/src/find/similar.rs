@@ -52,11 +52,11 @@ impl Command for Similar {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, image, more, select, .. } = self;
-        let find_image = move |node: &Node| {
+        let find_image = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
             Ok::<_, Failure>((Meant::from(album.id()), image_named(album, &image)?))
         };
-        let (meant, view) = node.read(find_image).await??;
+        let (meant, view) = node.read_snapshot(find_image).await??;
         let ranking = ranking::similar(node, &meant, view.image.hash, more, progress_sender).await?;
         let page = found::select_page(node, &meant, ranking, select).await?;
         Ok(Reply::Found(FoundImages { like: Some(view.name), ..page }))

@@ -17,7 +17,7 @@ use crate::remove_image::RemovedEntry;
 
 /// Turns commands of an album's history into log entries with names.
 pub struct HistoryReader<'a> {
-    node: &'a Node,
+    node: &'a Snapshot,
     pub album: &'a Album,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
@@ -26,7 +26,7 @@ pub struct HistoryReader<'a> {
 }
 
 impl<'a> HistoryReader<'a> {
-    pub fn new(node: &'a Node, album: &'a Album) -> Self {
+    pub fn new(node: &'a Snapshot, album: &'a Album) -> Self {
         HistoryReader { node, album, names: BTreeMap::new(), is_brief: false }
     }
 

@@ -67,7 +67,7 @@ impl Command for Log {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (id, mut history) = node.read(move |node| self.read_history(node)).await??;
+        let (id, mut history) = node.read_snapshot(move |node| self.read_history(node)).await??;
         let entries_without_time = history.entries.iter_mut().filter(|entry| entry.at.is_none());
         let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
         fill_arrival_times(node, id, arrival_times).await?;
@@ -81,7 +81,7 @@ impl Log {
         Ok(DoorTask::Ask(Log { album, limit, brief: !context.flags.json, ..self }.into()))
     }
 
-    fn read_history(self, node: &Node) -> Result<(AlbumId, History)> {
+    fn read_history(self, node: &Snapshot) -> Result<(AlbumId, History)> {
         let album = node.album(self.album.as_deref())?;
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;

@@ -113,7 +113,7 @@ impl Returning {
                 (files.iter().copied().collect(), edit.write_if(node, files, check).await?)
             }
         };
-        let list = move |node: &Node| {
+        let list = move |node: &Snapshot| {
             let (album, me) = (album_here(node, id)?, node.user());
             let entries = files.iter().map(|file| album.images_of_blob(file).into_iter());
             let mut views: Vec<_> = match were_purged {
@@ -130,7 +130,7 @@ impl Returning {
                 command,
             ))
         };
-        node.read(list).await?
+        node.read_snapshot(list).await?
     }
 }
 
@@ -140,7 +140,7 @@ impl RestoreImages {
         returning.write(node, edit).await
     }
 
-    fn plan(self, node: &Node) -> Result<(Returning, AlbumId, Wish)> {
+    fn plan(self, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("/restore sunset.jpg")?;
@@ -198,7 +198,12 @@ fn removed_with<'a>(
 }
 
 /// Errors: `denied`, with who can restore the first of the `chosen` images that the user cannot.
-fn require_right_to_restore(node: &Node, album: &Album, gone: &[GoneView], chosen: &[FactId]) -> Result<()> {
+fn require_right_to_restore(
+    node: &Snapshot,
+    album: &Album,
+    gone: &[GoneView],
+    chosen: &[FactId],
+) -> Result<()> {
     let chosen: BTreeSet<&FactId> = chosen.iter().collect();
     let mut refused =
         gone.iter().filter(|image| chosen.contains(&image.id) && !rights::may_restore(node, album, image));

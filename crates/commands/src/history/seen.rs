@@ -37,7 +37,7 @@ impl Command for Seen {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let mark_seen = move |node: &Node| {
+        let mark_seen = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (id, op_count) = (album.id(), album.received());
             // At the first visit everything is new, so there is nothing that the person has missed.
@@ -46,12 +46,12 @@ impl Command for Seen {
             node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
             Ok(Reply::Away(changes))
         };
-        node.read(mark_seen).await?
+        node.read_snapshot(mark_seen).await?
     }
 }
 
 /// Counts what others did in the ops after the first `seen_op_count`, as far as it still has an effect.
-fn changes_since(node: &Node, album: &crdt::Album, seen_op_count: u64) -> MissedChanges {
+fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> MissedChanges {
     let mut changes = MissedChanges { album: album.name().to_owned(), ..MissedChanges::default() };
     changes.deleted_by = node::albums::deleted_by(node, album).filter(|_| album.owner() != node.user());
     if seen_op_count >= album.received() {

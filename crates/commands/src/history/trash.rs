@@ -91,7 +91,7 @@ impl Command for Trash {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut trash) = node.read(move |node| self.read_trash(node)).await??;
+        let (album_id, mut trash) = node.read_snapshot(move |node| self.read_trash(node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
         Ok(Reply::Trash(trash))
@@ -100,7 +100,7 @@ impl Command for Trash {
 
 impl Trash {
     /// Reads the list, still without the times at which the images were removed.
-    fn read_trash(self, node: &Node) -> Result<(AlbumId, TrashList)> {
+    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
         let album = node.album(self.album.as_deref())?;
         let removed_images = album.gone();
         let total = removed_images.len() as u64;

@@ -92,7 +92,7 @@ impl Undo {
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
-        let describe = move |node: &Node| {
+        let describe = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             (report.album, report.did) = (album.name().to_owned(), effects_of(node, album, command));
             files.retain(|file| !node.engine.is_here(file));
@@ -103,14 +103,14 @@ impl Undo {
                 files.iter().flat_map(|file| album.images_of_blob(file)).chain(in_trash.map(view_of_removed));
             Ok::<_, Failure>((report, node.image_entries(album, views.collect())))
         };
-        let (mut report, mut absent) = node.read(describe).await??;
+        let (mut report, mut absent) = node.read_snapshot(describe).await??;
         ask_members(node, album, &mut absent).await?;
         report.did.extend(WithoutCopy::among(&absent).map(Effect::WithoutCopy));
         Ok(report)
     }
 
     /// Finds the command, and what takes it back.
-    pub(crate) fn plan<'a>(&self, node: &'a Node) -> Result<(&'a Album, crdt::undo::Undo)> {
+    pub(crate) fn plan<'a>(&self, node: &'a Snapshot) -> Result<(&'a Album, crdt::undo::Undo)> {
         let album = node.album(self.album.as_deref())?;
         let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (user, device) = (me.author.user(), me.author.device.public());
@@ -130,7 +130,7 @@ impl Undo {
         Ok((album, undo.map_err(|error| undo_failure(node, album, error))?))
     }
 
-    fn prepare(self, node: &Node) -> Result<(Prepared, AlbumId, Wish)> {
+    fn prepare(self, node: &Snapshot) -> Result<(Prepared, AlbumId, Wish)> {
         let (album, mut undo) = self.plan(node)?;
         let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
@@ -206,7 +206,7 @@ fn takes_back_deletion(album: &Album, revision: &crdt::Revision) -> bool {
 
 /// Takes the images that the user may not restore out of the facts that an undo brings back, and returns them. These are
 /// images that came back after the user's removal, and that somebody else has removed since.
-fn leave_out_unrestorable(node: &Node, album: &Album, again: &mut Vec<FactId>) -> Vec<LeftEntry> {
+fn leave_out_unrestorable(node: &Snapshot, album: &Album, again: &mut Vec<FactId>) -> Vec<LeftEntry> {
     let mut left_entries = Vec::new();
     if again.is_empty() {
         return left_entries;
@@ -225,7 +225,7 @@ fn leave_out_unrestorable(node: &Node, album: &Album, again: &mut Vec<FactId>) -
 }
 
 /// Describes a command with the names of all images that it rated.
-fn describe_command(node: &Node, album: &Album, command: &history::Command) -> LogEntry {
+fn describe_command(node: &Snapshot, album: &Album, command: &history::Command) -> LogEntry {
     let mut reader = HistoryReader::new(node, album);
     let mut entry = reader.entry(command);
     reader.fill_rated_names(std::slice::from_mut(&mut entry));
@@ -233,7 +233,7 @@ fn describe_command(node: &Node, album: &Album, command: &history::Command) -> L
 }
 
 /// What a command did that was just written. It is among the newest, so the search is short.
-pub(crate) fn effects_of(node: &Node, album: &Album, id: CommandId) -> Vec<Effect> {
+pub(crate) fn effects_of(node: &Snapshot, album: &Album, id: CommandId) -> Vec<Effect> {
     let command = album.history().find(|command| command.id == id);
     command.map(|command| describe_command(node, album, &command).did).unwrap_or_default()
 }
@@ -258,7 +258,7 @@ fn unknown_command(digits: &str, album: &Album) -> Failure {
 }
 
 /// Explains to the user why a command cannot be taken back.
-fn undo_failure(node: &Node, album: &Album, error: UndoError) -> Failure {
+fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
     let short_id = |command: &history::Command| command.id.hex()[..8].to_owned();
     let log_hint = "/undo ID takes back an earlier command; /log shows them".to_owned();
     let (code, message, hint) = match error {

@@ -46,7 +46,11 @@ pub(crate) async fn ask_members(node: &Handle, id: AlbumId, images: &mut [ImageE
         return Ok(());
     }
     // A member denies a file as long as its album does not name it.
-    node.with(move |node| node.engine.compare(node.now(), id)).await?;
+    node.with(move |node| {
+        let now = node.now();
+        node.engine.compare(now, id)
+    })
+    .await?;
     let deadline = Instant::now() + ANSWER_WAIT;
     let read_if_answered = move |node: &mut Node| {
         let (engine, album) = (&node.engine, album_here(node, id)?);

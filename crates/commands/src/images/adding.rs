@@ -88,7 +88,7 @@ pub(crate) async fn add_and_show(
 
 /// For an edit on the loop. After each new image they take a pass over the album.
 pub(crate) async fn read_stacks(node: &Handle, id: AlbumId) -> Result<std::sync::Arc<node::stacks::Stacks>> {
-    node.read(move |node| Ok(node::stacks::current(node, album_here(node, id)?))).await?
+    node.read_snapshot(move |node| Ok(node::stacks::current(node, album_here(node, id)?))).await?
 }
 
 /// Like [`add_images`], but does not wait until the entries are stored. The caller has to.
@@ -145,7 +145,7 @@ pub(crate) fn refuse_if_taken(node: &Node, files: &BTreeSet<BlobHash>) -> Result
 
 /// The entries for those of the images that are new.
 pub(crate) fn plan_adding(
-    node: &Node,
+    node: &Snapshot,
     album_id: AlbumId,
     images: Vec<(String, Image)>,
     if_known: IfKnown,
@@ -189,7 +189,7 @@ fn turn_of_source(album: &Album, image: &Image) -> Option<Fact> {
 }
 
 /// The entries of images that this user has just added.
-pub fn entries_of(node: &Node, album: &Album, added: &[BlobHash]) -> Vec<ImageEntry> {
+pub fn entries_of(node: &Snapshot, album: &Album, added: &[BlobHash]) -> Vec<ImageEntry> {
     let me = node.user();
     let entry = |hash| {
         let views = album.images_of_blob(hash);

@@ -191,18 +191,18 @@ async fn export<W: ImageWriter>(
     path: PathBuf,
     open: impl FnOnce() -> Result<W> + Send + 'static,
 ) -> Result<Reply> {
-    let find_images = move |node: &Node| {
+    let find_images = move |node: &Snapshot| {
         let album = node.album(label.as_deref())?;
         let images = chosen_images(node, album, &select, layout)?;
         Ok::<_, Failure>((album.name().to_owned(), images))
     };
-    let (album, images) = node.read(find_images).await??;
+    let (album, images) = node.read_snapshot(find_images).await??;
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
     write_images(node, progress_sender, images, open, report).await
 }
 
 pub(crate) fn chosen_images(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     select: &SelectFlags,
     layout: ExportLayout,

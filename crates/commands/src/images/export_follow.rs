@@ -44,12 +44,12 @@ impl Command for ExportRound {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
-        let choose = move |node: &Node| {
+        let choose = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.id(), album.name().to_owned(), album.received(), images))
         };
-        let (id, album, ops, mut images) = node.read(choose).await??;
+        let (id, album, ops, mut images) = node.read_snapshot(choose).await??;
         // The ledger knows a file by one name.
         images.iter_mut().for_each(|image| image.file.former_name.clone_from(&image.file.name));
         let mut report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
@@ -58,7 +58,7 @@ impl Command for ExportRound {
         };
         let (leftovers, mut folder, images) = blocking(open).await?;
         let (spare, leftovers) =
-            node.read(move |node| (spare_among(node, id, &leftovers), leftovers)).await?;
+            node.read_snapshot(move |node| (spare_among(node, id, &leftovers), leftovers)).await?;
         let (spare, blobs) = (spare?, node.blobs.clone());
         let clear = move || {
             let cleared = folder.clear(&blobs, leftovers, &spare);
@@ -74,7 +74,7 @@ impl Command for ExportRound {
 
 /// The images that were purged, or that the album or its trash can give again. After a restored backup the album may not know an
 /// image at all, and the folder has its last copy.
-fn spare_among(node: &Node, album: AlbumId, leftovers: &[Leftover]) -> Result<BTreeSet<BlobHash>> {
+fn spare_among(node: &Snapshot, album: AlbumId, leftovers: &[Leftover]) -> Result<BTreeSet<BlobHash>> {
     if leftovers.is_empty() {
         return Ok(BTreeSet::new());
     }

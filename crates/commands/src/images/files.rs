@@ -32,7 +32,7 @@ pub async fn find_local_image(
     name: String,
     progress_sender: &ProgressSender,
 ) -> Result<LocalImage> {
-    let find_image = move |node: &Node| {
+    let find_image = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         let view = image_named(album, &name)?;
         let turn = album.turn(&view.image.hash);
@@ -43,7 +43,7 @@ pub async fn find_local_image(
             turn,
         })
     };
-    let image = node.read(find_image).await??;
+    let image = node.read_snapshot(find_image).await??;
     crate::transfers::require(node, image.hash, &image.name, progress_sender).await?;
     Ok(image)
 }

@@ -63,7 +63,12 @@ pub struct Images<Entry = ImageEntry> {
 }
 
 impl Images {
-    pub(crate) fn of(node: &Node, album: &Album, mut selected: SelectedImages, select: &SelectFlags) -> Self {
+    pub(crate) fn of(
+        node: &Snapshot,
+        album: &Album,
+        mut selected: SelectedImages,
+        select: &SelectFlags,
+    ) -> Self {
         let hidden = select.hidden_twins(album);
         let count_stacked = || {
             let stacks = node::stacks::current(node, album);

@@ -84,7 +84,7 @@ impl Command for GetMetadata {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_metadata = move |node: &Node| {
+        let read_metadata = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let mut selected = self.select.find(node, album)?;
             let mut images = selected.take_entries(node, album);
@@ -111,7 +111,7 @@ impl Command for GetMetadata {
             };
             Ok::<_, Failure>((metadata, album.id(), images))
         };
-        let (metadata, album, images) = node.read(read_metadata).await??;
+        let (metadata, album, images) = node.read_snapshot(read_metadata).await??;
         let facts = camera_facts::read(node, album, &images, progress_sender).await;
         let images = images.into_iter().zip(facts).map(|(image, facts)| DescribedImage { image, facts });
         Ok(Reply::Metadata(Metadata { images: images.collect(), ..metadata }))

@@ -46,7 +46,7 @@ impl ImageChoice {
 
     /// Finds the chosen images of an album, at least one.
     /// Errors: `not_found`, also if only one of several names matches nothing; `ambiguous`.
-    pub fn find(&self, node: &Node, album: &Album) -> Result<Vec<ImageView>> {
+    pub fn find(&self, node: &Snapshot, album: &Album) -> Result<Vec<ImageView>> {
         let list_all = || self.select.possible_images(album);
         self.find_among(node, album, list_all, |name| image_named(album, name))
     }
@@ -54,7 +54,7 @@ impl ImageChoice {
     /// As `find`, among the removed images `gone`. `find_one` finds the one that a name means.
     pub fn find_removed(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         gone: &[GoneView],
         find_one: impl Fn(&str) -> Result<ImageView>,
@@ -66,7 +66,7 @@ impl ImageChoice {
     /// that there are, and `find_one` finds the one that a name means.
     pub(crate) fn find_among(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         list_all: impl Fn() -> Vec<ImageView>,
         find_one: impl Fn(&str) -> Result<ImageView>,
@@ -133,11 +133,11 @@ pub async fn means_one_image(node: &Handle, label: Option<&str>, name: &str) -> 
         return Ok(true);
     }
     let (label, name) = (label.map(str::to_owned), name.to_owned());
-    let has_image = move |node: &Node| {
+    let has_image = move |node: &Snapshot| {
         let album = node.album(label.as_deref())?;
         Ok(image_named(album, &name).is_ok())
     };
-    node.read(has_image).await?
+    node.read_snapshot(has_image).await?
 }
 
 /// The removed image that is meant by a name or by the first digits of its hash. If there is none, a name that reads alike

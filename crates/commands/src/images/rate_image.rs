@@ -149,7 +149,7 @@ pub(crate) async fn rate_images(
         let message = format!("{stars} stars are more than there are");
         return Err(Failure::new(Code::Usage, message, "rate from 0 to 5: /rateImage NAME 4"));
     }
-    let plan_ratings = move |node: &Node| {
+    let plan_ratings = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Viewer)?;
         let images = which.find(node, album)?.into_iter().map(|view| (view.name, view.image.hash));
@@ -173,7 +173,7 @@ pub(crate) async fn rate_images(
     let ((images, album), edit) = plan_edit(node, plan_ratings).await?;
     // Writes nothing if there was no rating to take back.
     let (id, command) = (edit.album(), edit.write(node).await?);
-    let read_ratings = move |node: &Node| {
+    let read_ratings = move |node: &Snapshot| {
         let album_now = album_here(node, id)?;
         let rated = images.into_iter().map(|(name, hash)| {
             let rating = node.rating(album_now, &hash);
@@ -181,7 +181,7 @@ pub(crate) async fn rate_images(
         });
         Ok((RatedImages { album, stars, rated: rated.collect() }, command))
     };
-    node.read(read_ratings).await?
+    node.read_snapshot(read_ratings).await?
 }
 
 impl Show for RatedImage {

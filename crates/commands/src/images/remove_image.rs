@@ -105,7 +105,7 @@ impl Command for RemoveImage {
         let which = ImageChoice { names: vec![self.name.clone()], select };
         let removal = match remove_images(node, self.album.clone(), which).await {
             Err(failure) if failure.code == Code::NotFound && self.stacks => {
-                node.read(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
+                node.read_snapshot(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
             }
             result => result?.0,
         };
@@ -123,7 +123,7 @@ impl Command for RemoveImage {
 impl RemoveImage {
     /// The removal in which this user took the file along with its top. A script that removes each file of a list in turn must
     /// not fail at the second one of a stack.
-    fn earlier_removal(&self, node: &Node) -> Option<RemovedImages> {
+    fn earlier_removal(&self, node: &Snapshot) -> Option<RemovedImages> {
         let album = node.album(self.album.as_deref()).ok()?;
         let gone = album.gone();
         let Found::One(image) = removed_image_named(&gone, &self.name) else { return None };
@@ -153,7 +153,7 @@ pub(crate) async fn remove_images(
     album_label: Option<String>,
     which: ImageChoice,
 ) -> Result<(RemovedImages, Option<CommandId>)> {
-    let plan_removal = move |node: &Node| {
+    let plan_removal = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         // What the user may do is checked before anything else is read.
         rights::require_role(node, album, Role::Viewer)?;
@@ -185,7 +185,7 @@ pub(crate) struct Removal {
 impl Removal {
     /// Errors: `denied` if the user may remove no entry of one of the images.
     pub(crate) fn plan(
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         select: &SelectFlags,
         mut chosen: Vec<ImageView>,
@@ -213,7 +213,12 @@ impl Removal {
 }
 
 /// What lies beneath the chosen images, if stacks count. A file that stays in the album under another name keeps its stack.
-fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[ImageView]) -> Vec<ImageView> {
+fn find_beneath(
+    node: &Snapshot,
+    album: &Album,
+    select: &SelectFlags,
+    chosen: &[ImageView],
+) -> Vec<ImageView> {
     if !select.stacks {
         return Vec::new();
     }
@@ -226,7 +231,7 @@ fn find_beneath(node: &Node, album: &Album, select: &SelectFlags, chosen: &[Imag
 }
 
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.
-pub(crate) fn require_right_to_remove(node: &Node, album: &Album, views: &[ImageView]) -> Result<()> {
+pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[ImageView]) -> Result<()> {
     let of_others: Vec<&ImageView> = views.iter().filter(|view| Some(view.user) != node.user()).collect();
     let needed_role = if of_others.is_empty() { Role::Contributor } else { Role::Curator };
     rights::require_role(node, album, needed_role).map_err(|failure| {

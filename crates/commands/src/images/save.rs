@@ -120,7 +120,7 @@ impl Command for Save {
         let request = self.clone();
         let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
             true => StackOfOne::default(),
-            false => node.read(move |node| request.find_stack(node)).await??,
+            false => node.read_snapshot(move |node| request.find_stack(node)).await??,
         };
         if is_pattern || (self.is_into_folder() && !left.is_empty()) {
             let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
@@ -167,7 +167,7 @@ impl Save {
         ends_with_slash(&self.path) || self.path.is_dir()
     }
 
-    fn find_stack(&self, node: &Node) -> Result<StackOfOne> {
+    fn find_stack(&self, node: &Snapshot) -> Result<StackOfOne> {
         let album = node.album(self.album.as_deref())?;
         let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
         let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
@@ -185,12 +185,12 @@ impl Command for SaveImages {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (album_label, which) = (self.album, self.which);
-        let find_images = move |node: &Node| {
+        let find_images = move |node: &Snapshot| {
             let album = node.album(album_label.as_deref())?;
             let chosen = which.find_stacked(node, album, Reach::Beneath)?;
             Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, chosen)))
         };
-        let (album, images) = node.read(find_images).await??;
+        let (album, images) = node.read_snapshot(find_images).await??;
         let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
         write_images(node, progress_sender, images, move || FolderWriter::open(self.dir, self.force), report)
             .await

@@ -105,7 +105,7 @@ impl Command for Picture {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
             None => None,
         };
-        let find_images = move |node: &Node| {
+        let find_images = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let second_image = match &self.beside {
@@ -121,7 +121,7 @@ impl Command for Picture {
             let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
             Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns))
         };
-        let (album, view, second_image, (turn, second_turn)) = node.read(find_images).await??;
+        let (album, view, second_image, (turn, second_turn)) = node.read_snapshot(find_images).await??;
         for view in std::iter::once(&view).chain(&second_image) {
             let preview =
                 view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));

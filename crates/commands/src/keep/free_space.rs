@@ -47,7 +47,7 @@ impl Command for FreeSpace {
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &Node| {
+        let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let views = match self.names.is_empty() {
                 true => self.select.find(node, album)?.views,
@@ -56,11 +56,11 @@ impl Command for FreeSpace {
             let images: Vec<_> = views.into_iter().map(|view| (view.name, view.image.hash)).collect();
             Ok::<_, Failure>((album.id(), album.name().to_owned(), images))
         };
-        let (album_id, album, images) = node.read(find).await??;
+        let (album_id, album, images) = node.read_snapshot(find).await??;
         let freed =
             keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
         let is_stopped = progress_sender.is_closed();
-        let report = move |node: &Node| {
+        let report = move |node: &Snapshot| {
             let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
             for (name, blob) in images {
                 if freed.blobs.contains(&blob) {
@@ -79,7 +79,7 @@ impl Command for FreeSpace {
             }
             (report, keep::limits(node).copies)
         };
-        let (report, copies) = node.read(report).await?;
+        let (report, copies) = node.read_snapshot(report).await?;
         if report.kept.is_empty() {
             return Ok(Reply::Freed(report));
         }

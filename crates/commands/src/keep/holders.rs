@@ -107,7 +107,7 @@ pub struct Holder {
 }
 
 impl Holder {
-    fn of(node: &Node, computers: &Computers, holder: &KnownHolder) -> Self {
+    fn of(node: &Snapshot, computers: &Computers, holder: &KnownHolder) -> Self {
         let online = node.engine.linked().any(|(device, _)| device == holder.device);
         Holder {
             user: node.name_of(&holder.user),
@@ -134,7 +134,7 @@ impl Holder {
     }
 }
 
-fn holders_in(node: &Node, computers: &Computers, album: &Album, blob: &BlobHash) -> Vec<Holder> {
+fn holders_in(node: &Snapshot, computers: &Computers, album: &Album, blob: &BlobHash) -> Vec<Holder> {
     let mut holders: Vec<_> =
         node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, computers, it)).collect();
     holders.sort_by(|a, b| (b.online, &b.confirmed, &a.user).cmp(&(a.online, &a.confirmed, &b.user)));
@@ -142,7 +142,7 @@ fn holders_in(node: &Node, computers: &Computers, album: &Album, blob: &BlobHash
 }
 
 /// For a file that is not here: who has it, and what to do.
-pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
+pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
     let albums = node.engine.albums().filter(|album| album.names_blob(blob));
     let computers = Computers::new(&node.known_devices);
     match &albums.flat_map(|album| holders_in(node, &computers, album, blob)).collect::<Vec<_>>()[..] {
@@ -160,7 +160,7 @@ pub(crate) fn holders_hint(node: &Node, blob: &BlobHash) -> String {
     }
 }
 
-fn is_lost(node: &Node, blob: &BlobHash) -> bool {
+fn is_lost(node: &Snapshot, blob: &BlobHash) -> bool {
     node.engine.albums().any(|album| {
         let losses = Losses::new(&node.engine, &node.known_devices, album);
         album.images_of_blob(blob).iter().any(|view| losses.is_lost(view))
@@ -189,7 +189,7 @@ impl Command for Holders {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         node.vaults.loaded().await?;
-        let read = move |node: &Node| {
+        let read = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let selected = match self.names.is_empty() {
                 true => self.select.find(node, album)?,
@@ -237,7 +237,7 @@ impl Command for Holders {
                 in_album: self.select.count_in(album),
             }))
         };
-        node.read(read).await?
+        node.read_snapshot(read).await?
     }
 }
 

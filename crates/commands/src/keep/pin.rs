@@ -51,7 +51,7 @@ impl Command for Pin {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let pinned = self.pinned;
-        let find = move |node: &Node| {
+        let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let views = self.which.find(node, album)?;
             let sizes: BTreeMap<BlobHash, u64> =
@@ -64,7 +64,7 @@ impl Command for Pin {
                 sizes,
             ))
         };
-        let (reply, sizes) = node.read(find).await??;
+        let (reply, sizes) = node.read_snapshot(find).await??;
         let change = move |policy: &mut engine::Policy| match pinned {
             true => policy.pinned.extend(sizes.into_keys()),
             false => policy.pinned.retain(|blob| !sizes.contains_key(blob)),

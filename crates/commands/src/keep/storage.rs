@@ -208,7 +208,7 @@ impl Command for Storage {
         let (other_bytes, disk_room) =
             blocking(move || (blobs.other_bytes(), blobs.room_for_originals())).await;
         let set_aside = SetAsideFolder::all(node).await;
-        let read = move |node: &Node| {
+        let read = move |node: &Snapshot| {
             let all: Vec<&Album> = node.engine.albums().collect();
             let mut bytes = other_bytes;
             let mut albums: Vec<AlbumUse> =
@@ -218,13 +218,13 @@ impl Command for Storage {
             let other_bytes = other_bytes.saturating_sub(set_aside.iter().map(|folder| folder.bytes).sum());
             Reply::Storage(StorageUse { bytes, limit, copies, other_bytes, disk_room, albums, set_aside })
         };
-        node.read(read).await
+        node.read_snapshot(read).await
     }
 }
 
 /// Adds up an album's files by the sizes that it states, as asking the disk for each would take seconds. Those that no `earlier`
 /// album has are added to `total` too.
-fn use_of(node: &Node, album: &Album, earlier: &[&Album], total: &mut u64) -> AlbumUse {
+fn use_of(node: &Snapshot, album: &Album, earlier: &[&Album], total: &mut u64) -> AlbumUse {
     let policy = node.engine.policy();
     let keep = if policy.previews_only.contains(&album.id()) { Kept::Previews } else { Kept::All };
     let mut it = AlbumUse { album: album.name().to_owned(), keep, ..AlbumUse::default() };

@@ -54,11 +54,11 @@ impl Command for Comments {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &Node| {
+        let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             Ok::<_, Failure>((album.id(), image_named(album, &self.name)?, self))
         };
-        let (album, view, this) = node.read(find).await??;
+        let (album, view, this) = node.read_snapshot(find).await??;
         let (list, edit) = node.with(move |node| this.list_and_remove(node, album, view)).await??;
         let id = stored_command(edit).await?.map(|command| command.hex());
         Ok(Reply::Comments(CommentList { id, ..list }))

@@ -71,7 +71,7 @@ impl Command for Info {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_details = move |node: &Node| {
+        let read_details = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let details = details_of(node, album, &view);
@@ -87,7 +87,7 @@ impl Command for Info {
             };
             Ok::<_, Failure>((album.id(), details, added, taken_from, place_from))
         };
-        let (album, details, added, taken_from, place_from) = node.read(read_details).await??;
+        let (album, details, added, taken_from, place_from) = node.read_snapshot(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
         let PlaceAndCamera { place, position, camera } = facts.into_iter().next().unwrap_or_default();

@@ -98,7 +98,7 @@ impl Command for RenameImage {
 
 /// Numbers the images from 1. If stacks count, the other files of their pairs are added, each with the number of its pair.
 fn number_pairs(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     select: &SelectFlags,
     chosen: Vec<ImageView>,

@@ -12,7 +12,7 @@ pub struct CameFrom {
 }
 
 impl CameFrom {
-    pub(super) fn of(node: &Node, album: &Album, file: &BlobHash, field: Field, value: &str) -> CameFrom {
+    pub(super) fn of(node: &Snapshot, album: &Album, file: &BlobHash, field: Field, value: &str) -> CameFrom {
         let source = album.source(file, field, value);
         let by = album.noted_by(file, field).filter(|_| source == Source::Member);
         CameFrom { source, by: by.map(|user| node.name_of(&user)) }

@@ -32,11 +32,11 @@ impl Command for Tags {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_tags = move |node: &Node| {
+        let read_tags = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             Ok(Reply::Tags(TagList { album: album.name().to_owned(), tags: count_tags(album) }))
         };
-        node.read(read_tags).await?
+        node.read_snapshot(read_tags).await?
     }
 }
 

@@ -100,9 +100,9 @@ pub(crate) async fn write_notes(
     node: &Handle,
     album_label: Option<String>,
     field: Field,
-    make_plan: impl FnOnce(&Node, &Album, &mut Plan) -> Result<()> + Send + 'static,
+    make_plan: impl FnOnce(&Snapshot, &Album, &mut Plan) -> Result<()> + Send + 'static,
 ) -> Result<Reply> {
-    let plan_notes = move |node: &Node| {
+    let plan_notes = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(
             node,
@@ -125,7 +125,7 @@ pub(crate) async fn write_notes(
 /// Tells the images from the text in `NAME TEXT…`. A shell makes many names of `*.jpg`, so if all words but the last are names of
 /// images, the last alone is the text. Where flags choose the images, a single word is the text.
 pub(crate) fn images_and_text(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     mut words: Vec<String>,
     select: SelectFlags,

@@ -54,12 +54,12 @@ pub(crate) struct LastCopy {
 
 impl LastCopy {
     /// What only this member's machines have.
-    pub(crate) fn of_member(node: &Node, album: &Album, user: UserId) -> Vec<Self> {
+    pub(crate) fn of_member(node: &Snapshot, album: &Album, user: UserId) -> Vec<Self> {
         Self::in_album(node, album, |holder| holder.user == user, |view| view.added_by == user)
     }
 
     /// What only this device has, in all albums that it is still in.
-    pub(crate) fn of_device(node: &Node, device: PublicKey) -> Vec<Self> {
+    pub(crate) fn of_device(node: &Snapshot, device: PublicKey) -> Vec<Self> {
         let is_in = |album: &&Album| node.user().is_some_and(|user| !album.device_revoked(&user, &device));
         let in_album = |album: &Album| {
             let commands = album.history().filter(|command| command.device == device);
@@ -76,7 +76,7 @@ impl LastCopy {
     }
 
     fn in_album(
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         is_cut_off: impl Fn(&KnownHolder) -> bool,
         was_added_there: impl Fn(&ImageView) -> bool,
@@ -105,7 +105,7 @@ impl LastCopy {
 
 impl CutOff {
     /// Also returns the files that can be fetched now.
-    fn list(&self, node: &Node) -> Result<(LastCopyList, Vec<BlobHash>)> {
+    fn list(&self, node: &Snapshot) -> Result<(LastCopyList, Vec<BlobHash>)> {
         let (holder, last) = match self {
             CutOff::Device(name) => (name, LastCopy::of_device(node, find_device(node, name)?)),
             CutOff::Member { album, user } => {
@@ -148,12 +148,12 @@ impl Command for LastCopies {
         };
         let unread_vaults = Box::pin(read_vaults(node, album)).await?;
 
-        let list = move |node: &Node| of.list(node);
+        let list = move |node: &Snapshot| of.list(node);
         if fetch {
-            let (_, files) = node.read(list.clone()).await??;
+            let (_, files) = node.read_snapshot(list.clone()).await??;
             pin_and_download(node, files, progress_sender).await?;
         }
-        Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read(list).await??.0 }))
+        Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 }))
     }
 }
 

@@ -53,11 +53,11 @@ impl Command for Members {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.read(move |node| list_members(node, self.album.as_deref())).await?
+        node.read_snapshot(move |node| list_members(node, self.album.as_deref())).await?
     }
 }
 
-fn list_members(node: &Node, label: Option<&str>) -> Result<Reply> {
+fn list_members(node: &Snapshot, label: Option<&str>) -> Result<Reply> {
     let album = node.album(label)?;
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
     let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();

@@ -7,7 +7,6 @@ use std::cmp::Ordering;
 
 use clap::ValueEnum;
 use crdt::MemberView;
-use node::run::Snapshot;
 
 use crate::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
@@ -65,7 +64,7 @@ pub struct RoleChange {
     /// `None` if nothing was written, because the user has the role already.
     pub durable: Option<Durable>,
     /// The node before a removal, after which the user's machines no longer count as holders.
-    pub(super) before: Option<Snapshot>,
+    pub(super) before: Option<Box<Snapshot>>,
 }
 
 impl RoleChange {
@@ -75,7 +74,7 @@ impl RoleChange {
         let album = album_here(node, album_id)?;
         let was = album.role_of(&user);
         rights::require_role_for_change(node, album, was, role)?;
-        let before = (role == Role::None).then(|| node.snapshot());
+        let before = (role == Role::None).then(|| Box::new(node.snapshot()));
         let now = clock_ms();
         // A `Fact::Role` also draws a line through the user's edits. Those that this device has not seen yet lose their effect if
         // the new role forbids them; those that it has seen are safe from a later revocation. A higher role should do neither,
@@ -99,12 +98,12 @@ impl RoleChange {
     pub async fn finish(self, node: &Handle) -> Result<Reply> {
         wait_until_stored(self.durable).await?;
         let announced = central::announce_members(node, self.album).await;
-        let names = move |node: &Node| {
+        let names = move |node: &Snapshot| {
             let last = LastCopy::of_member(node, node.engine.album(&self.album)?, self.user);
             Some(last.into_iter().map(|it| it.name).collect())
         };
         let last_copies = match self.before {
-            Some(before) => before.read(names).await,
+            Some(before) => before.read_off_loop(names).await,
             None => None,
         };
         let build_reply = move |node: &mut Node| Membership {
@@ -161,7 +160,7 @@ pub async fn change_role(
 
 /// Finds a member by the name that is shown, by the name that was stated when they were let in, or by the first digits
 /// of the id.
-pub(super) fn find_member(node: &Node, album: &Album, name: &str) -> Result<MemberView> {
+pub(super) fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<MemberView> {
     let members: Vec<MemberView> = album.members().filter(|member| member.role > Role::None).collect();
     let mut matching: Vec<&MemberView> =
         members.iter().filter(|member| node.name_of(&member.user) == name).collect();

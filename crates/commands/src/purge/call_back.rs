@@ -50,7 +50,7 @@ pub(crate) fn named_purges(
 }
 
 /// The files of the images that come back, and what calls these purges back.
-pub(crate) fn plan(node: &Node, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
+pub(crate) fn plan(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<(Returning, AlbumId, Wish)> {
     require_right_and_time(node, album, purges)?;
     let files = album.purged_by(purges).iter().map(|entry| entry.image.hash).collect();
     let nothing = || Failure::new(Code::NotFound, "no purge is named", "/purges lists them");
@@ -66,7 +66,7 @@ pub(crate) fn still_in_time(album: &Album, revision: &Revision) -> LastCheck {
 }
 
 /// Checks the purges that an undo calls back. Takes the images that stay purged out of what it brings back, and returns them.
-pub(crate) fn check_undo(node: &Node, album: &Album, undo: &mut Revision) -> Result<Vec<LeftEntry>> {
+pub(crate) fn check_undo(node: &Snapshot, album: &Album, undo: &mut Revision) -> Result<Vec<LeftEntry>> {
     let removes: BTreeSet<_> = undo.removes.iter().copied().collect();
     let (called_back, others): (Vec<Purge>, Vec<Purge>) =
         album.purges().into_iter().partition(|purge| removes.contains(&purge.id));
@@ -81,7 +81,7 @@ pub(crate) fn check_undo(node: &Node, album: &Album, undo: &mut Revision) -> Res
 }
 
 /// Errors: `not_found` if a delay has passed; `denied`.
-fn require_right_and_time(node: &Node, album: &Album, purges: &[Purge]) -> Result<()> {
+fn require_right_and_time(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<()> {
     let what = |purge: &Purge| {
         let name = album.names_of(&[purge.file].into()).into_values().next().unwrap_or_default();
         format!("{} purged {name}", node.name_of(&purge.user))

@@ -130,7 +130,7 @@ impl Purge {
     }
 
     /// Returns the reply without its id and its devices, and what is to be written.
-    fn plan(self, node: &Node) -> Result<(Reply, AlbumId, Wish)> {
+    fn plan(self, node: &Snapshot) -> Result<(Reply, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -200,21 +200,21 @@ impl Command for Purge {
 /// Deletes the files here, and gives the members' devices a moment to confirm.
 async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Result<Vec<DeviceState>> {
     let deadline = tokio::time::Instant::now() + CONFIRM_WAIT;
-    let read_ops = move |node: &Node| {
+    let read_ops = move |node: &Snapshot| {
         let purges = album_here(node, album)?.purges().into_iter().filter(|purge| purge.command == command);
         Ok::<BTreeSet<_>, Failure>(purges.map(|purge| purge.id.header).collect())
     };
-    let ops = node.read(read_ops).await??;
+    let ops = node.read_snapshot(read_ops).await??;
     loop {
         node::purge::sweep(node).await;
         node::purge::ask_members(node, album, CONFIRM_WAIT).await;
         let ops = ops.clone();
-        let read_states = move |node: &Node| {
+        let read_states = move |node: &Snapshot| {
             let is_done_here =
                 ops.iter().all(|op| node::purge::progress(node, &album, op) > Progress::Hidden);
             Ok::<_, Failure>((is_done_here, device_states(node, album_here(node, album)?, &ops)))
         };
-        let (is_done_here, devices) = node.read(read_states).await??;
+        let (is_done_here, devices) = node.read_snapshot(read_states).await??;
         if (is_done_here && devices.iter().all(DeviceState::has_answered))
             || tokio::time::Instant::now() >= deadline
         {
@@ -226,7 +226,7 @@ async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Re
 
 /// Finds the chosen images in the album and in its trash, and checks that the user may purge them all.
 fn plan_chosen(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     user: &UserId,
     which: ImageChoice,

@@ -110,7 +110,7 @@ impl Command for Purges {
         let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
         node::purge::sweep(node).await;
         node::purge::ask_members(node, id, ANSWER_WAIT).await;
-        let read_list = move |node: &Node| {
+        let read_list = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             let mut commands: BTreeMap<CommandId, Vec<Purge>> = BTreeMap::new();
             album.purges().into_iter().for_each(|it| commands.entry(it.command).or_default().push(it));
@@ -123,7 +123,7 @@ impl Command for Purges {
                 total: commands.len() as u64,
             }))
         };
-        node.read(read_list).await?
+        node.read_snapshot(read_list).await?
     }
 }
 
@@ -131,7 +131,7 @@ impl Command for CallBack {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let plan = move |node: &Node| {
+        let plan = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let (commands, mut purges) = (album.ops_named(&self.digits), album.purges());
@@ -150,7 +150,7 @@ impl Command for CallBack {
 }
 
 /// `purges` are those of one command, at least one.
-fn describe(node: &Node, album: &Album, purges: &[Purge]) -> PurgeEntry {
+fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
     let ops: BTreeSet<HeaderHash> = purges.iter().map(|purge| purge.id.header).collect();
     let images = album.purged_by(purges).into_iter().map(|entry| (entry.image.name, entry.image.hash));
     let images = images.collect::<BTreeSet<_>>().into_iter();
@@ -167,7 +167,7 @@ fn describe(node: &Node, album: &Album, purges: &[Purge]) -> PurgeEntry {
 }
 
 /// How far this machine and the members' devices are with the purges in these ops: each with the one that it is least far with.
-pub(super) fn device_states(node: &Node, album: &Album, ops: &BTreeSet<HeaderHash>) -> Vec<DeviceState> {
+pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<HeaderHash>) -> Vec<DeviceState> {
     let word = |progress: Option<Progress>| match progress {
         None => "older",
         Some(Progress::Unknown) => "unconfirmed",

@@ -50,7 +50,7 @@ pub(super) fn shared_album<'a>(node: &'a Node, album: &str, maker: &str) -> Resu
 }
 
 /// Checks that the user may show an album to guests. Who may only look at it may not pass it on.
-pub(super) fn require_right(node: &Node, album: &Album) -> Result<()> {
+pub(super) fn require_right(node: &Snapshot, album: &Album) -> Result<()> {
     if node.is_revoked() {
         return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
     }

@@ -30,7 +30,7 @@ pub struct FolderEntry {
     pub hash: Option<String>,
 }
 
-fn entries_in(node: &Node, album: &Album, folder: &[String]) -> Vec<FolderEntry> {
+fn entries_in(node: &Snapshot, album: &Album, folder: &[String]) -> Vec<FolderEntry> {
     let prefix: String = folder.iter().map(|name| format!("{name}/")).collect();
     let mut entries = BTreeMap::<String, (FolderEntry, String)>::new();
     // An entry that was added without a file would stop whoever copies the folder.
@@ -58,7 +58,7 @@ impl Command for AlbumFolder {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let list = move |node: &Node| {
+        let list = move |node: &Snapshot| {
             if node.engine.me().is_none_or(|me| me.author.user().hex() != self.maker) {
                 return Err(edit_failure(EditError::NoUser));
             }
@@ -83,7 +83,7 @@ impl Command for AlbumFolder {
                 .map(|it| FolderEntries { album_id: it.id().hex(), entries: entries_in(node, it, folder) })
                 .unwrap_or_default())
         };
-        node.read(list).await?.map(Reply::AlbumFolder)
+        node.read_snapshot(list).await?.map(Reply::AlbumFolder)
     }
 }
 

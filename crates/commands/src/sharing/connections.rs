@@ -167,7 +167,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
     let read =
         move || record.connections.iter().map(|it| ConnectionEntry::read(&folder, &record, it)).collect();
     let mut entries: Vec<ConnectionEntry> = blocking(read).await;
-    let add_albums = move |node: &Node| {
+    let add_albums = move |node: &Snapshot| {
         for entry in &mut entries {
             let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
             let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
@@ -178,7 +178,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         }
         entries
     };
-    node.read(add_albums).await
+    node.read_snapshot(add_albums).await
 }
 
 impl ConnectionEntry {

@@ -45,7 +45,7 @@ impl Command for Names {
         let begin = self.begin.to_lowercase();
         let mut names = match self.kind {
             NameKind::Place => place_names(node, self.album).await?,
-            _ => node.read(move |node| self.album_names(node)).await??,
+            _ => node.read_snapshot(move |node| self.album_names(node)).await??,
         };
         names.retain(|name| name.to_lowercase().starts_with(&begin));
         let names = limit_names(names, NAMES_MAX);
@@ -54,7 +54,7 @@ impl Command for Names {
 }
 
 impl Names {
-    fn album_names(&self, node: &Node) -> Result<Vec<String>> {
+    fn album_names(&self, node: &Snapshot) -> Result<Vec<String>> {
         let album = || node.album(self.album.as_deref());
         Ok(match self.kind {
             NameKind::Image => {

@@ -30,7 +30,7 @@ impl Command for Prompt {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let fetching = match node.with(|node| node.engine.pending()).await? {
             (0, _) => 0,
-            _ => node.read(|node| node.engine.images_coming()).await?,
+            _ => node.read_snapshot(|node| node.engine.images_coming()).await?,
         };
         let read_facts = move |node: &mut Node| {
             let album = node.current_album.and_then(|id| node.engine.album(&id));

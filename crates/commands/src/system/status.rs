@@ -214,7 +214,7 @@ impl Command for Status {
         let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
         let phones = crate::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
-        let count = |node: &Node| {
+        let count = |node: &Snapshot| {
             let mut counts = CopyCounts::default();
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
@@ -224,7 +224,7 @@ impl Command for Status {
             (Transfers::of(node, node.engine.albums()), counts, Safety::of(node))
         };
         let (Transfers { missing, coming, unsent, has_new_images }, counts, safety) =
-            node.read(count).await?;
+            node.read_snapshot(count).await?;
         let CopyCounts { only_copies, safe_images, unsafe_images, unlocated_images, previews_only, lost } =
             counts;
         let read_state = move |node: &mut Node| {

@@ -186,10 +186,13 @@ impl Sync {
         let (mut most_coming, mut most_unsent, mut most_behind) = (Amount::default(), Amount::default(), 0);
         let (mut compared_at, mut compare_again) = (Instant::now(), COMPARE_AGAIN);
         loop {
-            let mut state = node.read(move |node| read_state(node, id)).await?;
+            let mut state = node.read_snapshot(move |node| read_state(node, id)).await?;
             if !state.report.awaited.is_empty() && compared_at.elapsed() >= compare_again {
                 (compared_at, compare_again) = (Instant::now(), 2 * compare_again);
-                node.enqueue(move |node| node.engine.compare(node.now(), id));
+                node.enqueue(move |node| {
+                    let now = node.now();
+                    node.engine.compare(now, id)
+                });
             }
             delivery.update().await?;
             let is_copy_out = state.report.awaited.is_empty()
@@ -222,7 +225,7 @@ impl Sync {
             }
             if is_done || gives_up_quietly || (one_copy && is_copy_out) {
                 if one_copy {
-                    node.read(move |node| refuse_lost(node, id)).await??;
+                    node.read_snapshot(move |node| refuse_lost(node, id)).await??;
                 }
                 let wait =
                     if quiet { PUBLISH_WAIT } else { deadline.saturating_duration_since(Instant::now()) };
@@ -341,7 +344,7 @@ fn no_copy_failure(state: SyncState) -> Failure {
 }
 
 /// Nothing is left to send of a lost image, and no copy of it is out either. Errors: `partial` if one is the user's.
-fn refuse_lost(node: &Node, id: AlbumId) -> Result<()> {
+fn refuse_lost(node: &Snapshot, id: AlbumId) -> Result<()> {
     let (album, me) = (album_here(node, id)?, node.user());
     let losses = Losses::new(&node.engine, &node.known_devices, album);
     let lost = album.images().filter(|view| Some(view.user) == me && losses.is_lost(view));
@@ -354,7 +357,7 @@ fn refuse_lost(node: &Node, id: AlbumId) -> Result<()> {
 }
 
 /// The user's originals that no other machine has, and that those online do not have among them in parts.
-fn only_here(node: &Node, album: &Album) -> Amount {
+fn only_here(node: &Snapshot, album: &Album) -> Amount {
     let (copies, me, mut amount) = (node.engine.copies_in(album), node.user(), Amount::default());
     for image in album.entry_refs().filter(|entry| Some(entry.user()) == me).map(|entry| entry.outline()) {
         if node.engine.is_here(&image.file)
@@ -381,11 +384,11 @@ struct SyncState {
     only_here: Amount,
 }
 
-pub(crate) fn has_other_members(node: &Node, album: &Album) -> bool {
+pub(crate) fn has_other_members(node: &Snapshot, album: &Album) -> bool {
     album.members().any(|member| member.role > Role::None && Some(member.user) != node.user())
 }
 
-fn read_state(node: &Node, id: AlbumId) -> SyncState {
+fn read_state(node: &Snapshot, id: AlbumId) -> SyncState {
     // For each connected device of a member, whether its album is the same.
     let standing = node.engine.standing(&id);
     // Files that are missing here, and that can come now.

@@ -48,7 +48,7 @@ pub(crate) struct Transfers {
 
 impl Transfers {
     /// A file that several images have counts once.
-    pub(crate) fn of<'a>(node: &Node, albums: impl Iterator<Item = &'a Album>) -> Self {
+    pub(crate) fn of<'a>(node: &Snapshot, albums: impl Iterator<Item = &'a Album>) -> Self {
         let (engine, me) = (&node.engine, node.user());
         let (mut transfers, mut counted) = (Self::default(), BTreeSet::new());
         let (albums, started_ms): (Vec<&Album>, _) = (albums.collect(), node::run::started_ms(node.now()));
@@ -103,17 +103,17 @@ impl Transfers {
 }
 
 /// Whether a file is not here and is to come by itself, now or when the disk has room.
-pub(crate) fn is_pending(node: &Node, blob: &BlobHash) -> bool {
+pub(crate) fn is_pending(node: &Snapshot, blob: &BlobHash) -> bool {
     !node.engine.is_here(blob) && (!node.engine.is_left_out(blob) || keep::waits_for_disk(node, blob))
 }
 
 /// Whether a file is here, or it is worth waiting for it.
-pub(crate) fn is_within_reach(node: &Node, blob: &BlobHash) -> bool {
+pub(crate) fn is_within_reach(node: &Snapshot, blob: &BlobHash) -> bool {
     node.engine.is_here(blob) || node.engine.may_come(blob) || keep::is_holder_near(node, blob)
 }
 
 /// The failure for an image that is not here. It says who has it.
-pub(crate) fn not_here(node: &Node, blob: &BlobHash, name: &str) -> Failure {
+pub(crate) fn not_here(node: &Snapshot, blob: &BlobHash, name: &str) -> Failure {
     let message = match node.engine.is_left_out(blob) {
         true => format!("the original of {name} is not on this machine"),
         false => format!("{name} is not downloaded yet"),

@@ -69,7 +69,7 @@ fn shared_albums(node: &Node) -> Vec<(AlbumId, String)> {
 }
 
 /// Devices that are still linked are asked. Of one that has left, all that is known is what it was sent.
-fn may_be_unsent(node: &Node, view: &ImageView) -> bool {
+fn may_be_unsent(node: &Snapshot, view: &ImageView) -> bool {
     let is_linked = |device| node.engine.linked().any(|(linked, _)| linked == device);
     Some(view.user) == node.user()
         && node.engine.copies(&view.image.hash).all(is_linked)

@@ -140,7 +140,7 @@ impl FoundVaults {
 
         let mut cause = None;
         for (album, statuses) in vaults {
-            let missing = node.read(move |node| AlbumResult::of(node, album)).await;
+            let missing = node.read_snapshot(move |node| AlbumResult::of(node, album)).await;
             let Ok(Some(result)) = missing else { continue };
             let damaged_log = node.vaults.of(album).iter().find_map(|vault| vault.damaged_log());
 
@@ -215,7 +215,7 @@ fn library_name(node: &Handle, place: &Place) -> String {
 }
 
 /// A vault still has an album that was deleted or quit, but nobody expects its photos back.
-fn is_kept(node: &Node, album: &Album) -> bool {
+fn is_kept(node: &Snapshot, album: &Album) -> bool {
     album.has_genesis() && !album.is_deleted() && node.my_role(album) > Role::None
 }
 
@@ -239,7 +239,7 @@ struct AlbumResult {
 
 impl AlbumResult {
     /// `None` for an album that was deleted or quit.
-    fn of(node: &Node, id: AlbumId) -> Option<AlbumResult> {
+    fn of(node: &Snapshot, id: AlbumId) -> Option<AlbumResult> {
         let album = node.engine.album(&id)?;
         let lacks_history = !album.has_genesis() || album.waiting_count() > 0;
         if !lacks_history && !is_kept(node, album) {

@@ -123,8 +123,8 @@ pub(crate) async fn exchange_all(
             Until::Fetched => {
                 let albums = albums.clone();
                 let has_all_come =
-                    move |node: &Node| albums.iter().all(|album| node.engine.obtainable(album) == 0);
-                is_sent && node.read(has_all_come).await?
+                    move |node: &Snapshot| albums.iter().all(|album| node.engine.obtainable(album) == 0);
+                is_sent && node.read_snapshot(has_all_come).await?
             }
         };
         if is_done || progress_sender.is_closed() {

@@ -216,7 +216,7 @@ impl Command for Details {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_details = move |node: &Node| {
+        let read_details = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
             let mut details = details_of(node, album, &view);
@@ -225,7 +225,7 @@ impl Command for Details {
             }
             Ok(Reply::Details(Box::new(details)))
         };
-        node.read(read_details).await?
+        node.read_snapshot(read_details).await?
     }
 }
 
@@ -243,7 +243,7 @@ impl ImageDetails {
     }
 }
 
-pub(crate) fn details_of(node: &Node, album: &Album, view: &ImageView) -> ImageDetails {
+pub(crate) fn details_of(node: &Snapshot, album: &Album, view: &ImageView) -> ImageDetails {
     let source_of = |view: &ImageView| view.image.version.as_ref().map(|version| version.source);
     let source = source_of(view).and_then(|source| album.images_of_blob(&source).into_iter().next());
     let is_version_of_this = |other: &ImageView| source_of(other) == Some(view.image.hash);
@@ -290,7 +290,7 @@ impl Command for PictureOf {
             Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
             None => None,
         };
-        let find_image = move |node: &Node| {
+        let find_image = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             // The page also shows images that are in the trash.
             let view = image_with_hash(album, &self.hash).or_else(|failure| {
@@ -299,7 +299,7 @@ impl Command for PictureOf {
             })?;
             Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view))
         };
-        let (album, turn, view) = node.read(find_image).await??;
+        let (album, turn, view) = node.read_snapshot(find_image).await??;
         let blob = view.image.hash;
         let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
         if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {

@@ -56,7 +56,7 @@ impl Command for FindFiles {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &Node| {
+        let find = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (mut views, mut absent) = (lookalikes(album, &self.like), BTreeSet::new());
             for hash in self.hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)) {
@@ -88,7 +88,7 @@ impl Command for FindFiles {
             };
             Ok::<Vec<_>, Failure>(views.into_iter().enumerate().map(describe).collect())
         };
-        let files = node.read(find).await??.into_iter().map(|(hash, file)| StoredFile {
+        let files = node.read_snapshot(find).await??.into_iter().map(|(hash, file)| StoredFile {
             size: node.blobs.size(&hash.0).unwrap_or(file.size),
             path: node.blobs.path(&hash.0).map(|path| path.display().to_string()),
             copy_path: node.blobs.playing_copy_path(&hash.0).display().to_string(),
@@ -140,14 +140,14 @@ impl Command for ReadRange {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let ReadRange { album, hash, offset, len } = self;
-        let find = move |node: &Node| {
+        let find = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
             let view =
                 BlobHash::from_hex(&hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
             let gone = || Failure::new(Code::NotFound, "this image is not in the album any more", "");
             view.map(|view| (view.image.hash, view.name)).ok_or_else(gone)
         };
-        let (blob, name) = node.read(find).await??;
+        let (blob, name) = node.read_snapshot(find).await??;
         let first = u32::try_from(offset / CHUNK_BYTES as u64).unwrap_or(u32::MAX);
         let (mut chunk, path) = wait_for_chunk(node, blob, first, name).await?;
         let (mut hasher, mut skipped) = (blake3::Hasher::new(), (offset % CHUNK_BYTES as u64) as usize);
@@ -194,7 +194,8 @@ async fn wait_for_chunk(
     // The bytes of the file that are missing, if they may come. It runs for a chunk that is here too, so that the next ones come.
     let hurry = move |node: &mut Node| {
         node.engine.note_read(blob, index);
-        node.engine.hurry(node.now(), blob);
+        let now = node.now();
+        node.engine.hurry(now, blob);
         (node.engine.is_here(&blob) || is_expected(node, &blob, began))
             .then(|| node.engine.missing_bytes(&blob))
     };

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::address_book::KnownDevice;
 use crate::news;
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// What devices say about themselves when a link begins (docs/internals/protocol.md §10).
 #[derive(Serialize, Deserialize)]
@@ -66,6 +66,31 @@ pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {
     serde_json::from_slice::<Hello>(hello).ok()?.computer
 }
 
+impl Snapshot {
+    /// This user's other devices that are known here.
+    pub fn my_devices(&self) -> impl Iterator<Item = (&PublicKey, &KnownDevice)> {
+        let (own_user, own_device) = (self.user(), self.device());
+        self.known_devices.iter().filter(move |(device, known)| {
+            Some(known.certificate.user()) == own_user && Some(**device) != own_device
+        })
+    }
+
+    /// This device's own key; `None` without an account.
+    pub fn device(&self) -> Option<PublicKey> {
+        self.account.as_ref().map(|account| account.certificate.device)
+    }
+
+    /// Whether this device itself was revoked by its root key, according to an album here or to a message that the
+    /// central passed on.
+    pub fn is_revoked(&self) -> bool {
+        let (Some(user), Some(device)) = (self.user(), self.device()) else {
+            return false;
+        };
+        self.revocations.contains_key(&device)
+            || self.engine.albums().any(|album| album.device_revoked(&user, &device))
+    }
+}
+
 impl Node {
     /// Takes in what a device says about itself when a link begins.
     pub fn learn_hello(&mut self, device: PublicKey, hello: &[u8]) {
@@ -101,19 +126,6 @@ impl Node {
         known.label.clone().filter(|_| has_several)
     }
 
-    /// This user's other devices that are known here.
-    pub fn my_devices(&self) -> impl Iterator<Item = (&PublicKey, &KnownDevice)> {
-        let (own_user, own_device) = (self.user(), self.device());
-        self.known_devices.iter().filter(move |(device, known)| {
-            Some(known.certificate.user()) == own_user && Some(**device) != own_device
-        })
-    }
-
-    /// This device's own key; `None` without an account.
-    pub fn device(&self) -> Option<PublicKey> {
-        self.account.as_ref().map(|account| account.certificate.device)
-    }
-
     /// Takes in the message by which this user's root key revokes a device. The device can no longer connect, whoever
     /// passed the message on. Returns `false` if it was known already, or is not signed by this user's root key.
     pub fn learn_revocation(&mut self, revocation: &Revocation) -> bool {
@@ -134,16 +146,6 @@ impl Node {
     pub fn enforce_revocation(&mut self, revocation: Revocation) {
         self.gate.revoke(revocation.device);
         self.revocations.insert(revocation.device, revocation);
-    }
-
-    /// Whether this device itself was revoked by its root key, according to an album here or to a message that the
-    /// central passed on.
-    pub fn is_revoked(&self) -> bool {
-        let (Some(user), Some(device)) = (self.user(), self.device()) else {
-            return false;
-        };
-        self.revocations.contains_key(&device)
-            || self.engine.albums().any(|album| album.device_revoked(&user, &device))
     }
 
     /// Notes that the central refuses this device and shows the root key's signature: nobody accepts what the device

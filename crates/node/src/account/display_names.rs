@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use ::central::names::visible_form;
 use crdt::id::UserId;
 
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// Digits of a user's id that tell users with the same name apart.
 const ID_DIGITS: usize = 8;
@@ -23,7 +23,7 @@ pub type NameOwners = BTreeMap<String, Option<UserId>>;
 /// A user with the name that somebody states for them.
 type NamedUser = (UserId, String);
 
-impl Node {
+impl Snapshot {
     /// The name by which a user is shown.
     pub fn name_of(&self, user: &UserId) -> String {
         match self.stated_name(user) {
@@ -53,7 +53,9 @@ impl Node {
         };
         own_account.map(|account| account.name.clone()).or_else(name_in_albums).or_else(name_of_device)
     }
+}
 
+impl Node {
     /// Called when members, their names, or what this home knows of them have changed.
     pub fn update_names(&mut self) {
         let mut names: BTreeMap<UserId, String> = BTreeMap::new();

@@ -11,7 +11,7 @@ use crdt::id::UserId;
 use store::{CommitError, Write};
 use tokio::sync::oneshot;
 
-use crate::run::{Durable, Node, clock_ms};
+use crate::run::{Durable, Node, Snapshot, clock_ms};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 
@@ -28,6 +28,15 @@ pub struct NameBinding {
     /// Since when, in milliseconds since 1970.
     #[serde(rename = "at")]
     pub since_ms: u64,
+}
+
+impl Snapshot {
+    /// Users whose safety words a person has compared.
+    pub fn verified_users(&self) -> BTreeSet<UserId> {
+        let entries = self.db().scan(BINDINGS, b"").unwrap_or_default().into_iter();
+        let bindings = entries.filter_map(|(_, value)| serde_json::from_slice::<NameBinding>(&value).ok());
+        bindings.filter(|binding| binding.is_verified).map(|binding| binding.user).collect()
+    }
 }
 
 impl Node {
@@ -51,13 +60,6 @@ impl Node {
         };
         self.db().commit(writes, Box::new(report_result));
         durable
-    }
-
-    /// Users whose safety words a person has compared.
-    pub fn verified_users(&self) -> BTreeSet<UserId> {
-        let entries = self.db().scan(BINDINGS, b"").unwrap_or_default().into_iter();
-        let bindings = entries.filter_map(|(_, value)| serde_json::from_slice::<NameBinding>(&value).ok());
-        bindings.filter(|binding| binding.is_verified).map(|binding| binding.user).collect()
     }
 
     /// The users whom this home knows by a name: its own user, else the one to whom the name is bound, else members of

@@ -18,10 +18,10 @@ use crate::{ANY_PORT, devices};
 /// Logs the home's account in. Does nothing if there is no account.
 pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
     let network_parts = handle.with(|node| {
-        let account = node.account.as_ref()?;
+        let account = node.readable.account.as_ref()?;
         let me = Me { author: account.author(node.incarnation), name: account.name.clone() };
-        node.engine.sign_in(Some(me));
-        node.signed_in = true;
+        node.readable.engine.sign_in(Some(me));
+        node.readable.signed_in = true;
         node.delete("node", b"logged-out");
         if node.net.is_some() {
             node.central.request_update();
@@ -88,7 +88,7 @@ pub fn begin_account(node: &mut Node, account: Account) -> Result<(), Failure> {
 /// As [`Node::keep_account`], but the node goes on with the confirmed account even if it cannot be stored.
 pub fn confirm_account(node: &mut Node, account: Account) -> Result<(), Failure> {
     let account = node.confirmed_here(account);
-    node.account.insert(account).save(&node.home)
+    node.readable.account.insert(account).save(&node.readable.home)
 }
 
 /// Deletes the account of [`begin_account`].

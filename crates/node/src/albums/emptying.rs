@@ -14,7 +14,7 @@ use terminal::human;
 use super::{Quit, files_only_of};
 use crate::blobs::blocking;
 use crate::keep::{self, proofs};
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, Snapshot};
 use crate::{ProgressSender, news};
 
 /// An original that was set aside.
@@ -51,7 +51,7 @@ struct Outcome {
 }
 
 /// What a quit of an album would deal with.
-pub fn plan_quit(node: &Node, album: &Album) -> Quitting {
+pub fn plan_quit(node: &Snapshot, album: &Album) -> Quitting {
     Quitting::plan(&node.engine, node.purging.purger(), album)
 }
 
@@ -59,7 +59,7 @@ impl Emptying {
     /// Lists the album's files, and takes their pins away.
     pub(super) async fn plan(handle: &Handle, id: AlbumId) -> Result<Self, Failure> {
         keep::wait_for_selection(handle).await?;
-        let read = move |node: &Node| {
+        let read = move |node: &Snapshot| {
             let empty = Album::empty(id);
             let album = match node.engine.album(&id) {
                 Some(album) => album,
@@ -69,7 +69,7 @@ impl Emptying {
             let pinned = files_only_of(node, album, &node.engine.policy().pinned);
             Ok((album.name().to_owned(), plan_quit(node, album), pinned))
         };
-        let (album_name, plan, pinned) = handle.read(read).await??;
+        let (album_name, plan, pinned) = handle.read_snapshot(read).await??;
         if !pinned.is_empty() {
             // If this cannot be stored, it is done again at the next start.
             let _ =
@@ -134,7 +134,7 @@ impl Emptying {
 
     /// Deciding and doing are one turn of the node's loop, so that no other album can take up a file in between.
     fn carry_out(&mut self, node: &mut Node, blobs: &[BlobHash], freeing: Freeing) -> Outcome {
-        let (mut outcome, now, purger) = (Outcome::default(), node.now(), node.purging.purger());
+        let (mut outcome, now, purger) = (Outcome::default(), node.now(), node.readable.purging.purger());
         let decision = self.plan.decide(&node.engine, purger, blobs, &freeing);
         for unproven in decision.map(|(_, unproven)| unproven).unwrap_or_default() {
             if unproven.other_use != OtherUse::None {
@@ -153,7 +153,7 @@ impl Emptying {
                     continue;
                 }
             }
-            node.engine.handle(now, Event::BlobGone { blob });
+            node.readable.engine.handle(now, Event::BlobGone { blob });
         }
         // Now the permit also covers what the store has left of the moved files.
         let mut gone = Vec::new();
@@ -198,7 +198,7 @@ impl Emptying {
         let handle = self.handle.clone();
         let album = self.album;
         handle.with(move |node| node.engine.note_emptied(album)).await?;
-        let list = move |node: &Node| {
+        let list = move |node: &Snapshot| {
             let mut gone: Vec<BlobHash> = self.plan.files().map(|(blob, _)| blob).collect();
             // The plan may be older than another album's entry.
             gone.retain(|it| {
@@ -206,7 +206,7 @@ impl Emptying {
             });
             (gone, self)
         };
-        let (gone, this) = handle.read(list).await?;
+        let (gone, this) = handle.read_snapshot(list).await?;
         let (aside, index) = (handle.blobs.aside(), crate::find::index::of(&handle));
         blocking(move || aside.sync()).await.map_err(|error| file_failure(&error))?;
         blocking(move || index.forget(&gone)).await.map_err(|error| file_failure(&error))?;

@@ -18,7 +18,7 @@ use messages::News;
 use tokio::sync::{Mutex, Notify};
 
 use crate::news;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, Snapshot};
 
 pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
@@ -54,15 +54,15 @@ pub(crate) struct AlbumStates {
 
 /// Reads what earlier runs have stored. It comes after the albums.
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
-    for album in node.engine.albums().filter(|album| album.has_genesis()) {
-        node.album_states.told.insert(album.id(), (album.name().to_owned(), album.is_deleted()));
-        node.album_states.unconfirmed.insert(album.id(), 0);
+    for album in node.readable.engine.albums().filter(|album| album.has_genesis()) {
+        node.readable.album_states.told.insert(album.id(), (album.name().to_owned(), album.is_deleted()));
+        node.readable.album_states.unconfirmed.insert(album.id(), 0);
     }
     quitting::load(node)
 }
 
 /// The album on this machine that had this name first.
-pub(crate) fn formerly_named(node: &Node, name: &str) -> Option<AlbumId> {
+pub(crate) fn formerly_named(node: &Snapshot, name: &str) -> Option<AlbumId> {
     let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
     node.entered_albums.contains(&id).then_some(id)
 }
@@ -72,7 +72,7 @@ pub(crate) fn was_deleted_by_quitting(node: &Node, file: &BlobHash) -> bool {
 }
 
 /// The name of the owner, if they have deleted the album.
-pub fn deleted_by(node: &Node, album: &Album) -> Option<String> {
+pub fn deleted_by(node: &Snapshot, album: &Album) -> Option<String> {
     album.owner().filter(|_| album.is_deleted()).map(|owner| node.name_of(&owner))
 }
 

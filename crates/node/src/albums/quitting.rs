@@ -21,7 +21,7 @@ use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::central::ListedAlbum;
 use crate::keep::change_policy;
-use crate::run::{Durable, Handle, Node, clock_ms};
+use crate::run::{Durable, Handle, Node, Snapshot, clock_ms};
 
 /// The database's space for the steps, by album.
 const SPACE: &str = "quit";
@@ -71,7 +71,8 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
         if let (Ok(id), Ok(step)) = (key.try_into(), serde_json::from_slice(&value)) {
             node.album_states.quits.insert(AlbumId(id), step);
             if step != Step::Returning {
-                node.engine.begin_quitting(node.now(), AlbumId(id));
+                let now = node.now();
+                node.engine.begin_quitting(now, AlbumId(id));
             }
         }
     }
@@ -84,17 +85,17 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     Ok(())
 }
 
-fn step_of(node: &Node, id: &AlbumId) -> Option<Step> {
+fn step_of(node: &Snapshot, id: &AlbumId) -> Option<Step> {
     node.album_states.quits.get(id).copied()
 }
 
 /// Whether the user has quit an album on this machine, and not entered it since.
-pub fn has_quit(node: &Node, id: &AlbumId) -> bool {
+pub fn has_quit(node: &Snapshot, id: &AlbumId) -> bool {
     step_of(node, id).is_some_and(|step| step != Step::Returning)
 }
 
 /// Whether an album is left out of lists, though the central server may name it.
-pub fn is_hidden(node: &Node, id: &AlbumId) -> bool {
+pub fn is_hidden(node: &Snapshot, id: &AlbumId) -> bool {
     has_quit(node, id) && step_of(node, id) != Some(Step::Unlisted)
 }
 
@@ -149,7 +150,8 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
             tracing::warn!("{}", failure.message);
         }
     }
-    node.engine.end_quitting(node.now(), id);
+    let now = node.now();
+    node.engine.end_quitting(now, id);
     node.album_states.emptied.remove(&id);
     node.album_states.offered.remove(&id);
     node.delete(OFFERED, &id.0);
@@ -216,7 +218,8 @@ pub async fn quit_with_progress(
 
 fn begin(node: &mut Node, id: AlbumId) -> Durable {
     node.entered_albums.remove(&id);
-    node.engine.begin_quitting(node.now(), id);
+    let now = node.now();
+    node.engine.begin_quitting(now, id);
     let mut writes = vec![Write::Delete { space: "entered", key: id.0.to_vec() }];
     if node.current_album.take_if(|current| *current == id).is_some() {
         writes.push(Write::Delete { space: "node", key: b"album".to_vec() });
@@ -299,7 +302,8 @@ fn say_line(node: &mut Node, id: AlbumId) -> Option<Durable> {
     note_if_offered(node, id);
     let is_owner = node.engine.album(&id).and_then(Album::owner) == node.user();
     let text = if is_owner { OWNERS_QUIT_LINE } else { QUIT_LINE };
-    let token = node.engine.say(node.now(), id, text.to_owned(), clock_ms()).ok()?;
+    let now = node.now();
+    let token = node.engine.say(now, id, text.to_owned(), clock_ms()).ok()?;
     Some(node.durable(token))
 }
 
@@ -318,7 +322,8 @@ fn may_be_heard_soon(node: &mut Node, id: AlbumId) -> bool {
     }
     note_if_offered(node, id);
     if node.engine.is_answered(&id) {
-        node.engine.compare(node.now(), id);
+        let now = node.now();
+        node.engine.compare(now, id);
     }
     is_anybody_linked
 }
@@ -351,8 +356,8 @@ fn take_lines_back(node: &mut Node, id: AlbumId) {
     let own_lines: Vec<_> = own_lines.map(|line| line.id).collect();
     let is_complete = !own_lines.is_empty()
         || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
-    let is_taken_back =
-        own_lines.is_empty() || node.engine.edit(node.now(), id, Vec::new(), own_lines).is_ok();
+    let now = node.now();
+    let is_taken_back = own_lines.is_empty() || node.engine.edit(now, id, Vec::new(), own_lines).is_ok();
     node.carry_out();
     if is_complete && is_taken_back {
         node.album_states.quits.remove(&id);
@@ -361,7 +366,7 @@ fn take_lines_back(node: &mut Node, id: AlbumId) {
 }
 
 /// Of these files, those that the album names, also in its trash or on hold, and that no other album does.
-pub fn files_only_of(node: &Node, album: &Album, files: &BTreeSet<BlobHash>) -> BTreeSet<BlobHash> {
+pub fn files_only_of(node: &Snapshot, album: &Album, files: &BTreeSet<BlobHash>) -> BTreeSet<BlobHash> {
     let mut unnamed = files.clone();
     album.keep_named(&mut unnamed, &[]);
     let mut named: BTreeSet<BlobHash> = files.difference(&unnamed).copied().collect();
@@ -390,7 +395,8 @@ async fn drop_album(
         if is_due(node) {
             // Freeing a large album takes long, and falls to its last clone.
             let album = node.engine.album(&id).cloned();
-            node.engine.close(node.now(), id);
+            let now = node.now();
+            node.engine.close(now, id);
             node.carry_out();
             tokio::task::spawn_blocking(move || crate::run::releasing_memory(move || drop(album)));
         }

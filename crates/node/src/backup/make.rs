@@ -11,7 +11,7 @@ use store::{Hash, Home};
 
 use super::{ACCOUNT, HISTORY, SETTINGS, central_files, explain};
 use crate::blobs::{blocking, discard_if_damaged};
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Node, Snapshot, clock_ms};
 use crate::{CentralChoice, ProgressSender};
 
 /// Digits of the device's key by which a backup says whose it is.
@@ -85,7 +85,7 @@ pub async fn make(
     };
     let (backup, report) = blocking(begin).await?;
     // Listed after the database was copied, so that no image of that copy is overlooked.
-    let named = handle.read(named_files).await?;
+    let named = handle.read_snapshot(named_files).await?;
     let (blobs, progress_sender) = (handle.blobs.clone(), progress_sender.clone());
     let finish = move || {
         let here = blobs.list().map_err(|error| {
@@ -135,7 +135,7 @@ fn begin(
     Ok((backup, BackupReport { dir, has_settings, has_central, private, ..BackupReport::default() }))
 }
 
-fn named_files(node: &Node) -> Named {
+fn named_files(node: &Snapshot) -> Named {
     let mut named = Named::default();
     for album in node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id())) {
         for view in album.images() {

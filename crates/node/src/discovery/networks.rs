@@ -93,7 +93,7 @@ impl Node {
             dht.on_network_change();
         }
         // The connection to the central server is made anew, unless the settings choose one on this machine.
-        self.central.on_network_change(&self.config.central);
+        self.readable.central.on_network_change(&self.readable.config.central);
     }
 }
 

@@ -10,7 +10,7 @@ use store::BlobError;
 use super::{SPACE, stored};
 use crate::blobs::discard_if_damaged;
 use crate::news;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, Snapshot};
 
 const UNTOLD_KEY: &[u8] = b"untold";
 
@@ -36,9 +36,10 @@ pub(super) fn report_unreadable(handle: &Handle, blob: BlobHash, error: BlobErro
 
 /// Gives up the files of albums that count as here, although something has deleted them.
 pub(crate) async fn discard_vanished(handle: &Handle) -> Result<(), Failure> {
-    let vanished =
-        |node: &Node| Vec::from_iter(node.engine.blobs_here().filter(|blob| !node.handle.blobs.has(&blob.0)));
-    for blob in handle.read(vanished).await? {
+    let vanished = |node: &Snapshot| {
+        Vec::from_iter(node.engine.blobs_here().filter(|blob| !node.handle.blobs.has(&blob.0)))
+    };
+    for blob in handle.read_snapshot(vanished).await? {
         let give_up = move |node: &mut Node| {
             // It may have been freed, or have come again, meanwhile.
             if node.engine.is_here(&blob)
@@ -64,7 +65,7 @@ fn warn(node: &Node, blob: BlobHash, what: &str, next: &str) {
     news::warn(node, text);
 }
 
-fn describe(node: &Node, blob: BlobHash) -> String {
+fn describe(node: &Snapshot, blob: BlobHash) -> String {
     let Some(album) = node.engine.albums().find(|album| album.names_blob(&blob)) else {
         return format!("the stored file {}", terminal::human::short_id(&blob.hex()));
     };

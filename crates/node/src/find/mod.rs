@@ -21,7 +21,7 @@ use messages::{Code, Failure};
 use siglip::Model;
 use store::Home;
 
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Snapshot};
 use index::Index;
 pub(crate) use kept::Kept;
 pub use scope::Scope;
@@ -64,7 +64,7 @@ pub(crate) async fn run(handle: Handle) {
 async fn read_album<T: Send + 'static>(
     handle: &Handle,
     album: AlbumId,
-    read: impl FnOnce(&Node, &Album) -> T + Send + 'static,
+    read: impl FnOnce(&Snapshot, &Album) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     handle.with(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(album_gone)
 }
@@ -73,9 +73,12 @@ async fn read_album<T: Send + 'static>(
 async fn pass_over<T: Send + 'static>(
     handle: &Handle,
     album: AlbumId,
-    read: impl FnOnce(&Node, &Album) -> T + Send + 'static,
+    read: impl FnOnce(&Snapshot, &Album) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    handle.read(move |node| Some(read(node, node.engine.album(&album)?))).await?.ok_or_else(album_gone)
+    handle
+        .read_snapshot(move |node| Some(read(node, node.engine.album(&album)?)))
+        .await?
+        .ok_or_else(album_gone)
 }
 
 fn album_gone() -> Failure {

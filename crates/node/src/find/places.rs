@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use super::Kept;
 use super::scope::{Marks, Scope, marks, newest_first};
 use crate::blobs::blocking;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Snapshot};
 use crate::stacks;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -95,7 +95,7 @@ pub async fn atlas(handle: &Handle, scope: impl Into<Scope>) -> Result<Arc<Atlas
 }
 
 /// This blocks.
-pub(super) fn current_atlas(node: &Node, albums: &[&Album]) -> Arc<Atlas> {
+pub(super) fn current_atlas(node: &Snapshot, albums: &[&Album]) -> Arc<Atlas> {
     let (finding, towns) = (&node.handle.finding, towns(&node.handle));
     let cameras = &finding.index.cameras;
     finding.caches.places.atlas.get_or((marks(albums, Album::entries_mark), cameras.mark()), || {
@@ -145,7 +145,7 @@ enum Standing {
 }
 
 /// The newest first.
-fn files_of(node: &Node, albums: &[&Album]) -> Vec<(BlobHash, Standing)> {
+fn files_of(node: &Snapshot, albums: &[&Album]) -> Vec<(BlobHash, Standing)> {
     let mut live = Vec::new();
     for album in albums {
         let stacks = stacks::current(node, album);

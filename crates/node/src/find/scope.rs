@@ -12,7 +12,7 @@ use messages::Failure;
 use super::Kept;
 use super::index::{self, Coverage, Kind};
 use crate::ProgressSender;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Snapshot};
 use crate::timeline::Timeline;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,10 +86,10 @@ impl Scope {
     pub(super) async fn read<T: Send + 'static>(
         &self,
         handle: &Handle,
-        read: impl FnOnce(&Node, &[&Album]) -> T + Send + 'static,
+        read: impl FnOnce(&Snapshot, &[&Album]) -> T + Send + 'static,
     ) -> Result<T, Failure> {
         let ids = self.0.clone();
-        let result = handle.read(move |node| {
+        let result = handle.read_snapshot(move |node| {
             let albums: Option<Vec<_>> = ids.iter().map(|id| node.engine.album(id)).collect();
             Some(read(node, &albums?))
         });

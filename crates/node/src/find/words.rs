@@ -14,7 +14,7 @@ use messages::{Code, Failure};
 
 use super::scope::{Marks, Scope, entries_of, files_of, marks};
 use super::{Kept, places};
-use crate::run::{Handle, Node, clock_ms, rfc3339};
+use crate::run::{Handle, Snapshot, clock_ms, rfc3339};
 use crate::stacks;
 
 /// If more than one in so many files is a hit, a list of all hashes is made sooner than each is looked up.
@@ -60,7 +60,7 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
 
 /// Searches a scope, with the camera facts that the index has now. A file has the words of all its albums.
 pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
-    let search = move |node: &Node, albums: &[&Album]| {
+    let search = move |node: &Snapshot, albums: &[&Album]| {
         let finding = &node.handle.finding;
         // An album that was read again after a failed write may have as many ops as before, but other ones.
         let state = (
@@ -73,7 +73,7 @@ pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> R
 }
 
 /// That reads every entry, so it is done only for a query that asks.
-fn files_with(quality: Quality, node: &Node, album: &Album) -> Vec<BlobHash> {
+fn files_with(quality: Quality, node: &Snapshot, album: &Album) -> Vec<BlobHash> {
     let images_where = |has: &dyn Fn(&crdt::fact::Image) -> bool| {
         album.entries().filter(|(image, _)| has(image)).map(|(image, _)| image.hash).collect()
     };
@@ -95,7 +95,7 @@ fn files_with(quality: Quality, node: &Node, album: &Album) -> Vec<BlobHash> {
 }
 
 /// What the albums themselves say of their files.
-fn catalog_of(node: &Node, albums: &[&Album], numbers: &FileNumbers) -> Catalog {
+fn catalog_of(node: &Snapshot, albums: &[&Album], numbers: &FileNumbers) -> Catalog {
     const UNSEEN: u64 = u64::MAX;
     let (mut times, mut texts) = (vec![UNSEEN; numbers.count()], Texts::with_capacity(numbers.count()));
     let mut by_member = BTreeMap::<_, Vec<_>>::new();
@@ -159,7 +159,7 @@ pub(crate) struct AlbumWords {
 }
 
 impl AlbumWords {
-    fn new(node: &Node, albums: &[&Album]) -> Self {
+    fn new(node: &Snapshot, albums: &[&Album]) -> Self {
         let (atlas, numbers) = (places::current_atlas(node, albums), FileNumbers::of(albums));
         let mut catalog = catalog_of(node, albums, &numbers);
         catalog.set_southern(&atlas.southern_files(&numbers));
@@ -178,7 +178,7 @@ impl AlbumWords {
         Self { numbers, files: OnceLock::new(), catalog }
     }
 
-    fn search(&self, node: &Node, albums: &[&Album], query: &Query) -> Found {
+    fn search(&self, node: &Snapshot, albums: &[&Album], query: &Query) -> Found {
         let mut qualities = BTreeMap::new();
         for quality in query.qualities() {
             let mut has = vec![false; self.numbers.count()];

@@ -9,7 +9,7 @@ use messages::{Failure, Progress};
 
 use super::{change_policy, is_holder_near, is_starting, proofs};
 use crate::ProgressSender;
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, Snapshot};
 
 /// Files are freed in groups of about this many bytes. Between them the work can be stopped.
 const GROUP_BYTES: u64 = 256 << 20;
@@ -35,7 +35,7 @@ pub async fn free_now(
     super::tending::to_the_end(async move {
         let tending = handle.with(|node| node.keep.tending.clone()).await?;
         let _tending = tending.lock().await;
-        let plan = move |node: &Node| {
+        let plan = move |node: &Snapshot| {
             let engine = &node.engine;
             let mut spares = engine.spare_originals(node.now());
             spares.retain(|spare| blobs.contains(&spare.blob));
@@ -51,7 +51,7 @@ pub async fn free_now(
                 marks.filter(|it| !engine.policy().freed.contains(it)).collect();
             (spares, marks)
         };
-        let (spares, mut marks) = handle.read(plan).await?;
+        let (spares, mut marks) = handle.read_snapshot(plan).await?;
         wait_for_first_links(&handle, &spares).await?;
         let new_marks = marks.clone();
         // On a full disk this cannot be stored, and freeing must work all the more.
@@ -106,7 +106,9 @@ pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterato
 pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<(), Failure> {
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
-    let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, node.keep.limits.copies.into());
+    let begin = move |node: &mut Node| {
+        node.readable.engine.begin_freeing(&blobs, node.readable.keep.limits.copies.into())
+    };
     let mut freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
     for vault in handle.vaults.all() {
         Box::pin(vault.prove(&mut freeing)).await;
@@ -116,7 +118,8 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
         if let Some(error) = deleted.error {
             tracing::warn!("cannot free a file: {error}");
         }
-        node.engine.end_freeing(node.now(), freeing, &deleted.gone);
+        let now = node.now();
+        node.engine.end_freeing(now, freeing, &deleted.gone);
         (deleted.gone, deleted.bytes)
     };
     let (gone, bytes) = handle.with(end).await?;

@@ -22,7 +22,7 @@ use tokio::sync::{Mutex, Semaphore};
 
 use crate::blobs::blocking;
 use crate::explain_read_error;
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
@@ -115,17 +115,17 @@ impl Keep {
     }
 }
 
-pub fn limits(node: &Node) -> Limits {
+pub fn limits(node: &Snapshot) -> Limits {
     node.keep.limits
 }
 
 /// Whether a file is left out only because the disk is nearly full.
-pub fn waits_for_disk(node: &Node, blob: &BlobHash) -> bool {
+pub fn waits_for_disk(node: &Snapshot, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
 }
 
 /// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
-pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
+pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {
     let engine = &node.engine;
     let mut holders =
         engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
@@ -135,7 +135,7 @@ pub fn is_holder_near(node: &Node, blob: &BlobHash) -> bool {
 }
 
 /// Whether links with members who are online may still be missing.
-pub fn is_starting(node: &Node) -> bool {
+pub fn is_starting(node: &Snapshot) -> bool {
     node.signed_in && node.now() < FIRST_LINKS_MS
 }
 
@@ -161,14 +161,15 @@ pub async fn change_policy(
     change: impl FnOnce(&mut Policy) + Send + 'static,
 ) -> Result<(), Failure> {
     let _turn = handle.with(|node| node.keep.choosing.clone()).await?.lock_owned().await;
-    let plan = move |node: &Node| {
+    let plan = move |node: &Snapshot| {
         let mut policy = node.engine.policy().clone();
         change(&mut policy);
         (writes_between(node.engine.policy(), &policy), policy)
     };
-    let (writes, policy) = handle.read(plan).await?;
+    let (writes, policy) = handle.read_snapshot(plan).await?;
     let apply = move |node: &mut Node| {
-        node.engine.set_policy(node.now(), policy);
+        let now = node.now();
+        node.engine.set_policy(now, policy);
         node.db().clone()
     };
     let db = handle.with(apply).await?;

@@ -17,7 +17,7 @@ use terminal::human;
 use super::freeing::{Freed, free_group, groups};
 use super::{Keep, Limits};
 use crate::blobs::blocking;
-use crate::run::{BEAT, Handle, Node, sleep_to_beat};
+use crate::run::{BEAT, Handle, Node, Snapshot, sleep_to_beat};
 use crate::{disk_room, news, random_bytes};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -173,7 +173,7 @@ pub(super) async fn measure_now(handle: &Handle) -> Result<(), Failure> {
     let (used, on_disk) = blocking(move || (blobs.home_bytes(), blobs.room_for_originals())).await;
     let apply = move |node: &mut Node| {
         let now = node.now();
-        node.keep.set_room(&mut node.engine, now, &look, used, on_disk);
+        node.readable.keep.set_room(&mut node.readable.engine, now, &look, used, on_disk);
     };
     handle.with(apply).await
 }
@@ -267,8 +267,8 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         let is_asking_due = tending.asking.is_due(stamp);
         let tend = move |node: &mut Node| {
             let now = node.now();
-            node.keep.set_room(&mut node.engine, now, &look, used, on_disk);
-            match node.keep.new_shortage(&node.engine, look.limit) {
+            node.readable.keep.set_room(&mut node.readable.engine, now, &look, used, on_disk);
+            match node.readable.keep.new_shortage(&node.readable.engine, look.limit) {
                 Some(Shortage::Disk) => disk_room::on_originals_left_out(node),
                 Some(Shortage::Limit(limit)) => {
                     let limit = human::bytes(limit);
@@ -291,13 +291,16 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         let refused = std::mem::take(&mut tending.refused);
         let glance = |node: &mut Node| (node.engine.may_have_unkept(), node.keep.limits, node.now());
         let (may_have_unkept, limits, now) = handle.with(glance).await?;
-        let plan = move |node: &Node| {
+        let plan = move |node: &Snapshot| {
             let began = Instant::now();
             let spares = Keep::choose(limits, &node.engine, now, excess, is_disk_short, &refused);
             (began.elapsed() * PAUSE_PER_WORK, spares, Freed { refused, ..Freed::default() })
         };
-        let (least_pause, spares, mut freed) =
-            if excess > 0 || may_have_unkept { handle.read(plan).await? } else { Default::default() };
+        let (least_pause, spares, mut freed) = if excess > 0 || may_have_unkept {
+            handle.read_snapshot(plan).await?
+        } else {
+            Default::default()
+        };
         let (began, mut groups) = (Instant::now(), groups(&spares, |spare| spare.size));
         while began.elapsed() < ROUND_MAX
             && let Some(group) = groups.next()

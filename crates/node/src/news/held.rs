@@ -11,7 +11,7 @@ use crdt::{Album, Change};
 use messages::News;
 
 use super::report;
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// Reports what is on hold now and was not before, by member and reason.
 pub(super) fn report_held(node: &Node, album: &Album, changes: &[Change]) {
@@ -41,7 +41,7 @@ struct HeldCount {
 }
 
 /// Says why an op of this user is on hold.
-pub fn why_held(node: &Node, user: &UserId, reason: HeldReason) -> String {
+pub fn why_held(node: &Snapshot, user: &UserId, reason: HeldReason) -> String {
     let author = node.name_of(user);
     match reason {
         HeldReason::Revoked => format!("{author} revoked the device without having seen it"),

@@ -68,7 +68,7 @@ impl Purging {
 pub(super) async fn forget(handle: &Handle) {
     let due = handle.with(|node| {
         let db = node.db().clone();
-        node.purging.due_with_mark(&node.engine, &db)
+        node.readable.purging.due_with_mark(&node.readable.engine, &db)
     });
     let Ok(Some((files, mark))) = due.await else { return };
     let index = crate::find::index::of(handle);

@@ -22,7 +22,7 @@ use store::{Db, Write};
 use tokio::sync::Notify;
 
 use crate::news;
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 pub use removed_files::removed_files;
 pub(crate) use reports::is_request;
@@ -41,8 +41,8 @@ const REHEARSED_HISTORY_MIN: usize = 4096;
 /// While purges keep coming, each rehearsal is outdated at its end. After so many the loop does the work.
 const REHEARSALS_MAX: usize = 100;
 
-/// The node's state of purges.
-#[derive(Default)]
+/// The node's state of purges. Each snapshot has a clone, so what can be large is [`Shared`].
+#[derive(Clone, Default)]
 pub(crate) struct Purging {
     purger: Shared<Purger>,
     reports: reports::Reports,
@@ -50,7 +50,7 @@ pub(crate) struct Purging {
     removed_files: removed_files::RemovedFiles,
     has_had_turn: bool,
     /// What is left to delete of the last step's blobs.
-    left: Vec<BlobHash>,
+    left: Shared<Vec<BlobHash>>,
     /// Asks for a turn.
     wake: Arc<Notify>,
     /// When the timers were last stored, in the node's time.
@@ -63,7 +63,7 @@ pub(crate) struct Purging {
 }
 
 /// What the node has to do after a method of [`Purging`].
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Effects {
     writes: Vec<Write>,
     warning: Option<String>,
@@ -85,7 +85,7 @@ async fn with<T: Send + 'static>(
 ) -> Result<T, Failure> {
     let on_loop = |node: &mut Node| {
         let now = node.now();
-        let result = work(&mut node.purging, &mut node.engine, now);
+        let result = work(&mut node.readable.purging, &mut node.readable.engine, now);
         let Effects { writes, warning, clears_stage } = std::mem::take(&mut node.purging.effects);
         for batch in writes.chunks(store::BATCH_WRITES_MAX) {
             node.write_later("keep how far purges are", batch.to_vec());
@@ -103,12 +103,6 @@ async fn with<T: Send + 'static>(
 }
 
 impl Purging {
-    /// What tells how far the purges are.
-    pub(crate) fn snapshot(&self) -> Self {
-        let (reports, index_rows) = (self.reports.clone(), self.index_rows.clone());
-        Self { purger: self.purger.clone(), reports, index_rows, ..Self::default() }
-    }
-
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
     pub(crate) fn load(db: &Db, now: u64) -> Self {
         let timers = db.get("node", TIMERS_KEY).ok().flatten();
@@ -153,9 +147,10 @@ impl Purging {
     /// Returns whether more is to be deleted at once.
     fn turn(&mut self, engine: &mut Engine, handle: &Handle, now: u64, device: Option<PublicKey>) -> bool {
         if self.needs_step(engine) {
-            self.left = self.step(engine, handle, now, device);
+            self.left = self.step(engine, handle, now, device).into();
         }
-        let blobs = self.left.split_off(self.left.len().saturating_sub(BLOBS_PER_TURN));
+        let count_for_later = self.left.len().saturating_sub(BLOBS_PER_TURN);
+        let blobs = self.left.split_off(count_for_later);
         if blobs.is_empty() {
             return false;
         }
@@ -256,17 +251,17 @@ impl Purging {
 }
 
 /// The setting `purge_delay`.
-pub fn delay(node: &Node) -> Duration {
+pub fn delay(node: &Snapshot) -> Duration {
     Duration::from_millis(node.purging.purger.delay().unwrap_or(u64::MAX))
 }
 
 /// How long the purge in an op can still be called back from here.
-pub fn time_left(node: &Node, op: &HeaderHash) -> Duration {
+pub fn time_left(node: &Snapshot, op: &HeaderHash) -> Duration {
     Duration::from_millis(node.purging.purger.time_left(op))
 }
 
 /// How far this machine is with the purge in an op.
-pub fn progress(node: &Node, album: &AlbumId, op: &HeaderHash) -> Progress {
+pub fn progress(node: &Snapshot, album: &AlbumId, op: &HeaderHash) -> Progress {
     node.purging.progress(&node.engine, album, op)
 }
 
@@ -331,8 +326,9 @@ pub async fn sweep(handle: &Handle) {
     };
     let mut rehearsals = 0;
     while let Ok(needs_rehearsal) = handle.with(|node| node.purging.needs_rehearsal(&node.engine)).await {
-        let rehearse = move |node: &Node| node.purging.purger.rehearse(&node.engine, node.now(), device);
-        let rehearsal = if needs_rehearsal { handle.read(rehearse).await.ok().flatten() } else { None };
+        let rehearse = move |node: &Snapshot| node.purging.purger.rehearse(&node.engine, node.now(), device);
+        let rehearsal =
+            if needs_rehearsal { handle.read_snapshot(rehearse).await.ok().flatten() } else { None };
         rehearsals += usize::from(needs_rehearsal);
         let (may_try_again, handle_there) =
             (needs_rehearsal && rehearsals < REHEARSALS_MAX, own_handle.clone());

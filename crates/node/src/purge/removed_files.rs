@@ -14,7 +14,7 @@ use crate::run::Handle;
 type Files = Arc<BTreeSet<BlobHash>>;
 
 /// By album, and by whether undos count.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct RemovedFiles(BTreeMap<(AlbumId, bool), (PurgeMark, Files)>);
 
 impl RemovedFiles {

@@ -15,7 +15,7 @@ use store::Db;
 use tokio::task::JoinSet;
 
 use super::Purging;
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Snapshot, clock_ms};
 
 /// How each request begins.
 const REQUEST_START: &str = r#"{"v":1,"do":"purged","#;
@@ -74,7 +74,7 @@ impl Reports {
 }
 
 /// The last that a device has said about the purge in an op.
-pub fn report_of(node: &Node, op: HeaderHash, device: PublicKey) -> Option<Report> {
+pub fn report_of(node: &Snapshot, op: HeaderHash, device: PublicKey) -> Option<Report> {
     node.purging.reports.by_op.get(&(op, device)).copied()
 }
 

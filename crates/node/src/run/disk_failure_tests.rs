@@ -9,7 +9,7 @@ use store::{Blobs, Db, Home};
 
 use crate::account::Account;
 use crate::incarnation::load_incarnation;
-use crate::run::{Durable, Handle, Node, NodeParts};
+use crate::run::{Durable, Handle, Node, NodeParts, Snapshot};
 use crate::{CentralChoice, Config};
 use messages::{Code, Failure};
 
@@ -63,7 +63,7 @@ pub fn say(node: &mut Node, album: AlbumId, word: &str) -> Durable {
 }
 
 /// The words of the album's chat lines, each once a line.
-pub fn words(node: &Node, album: AlbumId) -> Vec<String> {
+pub fn words(node: &Snapshot, album: AlbumId) -> Vec<String> {
     let lines = node.engine.album(&album).unwrap().chat();
     lines.map(|line| line.text.chars().take(3).collect()).collect()
 }
@@ -203,12 +203,12 @@ async fn a_large_edit_that_does_not_fit_leaves_nothing() {
     for (pages, outcome, lines) in [(1, Err(Code::DiskFull), 0), (u32::MAX, Ok(()), count)] {
         db.limit_pages(pages).unwrap();
         let turn = handle.edit_turns.wait().await;
-        let sign = move |node: &Node| {
+        let sign = move |node: &Snapshot| {
             let facts = (0..count).map(|at| crdt::fact::Fact::Chat { text: "one".into(), at }).collect();
             let (album, me) = (node.engine.album(&album).unwrap(), node.engine.me().unwrap());
             super::LargeEdit::sign(album, me.author.clone(), super::Wish::draft(facts, Vec::new())).unwrap()
         };
-        let edit = handle.read(sign).await.unwrap();
+        let edit = handle.read_snapshot(sign).await.unwrap();
         let written = edit.write(&handle, turn, Default::default(), Box::new(|_, _| Ok(()))).await;
         assert_eq!(written.map(drop).map_err(|failure| failure.code), outcome);
         let seen =

@@ -186,7 +186,12 @@ impl LargeEdit {
             let decode =
                 move || texts.iter().filter_map(|text| Op::decode(text).ok()).map(Arc::new).collect();
             let ops = crate::blobs::blocking(decode).await;
-            handle.with(move |node| node.engine.take_stored(node.now(), album, ops)).await?;
+            handle
+                .with(move |node| {
+                    let now = node.now();
+                    node.engine.take_stored(now, album, ops)
+                })
+                .await?;
         }
         let tell_of_later_parts = move |node: &mut Node| {
             if let Some((album, me)) = node.engine.album(&album).zip(node.user()).filter(|_| count > 0) {

@@ -100,7 +100,9 @@ impl Node {
                 returning::album_list::answer(self, peer, reply);
             }
             net::Event::Request { peer, body, reply } if crate::keep::proofs::is_request(&body) => {
-                self.keep.answer(&mut self.engine, &self.handle, peer, &body, reply);
+                self.readable
+                    .keep
+                    .answer(&mut self.readable.engine, &self.readable.handle, peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } if ::find::exchange::is_request(&body) => {
                 sharing::answer(self, peer, &body, reply);

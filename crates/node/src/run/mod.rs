@@ -5,7 +5,7 @@
 //! to the engine ([`Node::feed`]), which answers with actions, and [`Node::carry_out`] starts these. Everything slow (disk,
 //! network, pictures) happens in other tasks, which report back as inputs.
 //!
-//! The struct [`Node`] is in `state`. The actions are done in `storage` (the database), `links` (messages to all members) and
+//! The structs [`Node`] and [`Snapshot`] are in `state`. The actions are done in `storage` (the database), `links` (messages to all members) and
 //! `peer_requests` (requests to and from one peer).
 
 pub mod activity;
@@ -38,14 +38,20 @@ pub use beat::{BEAT, sleep_to_beat};
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
-pub use snapshot::Snapshot;
 pub(crate) use snapshot::releasing_memory;
-pub use state::{InputQueues, Node, NodeParts};
+pub use state::{InputQueues, Node, NodeParts, Snapshot};
 pub use storage::Durable;
 pub(crate) use storage::write_of;
 
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.
 const LONG_TURN: Duration = Duration::from_millis(5);
+
+impl Snapshot {
+    /// Milliseconds since this node started. The engine uses this as its time.
+    pub fn now(&self) -> u64 {
+        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+}
 
 impl Node {
     /// Runs the loop until the node is told to end, or a disk error ends it; returns that error.
@@ -103,11 +109,6 @@ impl Node {
         self.sockets.remove();
     }
 
-    /// Milliseconds since this node started. The engine uses this as its time.
-    pub fn now(&self) -> u64 {
-        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
-    }
-
     /// Passes an event to the engine, and carries out what the engine wants then.
     pub fn feed(&mut self, event: Event) {
         if matches!(
@@ -117,7 +118,8 @@ impl Node {
         ) {
             disk_room::on_failed_download(self);
         }
-        self.engine.handle(self.now(), event);
+        let now = self.now();
+        self.engine.handle(now, event);
         self.note_engine_refusals();
         self.carry_out();
     }

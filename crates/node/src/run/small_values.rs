@@ -7,14 +7,16 @@ use std::sync::Arc;
 
 use store::{CommitError, Db, Write};
 
-use super::Node;
+use super::{Node, Snapshot};
 
-impl Node {
+impl Snapshot {
     /// The database, for reading.
     pub fn db(&self) -> &Arc<Db> {
         &self.db
     }
+}
 
+impl Node {
     /// Stores a small value. It is on the disk before any change to an album that is written later.
     pub fn put(&self, space: &'static str, key: &[u8], value: Vec<u8>) {
         self.write_later("keep a setting", vec![Write::Put { space, key: key.to_vec(), value }]);

@@ -1,10 +1,12 @@
-//! [`Node`], the whole state of a running node, and how it is built.
+//! The state of a running node, and how it is built. [`Snapshot`] has the fields that another thread may read, and [`Node`]
+//! adds those that only the loop uses.
 //!
-//! The loop in `run.rs` owns the one `Node`; everybody else sends closures to it through a [`Handle`]. Most fields belong to
-//! one module of this crate, which defines their type and adds its own methods to `Node`.
+//! The loop ([`Node::run`]) owns the one `Node`; everybody else sends closures to it through a [`Handle`]. Most fields belong
+//! to one module of this crate, which defines their type.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::IpAddr;
+use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -53,8 +55,13 @@ const PEER_INPUTS_MAX: usize = 64;
 /// How many notices a slow watcher may fall behind before it misses some.
 const NOTICES_KEPT: usize = 4096;
 
-/// Everything that a node has. Only its loop accesses it.
-pub struct Node {
+/// The part of a node that another thread may read: albums, files, names, devices and purges. [`Handle::read_snapshot`] gives a
+/// copy of it to its closure.
+///
+/// A [`Node`] holds the original and dereferences to it. So a function that takes `&Snapshot` works on the loop and beside it.
+///
+/// Every field of a copy is filled, but [`Engine::snapshot`] leaves out the engine's counters and its unfinished writes.
+pub struct Snapshot {
     /// The folder with the account, the database and the images. The node holds its lock.
     pub home: Home,
     pub config: Config,
@@ -67,18 +74,12 @@ pub struct Node {
     /// A random id that goes into every op (signed change to an album) written here. A restored copy of the home draws a new
     /// one, so that it never uses the number of an op twice.
     pub incarnation: Incarnation,
-    pub(super) is_incarnation_on_disk: bool,
     /// The album that commands mean if they name none.
     pub current_album: Option<AlbumId>,
     /// Albums that were entered, even if nothing of them has arrived yet.
     pub entered_albums: BTreeSet<AlbumId>,
     /// Which albums were renamed, deleted or quit.
     pub(crate) album_states: AlbumStates,
-    /// Has all connections with peers; `None` while nobody is logged in.
-    pub net: Option<Net>,
-    pub(crate) rate_limits: net::RateLimits,
-    /// With whom links are kept.
-    pub(crate) swarm: Swarm,
     /// Decides which devices may connect, and which albums they may read.
     pub gate: Arc<Gate>,
     /// The devices of members that this node has met or heard of.
@@ -88,6 +89,35 @@ pub struct Node {
     /// By device, the messages with which users' root keys have revoked them.
     pub revocations: BTreeMap<PublicKey, Revocation>,
     pub blocked_devices: BTreeSet<PublicKey>,
+    /// For each album, how many of its ops had arrived when a person at a prompt last looked.
+    pub seen_op_counts: BTreeMap<AlbumId, u64>,
+    /// For each checked version (an image made from another one with filters), whether it is what its author states.
+    pub findings: Shared<Findings>,
+    /// The connection with the central server, and what that server has said.
+    pub central: CentralState,
+    /// When the files of purged images are deleted, and which devices have confirmed that.
+    pub(crate) purging: Purging,
+    pub(crate) last_stacks: Arc<LastStacks>,
+    pub(crate) timelines: Arc<Timelines>,
+    pub handle: Handle,
+    pub(super) db: Arc<Db>,
+    pub(super) started_at: Instant,
+    /// What waits for room on the disk.
+    pub(crate) disk_room: DiskRoom,
+    /// How much is kept here.
+    pub(crate) keep: Keep,
+}
+
+/// Everything that a node has. Only its loop accesses it. The fields and methods of [`Snapshot`] are reached by dereferencing.
+pub struct Node {
+    /// Dereferencing borrows the whole node. Name this field to borrow one of its fields beside another one.
+    pub(crate) readable: Snapshot,
+    pub(super) is_incarnation_on_disk: bool,
+    /// Has all connections with peers; `None` while nobody is logged in.
+    pub net: Option<Net>,
+    pub(crate) rate_limits: net::RateLimits,
+    /// With whom links are kept.
+    pub(crate) swarm: Swarm,
     /// For each linked peer, how long its last answers took to begin.
     pub response_times: BTreeMap<PublicKey, VecDeque<Duration>>,
     /// Notices when a copy of a home runs beside it. Then links only replace each other, which is no news.
@@ -95,14 +125,8 @@ pub struct Node {
     /// What the user was told last about their own membership in each album.
     pub told_membership: BTreeMap<AlbumId, ToldMembership>,
     pub(crate) flood: crate::news::Flood,
-    /// For each album, how many of its ops had arrived when a person at a prompt last looked.
-    pub seen_op_counts: BTreeMap<AlbumId, u64>,
-    /// For each checked version (an image made from another one with filters), whether it is what its author states.
-    pub findings: Shared<Findings>,
     /// Which versions are still to be checked in spare time.
     pub audit: Audit,
-    /// The connection with the central server, and what that server has said.
-    pub central: CentralState,
     /// The exchanges under way with people who typed an invitation code.
     pub codes: Codes,
     /// The devices that can be asked for this user's albums.
@@ -111,14 +135,10 @@ pub struct Node {
     pub internet: Internet,
     /// Counts what this node has refused from others.
     pub refusals: Refusals,
-    /// When the files of purged images are deleted, and which devices have confirmed that.
-    pub(crate) purging: Purging,
     /// Tracks the snapshots of albums that make a start faster.
     pub checkpoints: Checkpoints,
     /// For each album the *stage*, where members choose a filter together by vote.
     pub stages: Stages,
-    pub(crate) last_stacks: Arc<LastStacks>,
-    pub(crate) timelines: Arc<Timelines>,
     /// The results of stages, which members who share work make together.
     pub stage_results: StageResults,
     /// The devices that make parts of images for this one.
@@ -127,9 +147,6 @@ pub struct Node {
     pub helper_service: Arc<HelperService>,
     /// The state of the counters when `/net` began to count.
     pub counter_baseline: CounterBaseline,
-    pub handle: Handle,
-    pub(super) db: Arc<Db>,
-    pub(super) started_at: Instant,
     /// Takes the live messages that are to be sent to an album's members.
     pub(super) publisher: Option<mpsc::Sender<(AlbumId, Vec<u8>)>>,
     /// Takes the events of `net`, such as a new link.
@@ -138,10 +155,6 @@ pub struct Node {
     pub(crate) peer_inputs: mpsc::Sender<Input>,
     /// Who waits to hear that a write of the engine's is on the disk.
     pub(super) pending_writes: BTreeMap<Token, Vec<oneshot::Sender<Result<(), Failure>>>>,
-    /// What waits for room on the disk.
-    pub(crate) disk_room: DiskRoom,
-    /// How much is kept here.
-    pub(crate) keep: Keep,
     /// The previews and small images that are still to be fetched.
     pub(crate) small_blobs: SmallBlobs,
     /// Requests of peers that the engine has not answered yet.
@@ -154,6 +167,20 @@ pub struct Node {
     pub(crate) sockets: Sockets,
     /// An error after which the loop ends.
     pub(super) fatal_failure: Option<Failure>,
+}
+
+impl Deref for Node {
+    type Target = Snapshot;
+
+    fn deref(&self) -> &Snapshot {
+        &self.readable
+    }
+}
+
+impl DerefMut for Node {
+    fn deref_mut(&mut self) -> &mut Snapshot {
+        &mut self.readable
+    }
 }
 
 /// The receiving ends of the loop's queues.
@@ -199,25 +226,88 @@ impl Node {
         let engine_config =
             engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };
         let engine = Engine::new(engine_config, seed);
-        let wiring = Wiring {
+        let readable = Snapshot {
             home,
             config,
+            lan_address: None,
             engine,
+            account,
+            signed_in: false,
+            incarnation,
+            current_album: None,
+            entered_albums: BTreeSet::new(),
+            album_states: AlbumStates::default(),
+            gate: Arc::new(Gate::default()),
+            known_devices: BTreeMap::new(),
+            name_owners: NameOwners::new(),
+            revocations: BTreeMap::new(),
+            blocked_devices: BTreeSet::new(),
+            seen_op_counts: BTreeMap::new(),
+            findings: Shared::default(),
+            central: CentralState::default(),
+            purging: Purging::default(),
+            last_stacks: Arc::default(),
+            timelines: Arc::default(),
             handle,
             db: Arc::new(db),
-            net_events: net_events_sender,
-            peer_inputs: peer_inputs_sender,
+            started_at: Instant::now(),
+            disk_room: DiskRoom::default(),
+            keep: Keep::default(),
         };
-        (Self { account, incarnation, ..wiring.into_node() }, InputQueues { inputs, peer_inputs, net_events })
+
+        let node = Self::with_idle_loop(readable, net_events_sender, peer_inputs_sender);
+        (node, InputQueues { inputs, peer_inputs, net_events })
     }
 
-    /// What [`Handle::read`] gives to its closure. Large tables are shared, not copied.
-    pub fn snapshot(&self) -> super::Snapshot {
-        let (home, config, handle, db) =
-            (self.home.clone(), self.config.clone(), self.handle.clone(), self.db.clone());
-        let (net_events, peer_inputs) = (self.net_events.clone(), self.peer_inputs.clone());
-        let node = Self {
+    /// A node in which the fields that only the loop uses are empty.
+    pub(super) fn with_idle_loop(
+        readable: Snapshot,
+        net_events: mpsc::Sender<net::Event>,
+        peer_inputs: mpsc::Sender<Input>,
+    ) -> Self {
+        Self {
+            readable,
+            is_incarnation_on_disk: true,
+            net: None,
+            rate_limits: net::RateLimits::default(),
+            swarm: Swarm::default(),
+            response_times: BTreeMap::new(),
+            copied_homes: CopiedHomes::default(),
+            told_membership: BTreeMap::new(),
+            flood: Default::default(),
+            audit: Audit::default(),
+            codes: Codes::default(),
+            album_sources: AlbumSources::default(),
+            internet: Internet::new(Vec::new()),
+            refusals: Refusals::default(),
+            checkpoints: Checkpoints::default(),
+            stages: Stages::default(),
+            stage_results: StageResults::default(),
+            known_helpers: KnownHelpers::default(),
+            helper_service: Arc::default(),
+            counter_baseline: CounterBaseline::default(),
+            publisher: None,
+            net_events,
+            peer_inputs,
+            pending_writes: BTreeMap::new(),
+            small_blobs: SmallBlobs::default(),
+            pending_calls: BTreeMap::new(),
+            last_call: 0,
+            subscribed_albums: BTreeSet::new(),
+            sockets: Sockets::default(),
+            fatal_failure: None,
+        }
+    }
+
+    /// Copies what another thread may read. Large tables are shared, not copied.
+    ///
+    /// A command calls this itself if it must read the node as it was in the very turn in which the command changed it.
+    pub fn snapshot(&self) -> Snapshot {
+        Snapshot {
+            home: self.home.clone(),
+            config: self.config.clone(),
             lan_address: self.lan_address,
+            engine: self.engine.snapshot(),
             account: self.account.clone(),
             signed_in: self.signed_in,
             incarnation: self.incarnation,
@@ -231,90 +321,15 @@ impl Node {
             blocked_devices: self.blocked_devices.clone(),
             seen_op_counts: self.seen_op_counts.clone(),
             findings: self.findings.clone(),
-            central: self.central.snapshot(),
-            purging: self.purging.snapshot(),
+            central: self.central.clone(),
+            purging: self.purging.clone(),
             last_stacks: self.last_stacks.clone(),
             timelines: self.timelines.clone(),
+            handle: self.handle.clone(),
+            db: self.db.clone(),
             started_at: self.started_at,
             disk_room: self.disk_room.clone(),
             keep: self.keep.clone(),
-            ..Wiring { home, config, engine: self.engine.snapshot(), handle, db, net_events, peer_inputs }
-                .into_node()
-        };
-        super::Snapshot(Box::new(node))
-    }
-}
-
-/// The fields of a node that have no default.
-struct Wiring {
-    home: Home,
-    config: Config,
-    engine: Engine,
-    handle: Handle,
-    db: Arc<Db>,
-    net_events: mpsc::Sender<net::Event>,
-    peer_inputs: mpsc::Sender<Input>,
-}
-
-impl Wiring {
-    fn into_node(self) -> Node {
-        let Wiring { home, config, engine, handle, db, net_events, peer_inputs } = self;
-        Node {
-            home,
-            config,
-            lan_address: None,
-            engine,
-            account: None,
-            signed_in: false,
-            incarnation: Incarnation(Default::default()),
-            is_incarnation_on_disk: true,
-            current_album: None,
-            entered_albums: BTreeSet::new(),
-            album_states: AlbumStates::default(),
-            net: None,
-            rate_limits: net::RateLimits::default(),
-            swarm: Swarm::default(),
-            gate: Arc::new(Gate::default()),
-            known_devices: BTreeMap::new(),
-            name_owners: NameOwners::new(),
-            revocations: BTreeMap::new(),
-            blocked_devices: BTreeSet::new(),
-            response_times: BTreeMap::new(),
-            copied_homes: CopiedHomes::default(),
-            told_membership: BTreeMap::new(),
-            flood: Default::default(),
-            seen_op_counts: BTreeMap::new(),
-            findings: Shared::default(),
-            audit: Audit::default(),
-            central: CentralState::default(),
-            codes: Codes::default(),
-            album_sources: AlbumSources::default(),
-            internet: Internet::new(Vec::new()),
-            refusals: Refusals::default(),
-            purging: Purging::default(),
-            checkpoints: Checkpoints::default(),
-            stages: Stages::default(),
-            last_stacks: Arc::default(),
-            timelines: Arc::default(),
-            stage_results: StageResults::default(),
-            known_helpers: KnownHelpers::default(),
-            helper_service: Arc::default(),
-            counter_baseline: CounterBaseline::default(),
-            handle,
-            db,
-            started_at: Instant::now(),
-            publisher: None,
-            net_events,
-            peer_inputs,
-            pending_writes: BTreeMap::new(),
-            disk_room: DiskRoom::default(),
-            keep: Keep::default(),
-            small_blobs: SmallBlobs::default(),
-            pending_calls: BTreeMap::new(),
-            last_call: 0,
-            subscribed_albums: BTreeSet::new(),
-            sockets: Sockets::default(),
-            fatal_failure: None,
         }
     }
 }

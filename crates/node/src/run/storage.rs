@@ -125,8 +125,11 @@ impl Node {
     /// ones. With the old incarnation it would use their numbers again.
     pub(crate) fn start_new_life(&mut self) {
         self.adopt_incarnation(Incarnation(random_bytes()));
-        if let (Some(account), Some(me)) = (&self.account, self.engine.me()) {
-            self.engine.sign_in(Some(Me { author: account.author(self.incarnation), name: me.name.clone() }));
+        if let (Some(account), Some(me)) = (&self.readable.account, self.readable.engine.me()) {
+            self.readable.engine.sign_in(Some(Me {
+                author: account.author(self.readable.incarnation),
+                name: me.name.clone(),
+            }));
         }
     }
 

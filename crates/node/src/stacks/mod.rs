@@ -23,7 +23,7 @@ use self::pairs::PairFinder;
 pub(crate) use self::pairs::may_be_one_shot;
 pub use self::pairs::{is_raw, stem};
 pub use self::shown::ShownVersion;
-use crate::run::Node;
+use crate::run::Snapshot;
 
 /// What a file is in its stack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -259,12 +259,12 @@ impl LastStacks {
 }
 
 /// The stacks of an album as it is now.
-pub fn current(node: &Node, album: &Album) -> Arc<Stacks> {
+pub fn current(node: &Snapshot, album: &Album) -> Arc<Stacks> {
     node.last_stacks.get_or(album, || Stacks::of(album))
 }
 
 /// As [`current`], for a caller who has read some of the album's entries, each once. If these are all, they are not read again.
-pub fn current_with(node: &Node, album: &Album, views: &[ImageView]) -> Arc<Stacks> {
+pub fn current_with(node: &Snapshot, album: &Album, views: &[ImageView]) -> Arc<Stacks> {
     match views.len() == album.image_count() {
         true => node.last_stacks.get_or(album, || Stacks::within(album, views)),
         false => current(node, album),

@@ -17,7 +17,7 @@ use net::Net;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::run::{Handle, Node, started_ms};
+use crate::run::{Handle, Snapshot, started_ms};
 
 /// Shortest pause between two rounds of questions to a device.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -27,10 +27,10 @@ const PAUSE_PER_BLOB: Duration = Duration::from_millis(50);
 const PAUSE_PER_ROUND: u32 = 10;
 
 /// Chooses the images to ask about.
-pub type ImageFilter = fn(&Node, &ImageView) -> bool;
+pub type ImageFilter = fn(&Snapshot, &ImageView) -> bool;
 
 /// Whether this home's user has added the image since the node started.
-pub fn is_new(node: &Node, view: &ImageView) -> bool {
+pub fn is_new(node: &Snapshot, view: &ImageView) -> bool {
     view.image.at >= started_ms(node.now()) && Some(view.user) == node.user()
 }
 
@@ -104,25 +104,25 @@ impl Delivery {
     /// Takes in which images are here and which members are linked now.
     pub async fn update(&mut self) -> Result<(), Failure> {
         let (album, filter, read_at) = (self.album, self.filter, self.read_at);
-        let read = move |node: &Node| {
+        let read = move |node: &Snapshot| {
             let now_at = node.engine.album(&album).map(|album| (album.heads_root(), node.engine.pending()));
             let images = (now_at != read_at).then(|| images_here(node, album, filter));
             (now_at, images, linked_members(node, album))
         };
-        let (read_at, images, linked) = self.node.read(read).await?;
+        let (read_at, images, linked) = self.node.read_snapshot(read).await?;
         let net = self.node.with(|node| node.net.clone()).await?;
         self.read_at = read_at;
         if let Some(images) = images.filter(|images| *images != *self.images.borrow()) {
             self.images.send_replace(images);
         }
         let images = self.images.borrow().clone();
-        let find_spread = move |node: &Node| {
+        let find_spread = move |node: &Snapshot| {
             let is_spread = |(blob, size): &(BlobHash, u64)| {
                 !node.engine.held_elsewhere(blob) && node.engine.bytes_only_here(&album, blob, *size) == 0
             };
             (0..images.len()).filter(|position| is_spread(&images[*position].blobs[0])).collect()
         };
-        self.spread = self.node.read(find_spread).await?;
+        self.spread = self.node.read_snapshot(find_spread).await?;
         self.devices.retain(|peer, _| linked.contains_key(peer));
         let Some(net) = net else { return Ok(()) };
         for (peer, user) in linked {
@@ -191,7 +191,7 @@ impl Delivery {
     }
 }
 
-fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]> {
+fn images_here(node: &Snapshot, album: AlbumId, filter: ImageFilter) -> Arc<[Image]> {
     let Some(album) = node.engine.album(&album) else { return Arc::from([]) };
     let names = crdt::ShownNames::of(album);
     let views = album
@@ -210,7 +210,7 @@ fn images_here(node: &Node, album: AlbumId, filter: ImageFilter) -> Arc<[Image]>
 }
 
 /// The linked devices of an album's members, with their users' names.
-fn linked_members(node: &Node, album: AlbumId) -> BTreeMap<PublicKey, String> {
+fn linked_members(node: &Snapshot, album: AlbumId) -> BTreeMap<PublicKey, String> {
     let members: BTreeMap<_, _> = node.engine.standing(&album).into_iter().collect();
     let linked = node.engine.linked().filter(|(peer, _)| members.contains_key(peer));
     linked.map(|(peer, user)| (peer, node.name_of(&user))).collect()
@@ -233,13 +233,13 @@ impl Asker {
             let blobs = asked_about.iter().flat_map(|image| &image.blobs).map(|(blob, _)| *blob);
             let open: Vec<_> = blobs.filter(|blob| !confirmed.contains(blob)).collect();
             let (peer, album) = (self.peer, self.album);
-            let sort = move |node: &Node| {
+            let sort = move |node: &Snapshot| {
                 let is_told = |blob: &BlobHash| node.engine.has_confirmed(&peer, &album, blob);
                 let is_answered = !node.engine.awaits_stock(&peer, &album);
                 let takes_films = node.engine.takes_size(&peer, u64::MAX);
                 is_answered.then(|| (open.into_iter().partition::<Vec<_>, _>(is_told), takes_films))
             };
-            let Ok(sorted) = self.node.read(sort).await else { return };
+            let Ok(sorted) = self.node.read_snapshot(sort).await else { return };
             let Some(((told, open), takes_films)) = sorted else {
                 tokio::time::sleep(PAUSE_MIN).await;
                 continue;

@@ -13,7 +13,7 @@ use store::{CommitError, FILM_BYTES_MAX, Room};
 
 use crate::blobs::blocking;
 use crate::news;
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// Milliseconds between two looks at the disk while something waits for room.
 const CHECK_INTERVAL_MS: u64 = 1_000;
@@ -147,7 +147,7 @@ fn watch(node: &mut Node) {
 /// Resumes what fits into `room`, and keeps the rest paused.
 fn on_room(node: &mut Node, room: Room) {
     let now = node.now();
-    let Node { disk_room: state, engine, .. } = node;
+    let Snapshot { disk_room: state, engine, .. } = &mut node.readable;
     state.is_watched = false;
     let mut has_resumed = false;
     if room != Room::Nothing && state.ops_paused_until.take_if(|until| now >= *until).is_some() {

@@ -17,7 +17,7 @@ impl Node {
     pub(crate) fn open_albums(&mut self) -> Result<(), Failure> {
         self.list_image_files()?;
         let (db, now) = (self.db().clone(), self.now());
-        self.keep.load(&db, &self.handle.blobs, &mut self.engine, now)?;
+        self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
         self.load_entered_albums()?;
         self.load_blocked()?;
         self.load_seen_op_counts()?;
@@ -49,7 +49,8 @@ impl Node {
         for (key, _) in self.read_space("entered")? {
             if let Ok(id) = key.try_into().map(AlbumId) {
                 self.entered_albums.insert(id);
-                self.engine.open(self.now(), id);
+                let now = self.now();
+                self.engine.open(now, id);
             }
         }
         Ok(())

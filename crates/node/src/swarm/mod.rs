@@ -150,8 +150,9 @@ fn introduce(node: &mut Node, id: AlbumId) {
     }
     let (last_seq, _) = album.last_seq(&me.author.actor());
     node.swarm.introduced.insert(id);
+    let now = node.now();
     if last_seq == 0
-        && let Err(error) = node.engine.edit(node.now(), id, Vec::new(), Vec::new())
+        && let Err(error) = node.engine.edit(now, id, Vec::new(), Vec::new())
     {
         tracing::info!(%error, "the members are not told of this device");
     }
@@ -165,7 +166,7 @@ fn report_presence(node: &mut Node) {
     for device in rationed.union(told_online).filter(has_changed).copied().collect::<Vec<_>>() {
         if node.swarm.told_online.remove(&device) {
             news::report_link_end(node, device, LinkEnd::PeerLeft, "no member has a link with it".to_owned());
-        } else if let Some(known) = node.known_devices.get(&device) {
+        } else if let Some(known) = node.readable.known_devices.get(&device) {
             node.swarm.told_online.insert(device);
             news::report_link_up(node, device, &known.certificate);
         }

@@ -10,7 +10,7 @@ use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::{Album, DatedFile};
 
 pub use self::film_lengths::FilmLengths;
-use crate::run::Node;
+use crate::run::Snapshot;
 use crate::stacks::{self, Stacks};
 
 pub struct Timeline {
@@ -53,7 +53,7 @@ pub(crate) struct Timelines {
 }
 
 /// The timeline of an album as it is now.
-pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
+pub fn current(node: &Snapshot, album: &Album) -> Arc<Timeline> {
     let source = (album.entries_mark(), node.user());
     // It is not locked while one is made, since the loop may ask too.
     let by_album = || node.timelines.by_album.lock().unwrap_or_else(PoisonError::into_inner);
@@ -74,6 +74,6 @@ pub fn current(node: &Node, album: &Album) -> Arc<Timeline> {
     known.unwrap_or_else(make)
 }
 
-pub fn film_lengths(node: &Node) -> Arc<FilmLengths> {
+pub fn film_lengths(node: &Snapshot) -> Arc<FilmLengths> {
     node.timelines.film_lengths.clone()
 }

@@ -226,7 +226,7 @@ impl Vault {
 
         let originals = self.originals_in_it().await?;
         let on_hold = self.files_on_hold().await?;
-        let count_absent = self.handle.read(move |node| {
+        let count_absent = self.handle.read_snapshot(move |node| {
             let count =
                 |blobs: &[BlobHash]| blobs.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
             (count(&originals), count(&on_hold))

@@ -62,7 +62,7 @@ impl Vault {
             self.handle.with(|node| (node.engine.pending(), node.rate_limits.download)).await?;
         let wanted = match pending {
             0 => Vec::new(),
-            _ => self.handle.read(move |node| node.engine.wanted_from_vault(album, id)).await?,
+            _ => self.handle.read_snapshot(move |node| node.engine.wanted_from_vault(album, id)).await?,
         };
         if wanted.is_empty() {
             return Ok(false);
@@ -165,7 +165,12 @@ impl Vault {
 
     async fn note_fetched(&self, blobs: Vec<BlobHash>) -> Result<()> {
         let album = self.album;
-        self.handle.with(move |node| node.engine.note_fetched(node.now(), album, blobs)).await
+        self.handle
+            .with(move |node| {
+                let now = node.now();
+                node.engine.note_fetched(now, album, blobs)
+            })
+            .await
     }
 
     /// Reads pieces of a pack by one request. `None` if the pack does not give all of them whole.

@@ -155,7 +155,8 @@ impl Vault {
             // A file may have been given twice, and a crash may have come between this edit and the deleting.
             let mut seen = BTreeSet::new();
             facts.retain(|fact| !matches!(fact, Fact::Image(it) if album.names_blob(&it.hash) || !seen.insert(it.hash)));
-            let token = node.engine.edit(node.now(), id, facts, Vec::new()).ok()?;
+let now = node.now();
+            let token = node.engine.edit(now, id, facts, Vec::new()).ok()?;
             Some((keys, node.durable(token)))
         });
         if let Some((keys, durable)) = written.await?

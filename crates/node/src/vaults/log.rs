@@ -272,7 +272,12 @@ impl Vault {
             });
             let (texts, album) = (taken.await?, self.album);
             self.note_use();
-            self.handle.with(move |node| node.engine.receive_from_vault(node.now(), album, texts)).await?;
+            self.handle
+                .with(move |node| {
+                    let now = node.now();
+                    node.engine.receive_from_vault(now, album, texts)
+                })
+                .await?;
         }
         Ok(())
     }

@@ -245,7 +245,9 @@ pub async fn refresh(handle: &Handle) -> Result<()> {
     handle
         .with(|node| {
             let now = node.now();
-            node.handle.vaults.follow_albums(&node.handle, &mut node.engine, node.current_album, now);
+            node.readable.handle.vaults.follow_albums(
+                &node.readable.handle, &mut node.readable.engine, node.readable.current_album, now,
+            );
         })
         .await
 }

@@ -104,7 +104,7 @@ impl Vault {
         }
 
         let lacking = self.state().lacking.clone();
-        let find_absent = self.handle.read(move |node| {
+        let find_absent = self.handle.read_snapshot(move |node| {
             let blobs = lacking.iter().map(|file| file.blob);
             blobs.filter(|blob| !node.engine.is_here(blob)).collect::<BTreeSet<_>>()
         });

@@ -36,7 +36,7 @@ impl Vault {
             (state.lacking.clone(), state.progress.unsendable.clone())
         };
         let rate = self.handle.with(|node| node.rate_limits.upload).await?;
-        let here = self.handle.read(move |node| {
+        let here = self.handle.read_snapshot(move |node| {
             let here = lacking.iter().filter(|file| node.engine.is_here(&file.blob));
             Vec::from_iter(here.filter(|file| !unsendable.contains(&file.blob)).copied())
         });

@@ -10,7 +10,7 @@ use vault::{AlbumFile, Survey};
 
 use super::{Result, Vault};
 use crate::blobs::blocking;
-use crate::run::Node;
+use crate::run::Snapshot;
 
 /// Spares work whose result is known. It is locked during that work, so that no older result replaces a newer one.
 #[derive(Default)]
@@ -101,7 +101,8 @@ impl Vault {
         if let Some((_, count)) = last.sendable.filter(|(known, _)| *known == mark) {
             return Ok(count);
         }
-        let count = move |node: &Node| lacking.iter().filter(|file| node.engine.is_here(&file.blob)).count();
-        Ok(last.sendable.insert((mark, self.handle.read(count).await?)).1)
+        let count =
+            move |node: &Snapshot| lacking.iter().filter(|file| node.engine.is_here(&file.blob)).count();
+        Ok(last.sendable.insert((mark, self.handle.read_snapshot(count).await?)).1)
     }
 }

@@ -202,7 +202,7 @@ async fn find_source(
     name: String,
     progress_sender: &ProgressSender,
 ) -> Result<(String, Image)> {
-    let view = node.read(move |node| image_named(album_here(node, id)?, &name)).await??;
+    let view = node.read_snapshot(move |node| image_named(album_here(node, id)?, &name)).await??;
     crate::transfers::require(node, view.image.hash, &view.name, progress_sender).await?;
     Ok((view.name, view.image))
 }
@@ -260,8 +260,8 @@ impl FilterMany {
         let order = order.with_background(node, id).await?;
         let recipe_text = order.to_string();
         let select = self.select;
-        let find_images = move |node: &Node| plan(node, album_here(node, id)?, &select, recipe_text);
-        let (mut report, images) = node.read(find_images).await??;
+        let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, recipe_text);
+        let (mut report, images) = node.read_snapshot(find_images).await??;
         let maker = match (&self.lab, order) {
             (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(node, url, order).await?),
             (None, Order::Filters(recipe)) if self.together => {

@@ -10,7 +10,7 @@ use crate::select::SelectFlags;
 
 /// Finds the images that the command means, and returns those that are still to be filtered. The report has the others.
 pub(super) fn plan(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     select: &SelectFlags,
     recipe: String,

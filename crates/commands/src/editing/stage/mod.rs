@@ -173,12 +173,12 @@ async fn open_image(
     name: String,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
-    let find_image = move |node: &Node| {
+    let find_image = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Viewer)?;
         Ok::<_, Failure>(image_named(album, &name)?.image)
     };
-    let image = node.read(find_image).await??;
+    let image = node.read_snapshot(find_image).await??;
     let is_occupied = move |node: &mut Node| node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
     // No clip is made for a stage that will refuse it.
     if is_video(&image) && node.with(is_occupied).await? {

@@ -47,11 +47,11 @@ async fn decode_image(
     explain_missing: impl FnOnce(Failure) -> Failure,
 ) -> Result<(BlobHash, decoder::Picture)> {
     let (album_label, name) = (album_label.map(str::to_owned), name.to_owned());
-    let find_image = move |node: &Node| {
+    let find_image = move |node: &Snapshot| {
         let view = image_named(node.album(album_label.as_deref())?, &name);
         Ok::<_, Failure>(view.map(|view| (view.image.hash, view.name)))
     };
-    let (hash, name) = node.read(find_image).await??.map_err(explain_missing)?;
+    let (hash, name) = node.read_snapshot(find_image).await??.map_err(explain_missing)?;
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
     if let Err(failure) = crate::transfers::require(node, hash, &name, &progress_sender).await {
         let message = format!("{name} is needed for the recipe and not downloaded yet");

@@ -15,7 +15,8 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, St
 
 /// A person's name as the album writes it.
 async fn known_name(node: &Handle, album: AlbumId, name: String) -> Result<String> {
-    node.read(move |node| person_named(album_here(node, album)?, &name).map(|it| it.name.clone())).await?
+    node.read_snapshot(move |node| person_named(album_here(node, album)?, &name).map(|it| it.name.clone()))
+        .await?
 }
 
 fn no_such_faces(word: &str) -> Failure {

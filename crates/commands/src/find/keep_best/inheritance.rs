@@ -66,7 +66,7 @@ impl Origins {
 }
 
 pub(super) struct Inheritance<'a> {
-    pub(super) node: &'a Node,
+    pub(super) node: &'a Snapshot,
     pub(super) album: &'a Album,
     /// The copy that stays.
     pub(super) heir: &'a ImageView,

@@ -112,13 +112,13 @@ impl Command for KeepBest {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: label, which, keep } = self;
-        let look_up = move |node: &Node| {
+        let look_up = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let keep: Result<Vec<_>> = keep.iter().map(|name| image_named(album, name)).collect();
             Ok::<_, Failure>((album.id(), keep?, GroupChoice::new(node, album, which)?))
         };
-        let (id, keep, choice) = node.read(look_up).await??;
+        let (id, keep, choice) = node.read_snapshot(look_up).await??;
         let found = duplicates::find(node, id, progress_sender).await?;
         if found.compared.stopped || progress_sender.is_closed() {
             return Err(Failure::new(
@@ -204,9 +204,9 @@ impl Group {
 async fn keep_copies(
     node: &Handle,
     id: AlbumId,
-    find_groups: impl Fn(&Node, &Album) -> Result<Vec<Group>> + Send + 'static,
+    find_groups: impl Fn(&Snapshot, &Album) -> Result<Vec<Group>> + Send + 'static,
 ) -> Result<KeptBest> {
-    let find_chosen = move |node: &Node| {
+    let find_chosen = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
         // The best copy has the place and the camera of all others.
@@ -214,9 +214,9 @@ async fn keep_copies(
         let copies = chosen.flat_map(|group| group.others.into_iter().chain([group.kept]));
         Ok::<_, Failure>((copies.map(|view| view.image.hash).collect(), find_groups))
     };
-    let (chosen, find_groups) = node.read(find_chosen).await??;
+    let (chosen, find_groups) = node.read_snapshot(find_chosen).await??;
     let origins = Origins::read(node, id, chosen).await?;
-    let make_plan = move |node: &Node| {
+    let make_plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
         let (reply, draft) = plan(node, album, find_groups(node, album)?, &origins)?;
@@ -227,7 +227,7 @@ async fn keep_copies(
 }
 
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none.
-fn plan(node: &Node, album: &Album, groups: Vec<Group>, origins: &Origins) -> Result<(KeptBest, Draft)> {
+fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -> Result<(KeptBest, Draft)> {
     let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
     let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
     let (stacks, now) = (stacks::current(node, album), clock_ms());

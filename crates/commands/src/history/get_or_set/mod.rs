@@ -151,18 +151,18 @@ impl Command for GetOrSet {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read_state = move |node: &Node| {
+        let read_state = move |node: &Snapshot| {
             let id = node.album(self.album.as_deref())?.id();
             let sizes = node.engine.snapshot().sizes(&id);
             let album = node.album(self.album.as_deref())?;
             Ok(Reply::OrSet(self.read_or_set(node, album, sizes.as_ref())))
         };
-        node.read(read_state).await?
+        node.read_snapshot(read_state).await?
     }
 }
 
 impl GetOrSet {
-    fn read_or_set(&self, node: &Node, album: &Album, sizes: Option<&Sizes>) -> OrSet {
+    fn read_or_set(&self, node: &Snapshot, album: &Album, sizes: Option<&Sizes>) -> OrSet {
         let live = album.live_facts();
         let elements = cut_page(&live, self.limit, self.skip).iter().map(|id| {
             let (kind, value) = read_fact(album, id);
@@ -236,7 +236,7 @@ fn read_fact(album: &Album, id: &FactId) -> (String, Value) {
 
 /// Lists the actors, each with a name: `user/device`, with enough digits to tell all devices apart. If a device has several
 /// actors, all but the first by id are numbered.
-fn list_actors(node: &Node, album: &Album) -> Vec<Actor> {
+fn list_actors(node: &Snapshot, album: &Album) -> Vec<Actor> {
     let views = album.actor_views();
     let mut actor_counts: BTreeMap<PublicKey, u64> = BTreeMap::new();
     let digits = digits_to_tell_apart(views.iter().map(|view| view.device.hex()).collect());

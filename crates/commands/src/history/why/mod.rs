@@ -106,7 +106,7 @@ impl Command for Why {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut story) = node.read(move |node| self.read_story(node)).await??;
+        let (album_id, mut story) = node.read_snapshot(move |node| self.read_story(node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
         let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
         fill_arrival_times(node, album_id, arrivals).await?;
@@ -116,7 +116,7 @@ impl Command for Why {
 
 impl Why {
     /// Reads the story, still without the times of arrival.
-    fn read_story(self, node: &Node) -> Result<(AlbumId, Story)> {
+    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story)> {
         let album = node.album(self.album.as_deref())?;
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);

@@ -305,7 +305,7 @@ impl AddedImages {
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
-        let plan = move |node: &Node| {
+        let plan = move |node: &Snapshot| {
             let (mut facts, lost) =
                 Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
             let counts = WordCounts::of(&facts);
@@ -327,13 +327,13 @@ impl AddedImages {
         self.words = counts;
         self.words_left_out.extend(lost);
         self.already.extend(outcome.known.into_iter().map(KnownImage::from));
-        let read_entries = move |node: &Node| {
+        let read_entries = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             self.album = album.name().to_owned();
             self.added = entries_of(node, album, &outcome.added);
             Ok::<_, Failure>((self, outcome.command))
         };
-        node.read(read_entries).await?
+        node.read_snapshot(read_entries).await?
     }
 }
 

@@ -59,7 +59,7 @@ pub(super) async fn describe(
     if files.is_empty() {
         return Ok(Vec::new());
     }
-    let read_trash = move |node: &Node| {
+    let read_trash = move |node: &Snapshot| {
         let album = album_here(node, album)?;
         // Reversed, so that of several images with one file the last removed is kept.
         let trash: BTreeMap<_, _> =
@@ -87,7 +87,7 @@ pub(super) async fn describe(
         };
         Ok(files.into_iter().filter_map(describe_file).collect())
     };
-    node.read(read_trash).await?
+    node.read_snapshot(read_trash).await?
 }
 
 /// Remarks that name the files, and say how to get each back.

@@ -192,7 +192,7 @@ impl Slot {
 
 /// Finds the facts for the words of an import.
 pub(super) struct Telling<'a> {
-    node: &'a Node,
+    node: &'a Snapshot,
     album: &'a Album,
     /// The dates of the files that the import adds.
     new_files: BTreeMap<BlobHash, Option<&'a str>>,
@@ -204,7 +204,7 @@ pub(super) struct Telling<'a> {
 }
 
 impl<'a> Telling<'a> {
-    pub(super) fn new(node: &'a Node, album: &'a Album, images: &'a [(String, Image)]) -> Self {
+    pub(super) fn new(node: &'a Snapshot, album: &'a Album, images: &'a [(String, Image)]) -> Self {
         // Of two copies of a file, the first is added.
         let new_files = images.iter().rev().map(|(_, image)| (image.hash, image.taken.as_deref())).collect();
         let my_name = node.user().map(|me| node.name_of(&me)).unwrap_or_default();

@@ -67,7 +67,7 @@ impl Command for ExportWeb {
 
 async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
     let ExportWeb { album, dir, select } = request;
-    let read_album = move |node: &Node| {
+    let read_album = move |node: &Snapshot| {
         let album = node.album(album.as_deref())?;
         let mut views = select.find(node, album)?.views;
         let mut seen = BTreeSet::new();
@@ -76,7 +76,7 @@ async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSen
         let entries = views.into_iter().map(|view| Arc::new(Entry::new(album, &stacks, view)));
         Ok::<_, Failure>((Heading::of(album), entries.collect::<Vec<_>>()))
     };
-    let (heading, mut entries) = node.read(read_album).await??;
+    let (heading, mut entries) = node.read_snapshot(read_album).await??;
     entries.sort_by(|a, b| b.order().cmp(&a.order()));
 
     let (album, dir_name) = (heading.name.clone(), dir.display().to_string());

@@ -26,7 +26,7 @@ pub struct SelectedImages {
 
 impl SelectedImages {
     /// Turns the views into entries of a reply, and leaves none.
-    pub fn take_entries(&mut self, node: &Node, album: &Album) -> Vec<ImageEntry> {
+    pub fn take_entries(&mut self, node: &Snapshot, album: &Album) -> Vec<ImageEntry> {
         super::placed_entries(node, album, std::mem::take(&mut self.views))
     }
 }
@@ -34,7 +34,7 @@ impl SelectedImages {
 impl SelectFlags {
     /// Finds the images of an album that these flags select.
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
-    pub fn find(&self, node: &Node, album: &Album) -> Result<SelectedImages> {
+    pub fn find(&self, node: &Snapshot, album: &Album) -> Result<SelectedImages> {
         self.check_people(album)?;
         match self.quick_page(album, &self.stacks_that_count(node, album))? {
             Some(page) => Ok(page),
@@ -43,7 +43,7 @@ impl SelectFlags {
     }
 
     /// As `find`, among these files, and in their order unless `--sort` asks for another.
-    pub fn find_ranked(&self, node: &Node, album: &Album, files: &[BlobHash]) -> Result<SelectedImages> {
+    pub fn find_ranked(&self, node: &Snapshot, album: &Album, files: &[BlobHash]) -> Result<SelectedImages> {
         let SelectFlags { sort, reverse, limit, offset, .. } = *self;
         let views_of = |file| album.images_of_blob(file);
         if sort.is_some() {
@@ -134,7 +134,7 @@ impl SelectFlags {
     /// As `find`, among given images, which may have been removed from the album.
     pub fn select_from(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         images: impl IntoIterator<Item = ImageView>,
     ) -> Result<SelectedImages> {
@@ -202,7 +202,7 @@ impl SelectFlags {
     /// Brings the positions of images, which are sorted by age, into the wanted order. Equal ones stay in the order of age.
     pub(super) fn sort<'a>(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album_of: &dyn Fn(usize) -> &'a Album,
         views: &[ImageView],
         mut by_age: Vec<usize>,
@@ -258,7 +258,7 @@ pub fn name_matches(view: &ImageView, pattern: &Pattern) -> bool {
 /// Members with this name. Former members count too, since their images may still be here.
 /// Errors: `not_found` with this message, and with this hint if no member has a similar name.
 pub fn users_named(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     name: &str,
     not_found: String,

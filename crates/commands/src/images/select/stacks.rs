@@ -57,14 +57,14 @@ impl NoStacksFlag {
 
 impl SelectFlags {
     /// The album's stacks; none if each file counts by itself.
-    pub fn stacks_that_count(&self, node: &Node, album: &Album) -> Arc<Stacks> {
+    pub fn stacks_that_count(&self, node: &Snapshot, album: &Album) -> Arc<Stacks> {
         if self.stacks { stacks::current(node, album) } else { Arc::default() }
     }
 
     /// The chosen images, and after them what goes with them if stacks count.
     pub fn add_stacked(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         views: Vec<ImageView>,
         reach: Reach,
@@ -84,7 +84,7 @@ impl SelectFlags {
     }
 
     /// Leaves out the images whose top is among them.
-    pub(super) fn keep_tops(node: &Node, album: &Album, views: &mut Vec<ImageView>) {
+    pub(super) fn keep_tops(node: &Snapshot, album: &Album, views: &mut Vec<ImageView>) {
         let stacks = stacks::current_with(node, album, views);
         if stacks.entries_beneath() > 0 {
             let files: BTreeSet<BlobHash> = views.iter().map(|view| view.image.hash).collect();
@@ -100,19 +100,19 @@ impl ImageChoice {
     }
 
     /// As `find`, with what goes with the images if stacks count.
-    pub fn find_stacked(&self, node: &Node, album: &Album, reach: Reach) -> Result<Vec<ImageView>> {
+    pub fn find_stacked(&self, node: &Snapshot, album: &Album, reach: Reach) -> Result<Vec<ImageView>> {
         Ok(self.select.add_stacked(node, album, self.find_chosen(node, album)?, reach))
     }
 
     /// As `find`. `--limit` and `--offset` count what a list shows; without them no file that matches is left out.
-    pub fn find_chosen(&self, node: &Node, album: &Album) -> Result<Vec<ImageView>> {
+    pub fn find_chosen(&self, node: &Snapshot, album: &Album) -> Result<Vec<ImageView>> {
         let counts_images = self.select.limit.is_some() || self.select.offset > 0;
         self.clone().with_stacks(self.select.stacks && counts_images).find(node, album)
     }
 }
 
 /// Makes entries for a reply, each with its place in its stack.
-pub fn placed_entries(node: &Node, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
+pub fn placed_entries(node: &Snapshot, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
     if views.is_empty() {
         return Vec::new();
     }

@@ -58,7 +58,7 @@ pub struct ImageToWrite {
 
 impl ImageToWrite {
     /// Gives it its folder and the words of its sidecar, if the export has those.
-    pub fn lay_out(&mut self, node: &Node, album: &Album, layout: ExportLayout) {
+    pub fn lay_out(&mut self, node: &Snapshot, album: &Album, layout: ExportLayout) {
         let Some(view) = (layout.sidecars || layout.by_date).then(|| album.image(&self.id)).flatten() else {
             return;
         };

@@ -12,7 +12,7 @@ use crate::images::file_names::FILE_NAME_BYTES_MAX;
 use crate::prelude::*;
 
 /// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until [`Sidecar::of`] has the file.
-pub fn words_of(node: &Node, album: &Album, image: &crdt::fact::Image) -> Words {
+pub fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
     let (file, me) = (&image.hash, node.user());
     // Other programs know one rating. It is this user's, or else the average.
     let mine = album.ratings(file).find(|(user, _)| Some(*user) == me).map(|(_, stars)| f64::from(stars));

@@ -69,12 +69,12 @@ impl Command for People {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        node.read(move |node| self.list(node).map(Reply::People)).await?
+        node.read_snapshot(move |node| self.list(node).map(Reply::People)).await?
     }
 }
 
 impl People {
-    fn list(&self, node: &Node) -> Result<PeopleList> {
+    fn list(&self, node: &Snapshot) -> Result<PeopleList> {
         let album = node.album(self.album.as_deref())?;
         let stacks = stacks::current(node, album);
         let asked = self.image.as_deref().map(|name| asked_image(album, name)).transpose()?;

@@ -56,7 +56,7 @@ pub(crate) async fn say_of_files(
 }
 
 fn plan_presences(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     plan: &mut Plan,
     name: &str,

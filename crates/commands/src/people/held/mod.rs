@@ -156,7 +156,7 @@ impl Command for Held {
 type ListAndWrite = Result<(HeldList, Option<Durable>)>;
 
 impl Held {
-    fn list(&self, node: &Node) -> ListAndWrite {
+    fn list(&self, node: &Snapshot) -> ListAndWrite {
         let album = node.album(self.album.as_deref())?;
         let dropped = read_dropped(node, &album.id());
         let mut held = album.held();
@@ -250,7 +250,7 @@ impl Held {
     /// Builds the reply. It keeps the order of `held`, but groups by member.
     fn build_reply(
         &self,
-        node: &Node,
+        node: &Snapshot,
         album: &Album,
         held: &[HeldCommand],
         dropped: &BTreeSet<HeaderHash>,
@@ -301,7 +301,7 @@ fn dropped_key(album: &AlbumId, command: &HeaderHash) -> Vec<u8> {
     [album.0, command.0].concat()
 }
 
-fn read_dropped(node: &Node, album: &AlbumId) -> BTreeSet<HeaderHash> {
+fn read_dropped(node: &Snapshot, album: &AlbumId) -> BTreeSet<HeaderHash> {
     let notes = node.db().scan(DROPPED_SPACE, &album.0).unwrap_or_default();
     let command = |key: Vec<u8>| Some(HeaderHash(key.get(32..)?.try_into().ok()?));
     notes.into_iter().filter_map(|(key, _)| command(key)).collect()

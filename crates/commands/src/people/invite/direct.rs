@@ -70,7 +70,7 @@ impl Command for InviteBack {
 }
 
 /// The member who is shown by this name, and the names of the albums here that they may read.
-fn find_member(node: &Node, name: &str) -> Result<(UserId, Vec<String>)> {
+fn find_member(node: &Snapshot, name: &str) -> Result<(UserId, Vec<String>)> {
     if !node.signed_in {
         return Err(edit_failure(EditError::NoUser));
     }

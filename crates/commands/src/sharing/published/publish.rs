@@ -160,14 +160,14 @@ impl Publish {
     async fn into_link(self, node: &Handle) -> Result<(Link, String)> {
         let Publish { album, place, url, password, originals, names, seconds, label, select, .. } = self;
         let select = SelectFlags { stacks: true, ..select };
-        let look = move |node: &Node| {
+        let look = move |node: &Snapshot| {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = node.album(album.as_deref())?;
             require_right(node, album)?;
             select.find(node, album)?;
             Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), select))
         };
-        let (album, name, maker, select) = node.read(look).await??;
+        let (album, name, maker, select) = node.read_snapshot(look).await??;
         if seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
             let why = "a link lasts a second at least, and 100 years at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d, or none"));

@@ -50,7 +50,7 @@ impl Wanted {
         let (mut select, link) = (link.select.clone(), link.clone());
         let placed = select.look_up_place(node, Some(id.hex()), progress_sender).await;
         let (originals, names, until) = (link.originals, link.names, link.until.map(rfc3339));
-        let read = move |node: &Node| {
+        let read = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             let mut views = match placed.and_then(|()| select.find(node, album)) {
                 // The last photo of a place or a person has left the album.
@@ -63,7 +63,7 @@ impl Wanted {
             let heading = Heading { album: album.name().to_owned(), description, originals, until };
             Ok::<_, Failure>((heading, views, node::stacks::current(node, album)))
         };
-        let (heading, mut views, stacks) = node.read(read).await??;
+        let (heading, mut views, stacks) = node.read_snapshot(read).await??;
         views.sort_unstable_by(|a, b| {
             (&a.image.taken, &a.name, a.image.hash).cmp(&(&b.image.taken, &b.name, b.image.hash))
         });

@@ -27,7 +27,7 @@ impl Command for Health {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let jobs = jobs::statuses(node).await?;
-        let safety = node.read(Safety::of).await?;
+        let safety = node.read_snapshot(Safety::of).await?;
         Ok(Reply::Health(LibraryHealth { safety, jobs }))
     }
 }

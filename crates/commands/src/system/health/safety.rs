@@ -121,8 +121,8 @@ struct Tally {
 }
 
 impl Safety {
-    /// Looks at each entry of each album once, so it belongs in `Handle::read`.
-    pub(crate) fn of(node: &Node) -> Self {
+    /// Looks at each entry of each album once, so it belongs in `Handle::read_snapshot`.
+    pub(crate) fn of(node: &Snapshot) -> Self {
         let albums: Vec<&Album> =
             node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())).collect();
         let computers = Computers::new(&node.known_devices);
@@ -161,7 +161,7 @@ impl Safety {
         Self::count(node, &albums, &files)
     }
 
-    fn count(node: &Node, albums: &[&Album], files: &[Whereabouts]) -> Self {
+    fn count(node: &Snapshot, albums: &[&Album], files: &[Whereabouts]) -> Self {
         let mut safety = Safety {
             photos: files.len() as u64,
             computers: files.iter().map(|found| found.spread.computers).min().unwrap_or(0),
@@ -228,7 +228,7 @@ impl Safety {
     }
 }
 
-fn fix_for(kind: RiskKind, node: &Node, album: &Album) -> String {
+fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album) -> String {
     let in_album = album_flag(album.name());
     let has_vault_for_originals = || {
         let separate = AlbumVaults::of(&node.handle, album.id()).separate;
@@ -279,7 +279,7 @@ impl Risk {
 
 /// How many of these files of an album other homes on this computer have, and no other computer or separate vault.
 pub(crate) fn count_copied_only_here(
-    node: &Node,
+    node: &Snapshot,
     album: &Album,
     files: impl Iterator<Item = BlobHash>,
 ) -> u64 {

@@ -131,7 +131,7 @@ impl Notifier {
         self.albums = albums;
         for due in due {
             let (album, subject) = (due.album.id(), due.subject);
-            let Some(text) = self.node.read(move |node| due.text(node)).await? else { continue };
+            let Some(text) = self.node.read_snapshot(move |node| due.text(node)).await? else { continue };
             texts.push(text);
             let subjects = self.albums.get_mut(&album).into_iter().flat_map(|it| &mut it.subjects);
             subjects.filter(|it| it.0 == subject).for_each(|(_, bursts)| bursts.note_notice());
@@ -150,7 +150,7 @@ struct Due {
 }
 
 impl Due {
-    fn text(self, node: &Node) -> Option<String> {
+    fn text(self, node: &Snapshot) -> Option<String> {
         let Due { album, subject, op_count_before, since_ms, me } = self;
         let names = NamesToShow::of(node.engine.albums(), |user| node.name_of(user));
         let name_of = &|user: &UserId| names.get(&node.name_of(user)).to_owned();

@@ -78,7 +78,7 @@ impl Command for HomeAlbums {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let read = |node: &Node| {
+        let read = |node: &Snapshot| {
             let account = node.account.as_ref().filter(|it| it.confirmed).map(|it| it.name.clone());
             let (here, elsewhere): (Vec<_>, Vec<_>) = known_albums(node).into_iter().partition(|it| it.here);
             let invited = |it: AlbumEntry| InvitedAlbum { id: it.album_id, name: it.name, owner: it.owner };
@@ -90,11 +90,11 @@ impl Command for HomeAlbums {
                 names: NamesToShow::of(node.engine.albums(), |user| node.name_of(user)),
             })
         };
-        node.read(read).await
+        node.read_snapshot(read).await
     }
 }
 
-fn card(node: &Node, entry: AlbumEntry) -> Option<AlbumCard> {
+fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
     let album = node.engine.album(&AlbumId::from_hex(&entry.album_id)?)?;
     let timeline = timeline::current(node, album);
     let tops = timeline.tops();
@@ -116,7 +116,7 @@ fn card(node: &Node, entry: AlbumEntry) -> Option<AlbumCard> {
     })
 }
 
-fn members(node: &Node, album: &Album) -> Vec<CardMember> {
+fn members(node: &Snapshot, album: &Album) -> Vec<CardMember> {
     let linked: BTreeSet<PublicKey> = node.engine.linked().map(|(device, _)| device).collect();
     let here = MemberMachine { label: Some(node.config.device_name.clone()), online: true, here: true };
     let mut machines: BTreeMap<UserId, Vec<MemberMachine>> =

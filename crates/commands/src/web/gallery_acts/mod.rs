@@ -159,7 +159,7 @@ impl Command for GalleryAct {
         // A failure may carry the reply about the part that was done.
         let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
         report.take_reply(reply)?;
-        let describe = move |node: &Node| {
+        let describe = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             report.album = album.name().to_owned();
             // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
@@ -169,7 +169,7 @@ impl Command for GalleryAct {
             }
             Ok::<_, Failure>(Reply::Acted(report))
         };
-        node.read(describe).await?
+        node.read_snapshot(describe).await?
     }
 }
 
@@ -189,7 +189,7 @@ impl ChangeReport {
         images: Vec<PageImage>,
         section: Section,
     ) -> Result<ImageChoice> {
-        let find_entries = move |node: &Node| {
+        let find_entries = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             Ok::<_, Failure>(match section {
                 Section::Album => entries_with_hashes(images, |hash| album.images_of_blob(hash)),
@@ -202,7 +202,7 @@ impl ChangeReport {
                 }
             })
         };
-        let (views, missing) = node.read(find_entries).await??;
+        let (views, missing) = node.read_snapshot(find_entries).await??;
         let message = match section {
             Section::Album => "not in the album any more",
             Section::Trash => "not in the trash any more",
@@ -273,7 +273,7 @@ impl ChangeReport {
         by_visitor: bool,
     ) -> Result<Reply> {
         for command in commands {
-            let find = move |node: &Node| {
+            let find = move |node: &Snapshot| {
                 let album = Some(album_with_command(node, id, &command).hex());
                 let undo = Undo { album, command: Some(command) };
                 if by_visitor {
@@ -281,7 +281,7 @@ impl ChangeReport {
                 }
                 Ok::<_, Failure>(undo)
             };
-            let undo = async { node.read(find).await??.run(node, progress_sender).await };
+            let undo = async { node.read_snapshot(find).await??.run(node, progress_sender).await };
             let undone = match undo.await {
                 Ok(Reply::Undone(undone)) => undone,
                 Ok(_) => return Err(crate::control::unexpected_reply()),
@@ -303,7 +303,7 @@ impl ChangeReport {
 }
 
 /// An undo can call a purge back, and the undo of an undo can delete the album again.
-fn access_to_undo(node: &Node, undo: &Undo) -> Result<Access> {
+fn access_to_undo(node: &Snapshot, undo: &Undo) -> Result<Access> {
     let (album, plan) = undo.plan(node)?;
     let access_to = |id| match album.fact(id).map(|element| element.fact) {
         Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. } | Fact::Album { .. }) => {
@@ -321,7 +321,7 @@ fn page_images<'a>(images: impl Iterator<Item = (&'a String, &'a String)>) -> Ve
 }
 
 /// The album that has a command: usually the page's, but a copy is a command of the album that it went to.
-fn album_with_command(node: &Node, usual: AlbumId, command: &str) -> AlbumId {
+fn album_with_command(node: &Snapshot, usual: AlbumId, command: &str) -> AlbumId {
     let has_it = |album: &&Album| !album.ops_named(command).is_empty();
     node.engine.album(&usual).into_iter().chain(node.engine.albums()).find(has_it).map_or(usual, Album::id)
 }

@@ -41,7 +41,7 @@ impl Command for Originals {
     const ACCESS: Access = Access::Guest;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let list_files = move |node: &Node| {
+        let list_files = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let (mut views, mut missing) =
                 entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
@@ -70,7 +70,7 @@ impl Command for Originals {
             let files = files.collect();
             Ok(OriginalFiles { album: album.name().to_owned(), files, missing })
         };
-        let (mut originals, blobs) = (node.read(list_files).await??, node.blobs.clone());
+        let (mut originals, blobs) = (node.read_snapshot(list_files).await??, node.blobs.clone());
         // A download states its length, and an entry that was typed by hand may have a wrong size.
         let mend_sizes = move || {
             for file in &mut originals.files {

@@ -27,7 +27,7 @@ impl std::fmt::Debug for PageFields {
 
 /// Fields and images are taken out as they are read, so that [`Input::finish`] can refuse the rest.
 pub(super) struct Input<'a> {
-    node: &'a Node,
+    node: &'a Snapshot,
     album: Option<String>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
@@ -51,7 +51,7 @@ pub(super) fn refusal(why: String) -> Failure {
 
 impl<'a> Input<'a> {
     pub fn new(
-        node: &'a Node,
+        node: &'a Snapshot,
         album: Option<String>,
         fields: PageFields,
         images: Option<Vec<PageImage>>,

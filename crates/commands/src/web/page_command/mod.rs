@@ -448,13 +448,13 @@ impl PageCommand {
 
     async fn run_for(self, sender: Access, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, command, fields, images, uploads, .. } = self;
-        let make_request = move |node: &Node| {
+        let make_request = move |node: &Snapshot| {
             let mut page = Input::new(node, album, fields, images, uploads);
             let request = request_for(&command, &mut page, sender)?;
             sender.require(request.access())?;
             page.finish().map(|()| request)
         };
-        let request = node.read(make_request).await??;
+        let request = node.read_snapshot(make_request).await??;
         // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.
         // A code for another machine must end with its dialog.
         let ends_at_once = matches!(request, Request::Join(_) | Request::Approval);

@@ -160,7 +160,7 @@ impl Node {
     pub fn note_refusal(&mut self, kind: &'static str, sender: Option<PublicKey>, count: u64, detail: &str) {
         let misunderstandings = &mut self.refusals.misunderstandings;
         if let Some(device) = sender.filter(|_| MISUNDERSTANDINGS.contains(&kind))
-            && (misunderstandings.len() < DEVICES_MAX || self.known_devices.contains_key(&device))
+            && (misunderstandings.len() < DEVICES_MAX || self.readable.known_devices.contains_key(&device))
         {
             *misunderstandings.entry(device).or_default().entry(kind).or_default() += count;
         }

@@ -48,7 +48,7 @@ pub async fn begin(handle: &Handle) -> Result<u64, Failure> {
     handle.keep_json("node", SEARCH_END_KEY, &end_ms).await?;
     let ask_linked = |node: &mut Node| {
         for (peer, task) in &mut node.album_sources.0 {
-            *task = Some(start_fetching(&node.handle, *peer));
+            *task = Some(start_fetching(&node.readable.handle, *peer));
         }
     };
     handle.with(ask_linked).await?;

@@ -113,7 +113,8 @@ pub fn grant_membership(
     // If this node knows the name with another key, people have to decide who is meant. So this fails.
     node.claim_name(&name, user).map_err(|failure| ("denied", failure.message))?;
     let fact = Fact::Grant { user, role: invite.role, name, at: clock_ms(), invite: free_seat };
-    let token = node.engine.edit(node.now(), invite.album, vec![fact], Vec::new());
+    let now = node.now();
+    let token = node.engine.edit(now, invite.album, vec![fact], Vec::new());
     Ok(Some(node.durable(token.map_err(|error| ("denied", error.to_string()))?)))
 }
 

@@ -55,7 +55,7 @@ pub(crate) use reconnecting::{RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN};
 pub(crate) use session::{UPDATE_INTERVAL, announce_address, handle_push};
 
 /// What the node knows of its central, shared between the loop and the task that connects.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct CentralState {
     /// The connection, while there is one.
     pub client: Option<Client>,
@@ -95,15 +95,6 @@ pub struct CentralState {
 }
 
 impl CentralState {
-    /// What the central has said, without the connection.
-    pub(crate) fn snapshot(&self) -> Self {
-        Self {
-            listed_albums: self.listed_albums.clone(),
-            uninvited: self.uninvited.clone(),
-            ..Self::default()
-        }
-    }
-
     /// Makes the task update the lists, because members, the account or the albums have changed.
     pub fn request_update(&self) {
         self.update_request.notify_one();

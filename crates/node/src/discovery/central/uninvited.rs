@@ -11,19 +11,21 @@ use messages::News;
 
 use crate::news;
 use crate::news::ToldMembership;
-use crate::run::Node;
+use crate::run::{Node, Snapshot};
 
 /// The part of the home's database that holds removals which only the central has reported.
 const UNINVITED: &str = "uninvited";
 
-impl Node {
+impl Snapshot {
     /// Who removed this user from an album, according to the central. `None` also if a connected member still answers about it.
     pub fn uninvited(&self, album: &Album) -> Option<&str> {
         let id = album.id();
         let by = self.central.uninvited.get(&id)?;
         (!self.engine.is_answered(&id)).then_some(by)
     }
+}
 
+impl Node {
     /// Notes that the central reports a removal, and tells the user once.
     pub(super) fn note_uninvited(&mut self, album: AlbumId, name: String, by: String) {
         if crate::albums::has_quit(self, &album) {

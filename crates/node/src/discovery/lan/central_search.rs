@@ -103,10 +103,10 @@ impl Node {
         if stored_address.is_some_and(|stored| stored == old_address.as_bytes()) {
             self.put("node", b"central", new_address.clone().into_bytes());
         }
-        let account = self.account.as_mut();
+        let account = self.readable.account.as_mut();
         if let Some(account) = account.filter(|account| account.central.as_ref() == Some(old_address)) {
             account.central = Some(new_address.clone());
-            if let Err(failure) = account.save(&self.home) {
+            if let Err(failure) = account.save(&self.readable.home) {
                 tracing::warn!("the central's new address is not kept: {}", failure.message);
             }
         }

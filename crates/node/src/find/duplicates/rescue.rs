@@ -33,7 +33,8 @@ fn rescue_soon(handle: &Handle, id: AlbumId) {
         let (ids, names): (Vec<_>, Vec<_>) = views.map(|view| (view.id, view.image.name)).unzip();
         let Some(revision) = album.restore(&ids) else { return };
         let (names, album) = (terminal::human::list_names(&names, 5), album.name().to_owned());
-        let text = match node.engine.write_revision(node.now(), id, &revision) {
+        let now = node.now();
+        let text = match node.engine.write_revision(now, id, &revision) {
             Ok(_) => format!("restored {names} in {album}: the copy that you had kept was removed meanwhile"),
             Err(_) => {
                 format!("{album} has no copy of {names} left but in its trash; a curator can /restore it")

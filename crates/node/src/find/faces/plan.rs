@@ -9,7 +9,7 @@ use engine::Engine;
 use messages::Failure;
 
 use crate::find::{Kept, pass_over, read_album};
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Snapshot};
 use crate::stacks::{self, Stacks};
 
 pub(super) type Plan = BTreeMap<BlobHash, Job>;
@@ -40,7 +40,7 @@ impl Job {
 }
 
 pub(super) async fn stamp(handle: &Handle, album: AlbumId) -> Result<Stamp, Failure> {
-    read_album(handle, album, |Node { engine, .. }, album| {
+    read_album(handle, album, |Snapshot { engine, .. }, album| {
         (album.id(), album.op_count(), engine.blob_count(), engine.intake().settled)
     })
     .await

@@ -17,7 +17,7 @@ use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::find::kept::lock;
 use crate::find::{pass_over, read_album, sharing};
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Snapshot};
 
 /// Files that one turn of the node's loop looks up.
 const FILES_PER_TURN: usize = 1024;
@@ -161,7 +161,7 @@ fn is_final(kind: Kind, source: Source) -> bool {
 
 /// Counts an album's rows, and finds the files whose row can be made now. It looks at the files without a final row or at the blobs
 /// that are here, whichever are fewer. This blocks.
-fn survey(node: &Node, album: &Album, kind: Kind) -> (Coverage, Vec<BlobHash>) {
+fn survey(node: &Snapshot, album: &Album, kind: Kind) -> (Coverage, Vec<BlobHash>) {
     let numbers = FileNumbers::of(&[album]);
     let (mut has_value, mut is_open) = (vec![None; numbers.count()], vec![true; numbers.count()]);
     node.handle.finding.index.rows(kind).for_each_in(&[album], &numbers, |number, row| {
@@ -238,7 +238,7 @@ impl Filling<'_> {
     async fn stamp(&self) -> Result<Stamp, Failure> {
         let mark = self.handle.finding.index.rows(self.kind).stored().mark();
         let can_make = self.can_make().into();
-        let read = move |Node { engine, .. }: &Node, album: &Album| {
+        let read = move |Snapshot { engine, .. }: &Snapshot, album: &Album| {
             [album.entries_mark(), engine.blob_count() as u64, engine.intake().settled, mark, can_make]
         };
         read_album(self.handle, self.album, read).await
@@ -254,7 +254,7 @@ impl Filling<'_> {
             return Ok(Vec::new());
         }
         let (kind, files) = (self.kind, files.to_vec());
-        let find_jobs = move |node: &Node, album: &Album| {
+        let find_jobs = move |node: &Snapshot, album: &Album| {
             files.into_iter().filter_map(|file| Job::new(&node.engine, album, kind, file)).collect()
         };
         read_album(self.handle, self.album, find_jobs).await

@@ -15,7 +15,7 @@ use super::members;
 use super::subjects::Subject;
 use crate::blobs::blocking;
 use crate::find::{content, index};
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, Snapshot};
 
 /// A survey of more files than this is not made anew for [`REST_FACTOR`] times as long as it took, whoever asks and whatever
 /// changes.
@@ -39,7 +39,7 @@ pub(super) struct Survey {
 
 impl Survey {
     /// This blocks. It reads no entry while all files have a row.
-    fn new<T: Subject>(node: &Node, album: &Album, has_model: bool) -> Self {
+    fn new<T: Subject>(node: &Snapshot, album: &Album, has_model: bool) -> Self {
         let (mut survey, numbers) = (Self::default(), FileNumbers::of(&[album]));
         let mut has_row = vec![false; numbers.count()];
         T::table(&node.handle.finding.index).for_each_in(&[album], &numbers, |number, row| {
@@ -95,11 +95,11 @@ pub(super) async fn of<T: Subject>(handle: &Handle, album: AlbumId) -> Result<Ar
         return Ok(last.survey.clone());
     }
     let has_model = basis.has_model;
-    let make = move |node: &Node| {
+    let make = move |node: &Snapshot| {
         let album = node.engine.album(&album)?;
         Some((Survey::new::<T>(node, album, has_model), album.image_count()))
     };
-    let (survey, count) = handle.read(make).await?.unwrap_or_default();
+    let (survey, count) = handle.read_snapshot(make).await?.unwrap_or_default();
     let survey = Arc::new(survey);
     let rests_until = if count > FRESH_FILES_MAX { began + began.elapsed() * REST_FACTOR } else { began };
     surveys.insert(key, LastSurvey { survey: survey.clone(), basis, rests_until });

@@ -76,7 +76,8 @@ impl Job {
         let facts = vec![Fact::Preview { image: self.file, preview, at: clock_ms() }];
         let write = move |node: &mut Node| {
             node.feed(Event::BlobsHere { blobs: vec![preview.hash] });
-            let written = node.engine.write(node.now(), album, &Draft { facts, removes: Vec::new() });
+            let now = node.now();
+            let written = node.engine.write(now, album, &Draft { facts, removes: Vec::new() });
             written.ok().map(|written| node.durable(written.token))
         };
         let refused = || Failure::new(Code::Denied, "the album has not taken its preview", "");

@@ -10,12 +10,12 @@ use messages::{Code, Failure};
 use terminal::reads_as;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::run::Node;
+use crate::run::Snapshot;
 
 /// Fewest digits of an album's id that can stand for the whole.
 const ID_DIGITS_MIN: usize = 6;
 
-impl Node {
+impl Snapshot {
     /// Like [`Node::album_id`], but returns the album. Also fails with `unreachable` if nothing of it has arrived yet.
     pub fn album(&self, label: Option<&str>) -> Result<&Album, Failure> {
         let album = self.engine.album(&self.album_id(label)?).filter(|album| album.has_genesis());
@@ -56,7 +56,7 @@ pub struct NamedAlbum {
 
 /// As [`pick_album`], and also by a name that an album on this machine has had before. So scripts and services that name an album
 /// keep working when its owner renames it.
-pub fn pick_album_here(node: &Node, label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failure> {
+pub fn pick_album_here(node: &Snapshot, label: &str, albums: Vec<NamedAlbum>) -> Result<AlbumId, Failure> {
     let label = &label.nfc().collect::<String>();
     let formerly_named = |name: &str| crate::albums::formerly_named(node, name);
     let with_owner = label.rsplit_once('@').and_then(|(name, owner)| {

@@ -15,7 +15,7 @@ use crdt::{Album, ImageView};
 use engine::Copies;
 use serde::{Deserialize, Serialize};
 
-use crate::run::{Node, rfc3339};
+use crate::run::{Snapshot, rfc3339};
 use crate::stacks::StackPlace;
 
 pub use lookup::{NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
@@ -124,7 +124,7 @@ struct Holdings<'a> {
 }
 
 impl<'a> Holdings<'a> {
-    fn of(node: &'a Node, album: &'a Album) -> Self {
+    fn of(node: &'a Snapshot, album: &'a Album) -> Self {
         let (engine, policy) = (&node.engine, node.engine.policy());
         let keeps_all = !policy.previews_only.contains(&album.id()) && policy.freed.is_empty();
         Holdings {
@@ -135,7 +135,7 @@ impl<'a> Holdings<'a> {
     }
 }
 
-impl Node {
+impl Snapshot {
     /// This home's user; `None` without an account.
     pub fn user(&self) -> Option<UserId> {
         self.account.as_ref().map(|account| account.certificate.user())

@@ -5,7 +5,7 @@ use crdt::id::BlobHash;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::ImageEntry;
-use crate::run::{Node, rfc3339};
+use crate::run::{Snapshot, rfc3339};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CommentEntry {
@@ -16,7 +16,7 @@ pub struct CommentEntry {
 }
 
 /// The comments on a file, the oldest first.
-pub fn comment_entries(node: &Node, album: &Album, file: &BlobHash) -> Vec<CommentEntry> {
+pub fn comment_entries(node: &Snapshot, album: &Album, file: &BlobHash) -> Vec<CommentEntry> {
     let entry = |crdt::note::NoteView { user, note, .. }| {
         let (at, text) = (rfc3339(note.at), note.value.unwrap_or_default());
         match album.guest_behind(file, note.at, user) {
@@ -29,7 +29,7 @@ pub fn comment_entries(node: &Node, album: &Album, file: &BlobHash) -> Vec<Comme
 
 /// Gives an entry its comments and people, and the keys `caption` and `tags` also where they are empty. Plain lists leave these out, since
 /// their time grows with their text.
-pub fn describe(node: &Node, album: &Album, entry: &mut ImageEntry) {
+pub fn describe(node: &Snapshot, album: &Album, entry: &mut ImageEntry) {
     entry.caption.get_or_insert_default();
     entry.tags.get_or_insert_default();
     let file = BlobHash::from_hex(&entry.hash);

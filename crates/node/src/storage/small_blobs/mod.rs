@@ -85,7 +85,7 @@ impl Node {
     pub(crate) fn request_small_blobs(&mut self) {
         for (peer, queue) in &mut self.small_blobs.0 {
             while let Some(group) = queue.next_group() {
-                let (net, handle) = (self.net.clone(), self.handle.clone());
+                let (net, handle) = (self.net.clone(), self.readable.handle.clone());
                 let (peer, peer_inputs, only_single) = (*peer, self.peer_inputs.clone(), queue.only_single);
                 tokio::spawn(async move {
                     let outcomes = match only_single {

@@ -137,7 +137,7 @@ impl Node {
 
     /// Looks at the first entries of a range, up to one that needs work, and puts the rest of the range back.
     fn visit_entries(&mut self, range: EntryRange) -> NextWork {
-        let Some(album) = self.engine.album(&range.album) else {
+        let Some(album) = self.readable.engine.album(&range.album) else {
             return NextWork::LookFurther;
         };
         let is_in_range =
@@ -183,7 +183,7 @@ pub(super) fn next_hash(hash: BlobHash) -> Option<BlobHash> {
 /// Called when an album has changed. Versions among its new entries are looked at soon.
 pub fn note_new_versions(node: &mut Node, id: AlbumId, changes: &[Change]) {
     let audit = &mut node.audit;
-    let Some(album) = node.engine.album(&id) else {
+    let Some(album) = node.readable.engine.album(&id) else {
         return;
     };
     if changes.len() > CHANGES_MAX {
