@@ -104,6 +104,34 @@ fn a_person_is_asked_before_removing_a_member_whose_stick_is_away() {
 }
 
 #[test]
+fn a_removal_names_a_vault_whose_log_was_not_written_for_this_computer() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&["add-vault", "stick", "--name", "stick"]);
+    let link = alice.ok(&["invite", "--link"]);
+    world.home("bob").ok(&[
+        "join",
+        link.trim(),
+        "--user",
+        "bob",
+        "--password-file",
+        "pw",
+        "--vault",
+        "stick",
+    ]);
+    alice.ok(&["sync"]);
+
+    // The stick is away while the laptop joins the account, so nothing on it is written for the laptop.
+    std::fs::rename(world.path("stick"), world.path("drawer")).unwrap();
+    let laptop = second_computer(&world, "laptop");
+    std::fs::rename(world.path("drawer"), world.path("stick")).unwrap();
+    assert_ne!(laptop.json(&["add-vault", "stick"])["vault"]["closed"], 0);
+
+    let removed = laptop.json(&["remove-user", "bob"]);
+    assert_eq!(removed["unread_vaults"], json!(["stick"]));
+}
+
+#[test]
 fn a_vault_is_deleted_only_after_its_log_was_read_and_a_person_has_agreed() {
     let world = World::new();
     let disk = tempfile::tempdir_in("/dev/shm").unwrap();

@@ -34,7 +34,8 @@ pub(crate) async fn read_vaults(node: &Handle, album: Option<AlbumId>) -> Result
 }
 
 async fn name_if_unread(vault: std::sync::Arc<node::vaults::Vault>) -> Option<String> {
-    let is_read = vault.look().await.is_ok() && vault.damaged_log().is_none();
+    // A file of the log that is damaged, or was not written for this computer, may have photos that are nowhere else.
+    let is_read = vault.look().await.is_ok() && vault.damaged_log().is_none() && vault.closed_count() == 0;
     (!is_read).then(|| vault.name())
 }
 
