@@ -1,14 +1,13 @@
-//! Keeps the links of a home current while its node runs.
-
-use std::time::Instant;
+//! Keeps the links of a home current while its node runs. `publish::Schedule` decides when each is updated.
 
 use node::jobs::{Job, JobHealth, JobKind};
 use node::run::sleep_to_beat;
+use publish::{AlbumState, KeeperStep, LOOK_INTERVAL_MS, Look, Schedule};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::link::LinkFiles;
+use super::link::{Link, LinkFiles};
 use super::list_published::LinkState;
 use super::update::{Care, update};
 use super::wanted::standing;
@@ -16,9 +15,7 @@ use crate::prelude::*;
 use crate::sharing::{GalleryFolder, folder_of};
 
 /// Also the wait before the first look, so that the node of one quick command begins nothing.
-const LOOK_INTERVAL: Duration = Duration::from_secs(2);
-/// The pause after an update that has left something to do doubles up to this.
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+const LOOK_INTERVAL: Duration = Duration::from_millis(LOOK_INTERVAL_MS);
 /// How long a starting node waits for the deletion of a link whose time ran out while it was off.
 const START_WAIT: Duration = Duration::from_secs(3);
 
@@ -52,26 +49,33 @@ async fn follow_all(node: &Handle, folder: &GalleryFolder) {
 }
 
 async fn follow(node: Handle, files: LinkFiles) {
-    let (mut seen, mut pause, mut retry_at, mut has_warned) = (None, LOOK_INTERVAL, Instant::now(), false);
+    let mut schedule = Schedule::default();
+
     while let Ok(Some(link)) = files.link().await {
-        let is_current = files.status().await.state == LinkState::Current && !link.is_over();
-        // A link without standing is never done with. It also has none while `publish` is making it, so that may be what was seen last.
-        if let Ok(standing) = standing(&node, &link).await
-            && let is_done = (is_current && standing.is_some())
-            && (seen.replace(standing) != Some(standing) || (!is_done && Instant::now() >= retry_at))
-        {
-            let failure = update_unwatched(&node, &files).await.err();
-            if !std::mem::replace(&mut has_warned, failure.is_some())
-                && let Some(failure) = failure
-            {
+        let look = look_at(&node, &files, &link).await;
+
+        if schedule.next_step(clock_ms(), look) == KeeperStep::Update {
+            let result = update_unwatched(&node, &files).await;
+            let should_warn = schedule.after_update(clock_ms(), result.is_err());
+
+            if should_warn && let Err(failure) = result {
                 let text = format!("the published link {} is out of date: {failure}", link.id);
                 node.enqueue(move |node| node::news::warn(node, text));
             }
-            pause = if is_current { LOOK_INTERVAL } else { (pause * 2).min(RETRY_PAUSE_MAX) };
-            retry_at = Instant::now() + pause;
         }
         sleep_to_beat(LOOK_INTERVAL).await;
     }
+}
+
+async fn look_at(node: &Handle, files: &LinkFiles, link: &Link) -> Look {
+    let is_current = files.status().await.state == LinkState::Current;
+    let album = match standing(node, link).await {
+        Ok(Some((_, ops))) => AlbumState::Shared { ops },
+        Ok(None) => AlbumState::Withdrawn,
+        Err(_) => AlbumState::Unknown,
+    };
+
+    Look { lifetime: link.lifetime(), album, is_current }
 }
 
 async fn update_unwatched(node: &Handle, files: &LinkFiles) -> Result<()> {

@@ -3,7 +3,7 @@
 use std::fs::{self, File, TryLockError};
 
 use node::vaults::Place;
-use publish::{Keys, Ledger};
+use publish::{Keys, Ledger, Lifetime};
 use serde::de::DeserializeOwned;
 
 use super::list_published::LinkStatus;
@@ -47,8 +47,12 @@ impl Link {
         format!("{}{}/{name}", self.address, self.folder)
     }
 
+    pub fn lifetime(&self) -> Lifetime {
+        Lifetime { until: self.until, is_ended: self.is_ended }
+    }
+
     pub fn is_over(&self) -> bool {
-        self.is_ended || self.until.is_some_and(|until| until <= clock_ms())
+        self.lifetime().is_over(clock_ms())
     }
 }
 

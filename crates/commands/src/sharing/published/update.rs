@@ -2,9 +2,8 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Instant;
 
-use publish::{Made, Site, Source, Step};
+use publish::{CHECK_INTERVAL_MS, Ending, Made, Site, Source, Step, Upload, UploadEvent, UploadStep};
 use tokio::task::JoinSet;
 
 use super::keeper::{health_of, job_of};
@@ -20,9 +19,7 @@ use crate::transfers::is_within_reach;
 
 /// How many items are made at once: photos, and beside them films, which would hold the photos up.
 const AT_ONCE: [usize; 2] = [3, 1];
-/// How often a long update shows what it has, and so how long a removal waits for it.
-const SHOW_INTERVAL: Duration = Duration::from_secs(20);
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(CHECK_INTERVAL_MS);
 const LEFT_OUT_NAMED_MAX: usize = 100;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -96,21 +93,62 @@ pub(super) async fn retract(node: &Handle, album: String, id: String) -> Result<
     wait_until_stored(node.with(write).await??).await
 }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Ending {
-    Done,
-    Stopped,
-    LinkIsOver,
-}
-
 struct Job {
     name: String,
     steps: Vec<Step>,
 }
 
 type Queues = [VecDeque<Job>; 2];
-/// Each job's queue, and what it has made.
-type Running = JoinSet<(usize, Result<Vec<(Source, Made)>>)>;
+
+/// The jobs of one upload.
+struct JobPool {
+    maker: Arc<Maker>,
+    queues: Queues,
+    /// How many jobs of each queue are running.
+    busy: [usize; 2],
+    running: JoinSet<FinishedJob>,
+    done: u64,
+}
+
+/// A job's queue, and what it has made.
+type FinishedJob = (usize, Result<Vec<(Source, Made)>>);
+
+impl JobPool {
+    fn new(maker: Maker, queues: Queues) -> Self {
+        JobPool { maker: Arc::new(maker), queues, busy: [0; 2], running: JoinSet::new(), done: 0 }
+    }
+
+    /// Starts as many jobs as there is room for, and adds their steps to `begun`.
+    fn start_jobs(&mut self, begun: &mut BTreeSet<Step>) {
+        for (lane, queue) in self.queues.iter_mut().enumerate() {
+            let room = AT_ONCE[lane] - self.busy[lane];
+
+            for Job { name, steps } in queue.drain(..queue.len().min(room)) {
+                self.busy[lane] += 1;
+                begun.extend(&steps);
+                let maker = self.maker.clone();
+                self.running.spawn(async move { (lane, maker.make(&name, &steps).await) });
+            }
+        }
+    }
+
+    /// What the next job to end has made. Empty if none ends within [`CHECK_INTERVAL`]. The inner failure is the job's own.
+    async fn wait_for_job(&mut self) -> Result<Result<Vec<(Source, Made)>>> {
+        let Ok(Some(joined)) = tokio::time::timeout(CHECK_INTERVAL, self.running.join_next()).await else {
+            return Ok(Ok(Vec::new()));
+        };
+        let (lane, made) =
+            joined.map_err(|error| Failure::new(Code::Internal, error.to_string(), "please report this"))?;
+
+        self.busy[lane] -= 1;
+        self.done += 1;
+        Ok(made)
+    }
+
+    fn jobs_left(&self) -> u64 {
+        (self.running.len() + self.queues[0].len() + self.queues[1].len()) as u64
+    }
+}
 
 struct Update<'a> {
     node: &'a Handle,
@@ -130,12 +168,16 @@ impl Update<'_> {
         }
         self.site.open(page::published(), clock_ms().saturating_sub(self.link.made) / 1000).await?;
         self.keep_status(LinkState::Sending).await?;
-        let ((sender, go_on), mut running) = (tokio::sync::mpsc::channel(1), Running::new());
-        let maker = Arc::new(Maker::new(self.node, space, self.link.keys.clone(), sender));
-        let sent = self.send(&maker, &mut running).await;
+
+        let (sender, go_on) = tokio::sync::mpsc::channel(1);
+        let maker = Maker::new(self.node, space, self.link.keys.clone(), sender);
+        let mut pool = JobPool::new(maker, self.jobs().await?);
+        let sent = self.send(&mut pool).await;
+
         // No piece may arrive after the turn has passed on.
         drop(go_on);
-        while running.join_next().await.is_some() {}
+        while pool.running.join_next().await.is_some() {}
+
         let ending = sent?;
         if ending == Ending::Done {
             self.site.close().await?;
@@ -144,60 +186,65 @@ impl Update<'_> {
         Ok(ending)
     }
 
-    async fn send(&mut self, maker: &Arc<Maker>, running: &mut Running) -> Result<Ending> {
-        let (mut queues, mut busy, mut done) = (self.jobs().await?, [0; 2], 0);
-        let (mut shown_at, mut looked_at, mut failure) = (Instant::now(), Instant::now(), None);
+    /// Takes the steps that [`Upload`] names, until it says that the upload is over.
+    async fn send(&mut self, pool: &mut JobPool) -> Result<Ending> {
+        let mut upload = Upload::new(clock_ms(), self.wanted.ops);
+        let mut step = UploadStep::Work;
+
         loop {
-            for (lane, queue) in queues.iter_mut().enumerate() {
-                for Job { name, steps } in queue.drain(..queue.len().min(AT_ONCE[lane] - busy[lane])) {
-                    busy[lane] += 1;
-                    self.begun.extend(&steps);
-                    let maker = maker.clone();
-                    running.spawn(async move { (lane, maker.make(&name, &steps).await) });
-                }
-            }
-            if let Ok(Some(joined)) = tokio::time::timeout(LOOK_INTERVAL, running.join_next()).await {
-                let (lane, made) = joined
-                    .map_err(|it| Failure::new(Code::Internal, it.to_string(), "please report this"))?;
-                (busy[lane], done) = (busy[lane] - 1, done + 1);
-                match made {
-                    Ok(made) => made.into_iter().for_each(|(source, made)| self.site.note(source, made)),
-                    Err(error) => failure = Some(error),
-                }
-            }
-            let left = (running.len() + queues[0].len() + queues[1].len()) as u64;
-            let is_stopped =
-                report_progress(self.progress_sender, "publishing", done, done + left, "images").is_break();
-            // A file that the server refuses, as for its size, must not keep the others back.
-            let has_failed = failure.as_ref().is_some_and(|it: &Failure| it.code != Code::Usage);
-            let is_due = left == 0 || is_stopped || has_failed || shown_at.elapsed() > SHOW_INTERVAL;
-            if !is_due && looked_at.elapsed() < LOOK_INTERVAL {
-                continue;
-            }
-            looked_at = Instant::now();
-            let Some(link) = self.files.link().await? else { return Ok(Ending::LinkIsOver) };
-            let Some((_, ops)) = standing(self.node, &link).await? else { return Ok(Ending::LinkIsOver) };
-            if !is_due {
-                continue;
-            }
-            if ops != self.wanted.ops && !is_stopped {
-                let Some(wanted) = Wanted::read(self.node, self.link, self.progress_sender).await? else {
-                    return Ok(Ending::LinkIsOver);
-                };
-                self.wanted = wanted;
-                queues = self.jobs().await?;
-            }
-            let is_done = running.is_empty() && queues.iter().all(VecDeque::is_empty);
-            let is_last = is_done || is_stopped || has_failed;
-            if is_last || shown_at.elapsed() > SHOW_INTERVAL {
-                self.site.show(&self.wanted.contents).await?;
-                self.keep_status(LinkState::Sending).await?;
-                shown_at = Instant::now();
-            }
-            if is_last {
-                return failure.map_or(Ok(if is_done { Ending::Done } else { Ending::Stopped }), Err);
-            }
+            let event = match step {
+                UploadStep::Work => self.work(pool).await?,
+                UploadStep::CheckLink => self.check_link().await?,
+                UploadStep::ReadAlbum => self.read_album(pool).await?,
+                UploadStep::Show => self.show().await?,
+                UploadStep::End(result) => return result,
+            };
+            step = upload.next_step(clock_ms(), event);
         }
+    }
+
+    async fn work(&mut self, pool: &mut JobPool) -> Result<UploadEvent> {
+        pool.start_jobs(&mut self.begun);
+
+        let mut failure = None;
+        match pool.wait_for_job().await? {
+            Ok(made) => made.into_iter().for_each(|(source, made)| self.site.note(source, made)),
+            Err(error) => failure = Some(error),
+        }
+
+        let jobs_left = pool.jobs_left();
+        let total = pool.done + jobs_left;
+        let is_stopped =
+            report_progress(self.progress_sender, "publishing", pool.done, total, "images").is_break();
+
+        Ok(UploadEvent::Worked { jobs_left, failure, is_stopped })
+    }
+
+    async fn check_link(&self) -> Result<UploadEvent> {
+        // The link is read anew, because another command may have ended it.
+        let Some(link) = self.files.link().await? else { return Ok(UploadEvent::LinkIsOver) };
+
+        match standing(self.node, &link).await? {
+            Some((_, ops)) => Ok(UploadEvent::LinkStands { ops }),
+            None => Ok(UploadEvent::LinkIsOver),
+        }
+    }
+
+    async fn read_album(&mut self, pool: &mut JobPool) -> Result<UploadEvent> {
+        let Some(wanted) = Wanted::read(self.node, self.link, self.progress_sender).await? else {
+            return Ok(UploadEvent::LinkIsOver);
+        };
+        self.wanted = wanted;
+        pool.queues = self.jobs().await?;
+
+        Ok(UploadEvent::AlbumRead { ops: self.wanted.ops, jobs_left: pool.jobs_left() })
+    }
+
+    async fn show(&mut self) -> Result<UploadEvent> {
+        self.site.show(&self.wanted.contents).await?;
+        self.keep_status(LinkState::Sending).await?;
+
+        Ok(UploadEvent::Shown)
     }
 
     /// What is lacking and can be had now. Items that visitors see already come first, then the newest.
