@@ -50,6 +50,28 @@ fn sync_waits_for_the_bytes_of_others_and_says_how_far_they_are() {
     alice.ok(&["sync"]);
 }
 
+/// A member tells of new files only four times a second. The lines of one script follow each other more quickly than that.
+#[test]
+fn the_copies_that_sync_has_waited_for_are_counted_when_it_ends() {
+    const ROUNDS: u8 = 16;
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob", "carol"]);
+
+    let mut script = String::new();
+    for number in 0..ROUNDS {
+        let name = format!("{number}.bmp");
+        world.image(&name, number);
+        script += &format!("/addImage {name}\n/sync\n/getImages --name {name}\n");
+    }
+    let run = world.home("alice").run(&["--json"], &script);
+    assert_eq!(run.code, 0, "{run:?}");
+
+    let answers = run.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let lists = answers.filter(|answer| answer["in_album"].is_number());
+    let copies: Vec<u64> = lists.map(|list| list["images"][0]["copies"].as_u64().unwrap()).collect();
+    assert_eq!(copies, [3; ROUNDS as usize]);
+}
+
 #[test]
 fn a_command_that_ends_before_anybody_has_its_files_says_so() {
     let world = World::new();

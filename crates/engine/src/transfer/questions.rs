@@ -125,6 +125,24 @@ impl Engine {
         }
     }
 
+    /// Takes in that a linked peer holds these blobs, by its answer to a `have` request that the shell has sent.
+    pub fn note_confirmed(&mut self, now: u64, peer: PublicKey, album: AlbumId, blobs: &[BlobHash]) {
+        let holder = self.transfer.holders.get(&peer);
+        let Some(holder) = holder.filter(|holder| holder.albums.contains(&album)) else { return };
+        let tells_changes = holder.is_swarming;
+
+        self.transfer.receipts.note_album(&peer, album, true);
+        for blob in blobs {
+            // While the answer was on its way, the peer may have told that it has lost the blob. So the engine asks once more.
+            if tells_changes && !self.transfer.receipts.has(&peer, blob) {
+                self.transfer.check_copy(&peer, album, *blob);
+            }
+            self.transfer.add_copy(*blob, peer);
+        }
+
+        self.fetch_due(now);
+    }
+
     /// A member's device does not have the album, or gives this one nothing of it.
     pub(super) fn on_album_refused(&mut self, peer: &PublicKey, album: AlbumId) {
         self.transfer.receipts.note_album(peer, album, false);

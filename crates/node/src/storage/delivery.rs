@@ -17,7 +17,7 @@ use net::Net;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::run::{Handle, Snapshot, started_ms};
+use crate::run::{Handle, Node, Snapshot, started_ms};
 
 /// Shortest pause between two rounds of questions to a device.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
@@ -246,12 +246,17 @@ impl Asker {
             };
             confirmed.extend(told);
             let mut declined = BTreeSet::new();
+            let mut held = Vec::new();
             for blobs in open.chunks(HAVE_MAX) {
                 // A device that refuses has confirmed nothing.
                 let Some((are_held, are_declined)) = self.ask(blobs).await else { break };
                 let those = |flags: Vec<bool>| blobs.iter().zip(flags).filter(|it| it.1).map(|it| *it.0);
-                confirmed.extend(those(are_held));
+                held.extend(those(are_held));
                 declined.extend(those(are_declined));
+            }
+            confirmed.extend(&held);
+            if self.count_as_copies(held).await.is_err() {
+                return;
             }
             let (mut lacking, mut awaited_count, mut lacking_bytes, mut lacking_blobs) =
                 (Vec::new(), 0, 0u64, 0);
@@ -281,6 +286,23 @@ impl Asker {
                 return;
             }
         }
+    }
+
+    /// Gives the engine the device's receipts. The device would tell them by itself, but up to [`engine::limits::TELL_MS`] later, and
+    /// a command that follows the waiting one would then count too few copies.
+    async fn count_as_copies(&self, blobs: Vec<BlobHash>) -> Result<(), Failure> {
+        if blobs.is_empty() {
+            return Ok(());
+        }
+
+        let peer = self.peer;
+        let album = self.album;
+        let note = move |node: &mut Node| {
+            let now = node.now();
+            node.engine.note_confirmed(now, peer, album, &blobs);
+            node.carry_out();
+        };
+        self.node.with(note).await
     }
 
     /// For each blob, whether the device holds it, and whether it does not mean to fetch it.
