@@ -4,8 +4,11 @@
 #
 #   scripts/record_release.sh COMMIT [PROGRAM]
 #
-# PROGRAM is the release's own calotype, with its calotype-lab beside it; without it they are built from COMMIT. What is typed (calls.txt, looks.txt, files/)
-# is copied from the release before, where the new one has none. Needs python3, curl and PostgreSQL.
+# PROGRAM is the release's own calotype; without it, it is built from COMMIT. What is typed (calls.txt, looks.txt, files/) is copied
+# from the release before, where the new one has none. Needs python3.
+#
+# The lab is recorded only with LAB=1, which is for a release that has changed its routes or its tables; otherwise its last
+# recording stands for this release too. That needs curl, PostgreSQL, and the release's calotype-lab beside PROGRAM.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 commit="${1:?which commit?}"
@@ -34,11 +37,18 @@ for test in every_call_ends_as_it_did_and_its_json_has_the_same_keys old_homes_o
   CALOTYPE_RECORD_RELEASE="$commit" CALOTYPE_RECORD_PROGRAM="$program" \
     cargo test --package calotype --test suite -- --exact "released::$test" --nocapture
 done
+du -sh "$releases/$commit"
 
 lab=lab/tests/released
+last_lab="$(git log --diff-filter=A --format= --name-only -- "$lab/*/calls.txt" | head -1 | xargs -r dirname)"
+if [ "${LAB:-}" != 1 ]; then
+  echo "The lab is not recorded. Run this again with LAB=1 if a route or a table has changed in:"
+  echo "  git diff $(basename "$last_lab") $commit -- lab/src crates/jobs/src"
+  exit
+fi
 if [ ! -e "$lab/$commit" ]; then
   mkdir "$lab/$commit"
-  find "$lab/$(basename "$last")" -maxdepth 1 -type f -exec cp {} "$lab/$commit/" \;
+  find "$last_lab" -maxdepth 1 -type f -exec cp {} "$lab/$commit/" \;
 fi
 CALOTYPE_RECORD_RELEASE="$commit" CALOTYPE_RECORD_LAB="$program-lab" cargo test --package calotype-lab --test suite released::
-du -sh "$releases/$commit" "$lab/$commit"
+du -sh "$lab/$commit"

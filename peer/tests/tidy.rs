@@ -105,8 +105,10 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
         }
         // Its tests hold the database as another program does.
         let holds = file.ends_with("node/src/run/disk_failure_tests.rs");
+        // Today's store would migrate a recorded database, which has to stay in the release's format.
+        let is_recording = file.ends_with("peer/tests/released/moving.rs");
         let stores = ["crates/store", "crates/jobs", "central"];
-        if !stores.into_iter().any(inside) && !file.ends_with("tidy.rs") && !holds {
+        if !stores.into_iter().any(inside) && !file.ends_with("tidy.rs") && !holds && !is_recording {
             assert!(!text.contains("rusqlite::"), "{}: SQLite outside the stores", file.display());
         }
     }

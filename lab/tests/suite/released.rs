@@ -1,6 +1,7 @@
 //! What was released keeps working: the routes, and the data in a folder and in PostgreSQL.
 //!
-//! Each folder in `tests/released` is a release, named after its commit. `calls.txt` and `looks.txt` are requests, written by hand.
+//! Each folder in `tests/released` is a release that changed routes or tables, named after its commit. `calls.txt` and
+//! `looks.txt` are requests, written by hand.
 //! `scripts/record_release.sh` has the release's own program answer them, once for each kind of database, and keeps the answers and
 //! the data that `calls.txt` leaves. The tests send the same requests to today's program, by curl. More than was recorded is fine.
 //!

@@ -28,7 +28,7 @@ pub fn revisit(stage: &Stage, link: &str) -> String {
     get(host_and_path(link).0, &format!("{page}api/home"), &header).remove(0)
 }
 
-fn host_and_path(link: &str) -> (&str, &str) {
+pub fn host_and_path(link: &str) -> (&str, &str) {
     let rest = link.strip_prefix("http://").unwrap();
     rest.split_at(rest.find('/').unwrap())
 }

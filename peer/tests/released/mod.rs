@@ -9,19 +9,23 @@
 //! | `flags.txt` | a line for each spelling of each command, with all of its flags |
 //! | `calls.txt` | what people type, from the first account on; written by hand |
 //! | `calls.json` | how each of these lines ended, and the keys that its command answered with |
-//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie |
+//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account |
 //! | `looks.txt` | what people type to look at all of that; written by hand |
 //! | `looks.json` | the answers |
 //! | `files/` | what these lines speak of: generated pictures, a password, a settings file with every key |
 //!
 //! The tests type the same lines into today's program. More than was recorded is always fine; what is missing fails. Where a result
-//! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value.
+//! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value. It is also written by
+//! hand for the `bytes` of a published link, which depend on how well its pictures are compressed.
 
 mod answers;
 mod browser;
 mod libraries;
+mod moving;
+mod phone;
 mod play;
 mod stage;
+mod web_space;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;

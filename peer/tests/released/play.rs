@@ -11,6 +11,10 @@
 //! alice awaits approve-device                  waits until it ends by itself
 //! alice opens {alice.url}                      a browser follows this link, and keeps its cookie
 //! alice revisits {alice.url}                   it asks that server for its page with the cookie alone
+//! fay retries info c.bmp                       as `runs`, again and again until it ends with 0
+//! phone remembers {fay.dav} USER PASSWORD      a phone keeps the account of a connection
+//! phone asks PUT c.bmp                         it sends this request about that file
+//! guest inspects web                           which published links that folder has, and whether they have changed
 //! ```
 //! `NAME=value` words in front set the environment; `'…'` is one word. `{here}` is the folder of all homes.
 
@@ -24,8 +28,9 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::released::answers::Answers;
-use crate::released::browser;
 use crate::released::stage::{Run, Stage, run};
+use crate::released::{browser, phone, web_space};
+use crate::world::wait_for;
 
 /// How long anything may take before the test gives up.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -80,6 +85,18 @@ impl Player<'_> {
                 }
                 outcome(&run, &said)
             }
+            "retries" => {
+                let words = split(&typed);
+                let succeed = || {
+                    let run = run(self.command(home, &words, true), "");
+                    (run.code == 0).then_some(run)
+                };
+                let run = wait_for(line, succeed);
+                outcome(&run, &objects(&run.out))
+            }
+            "remembers" => return phone::remember(self.stage, &typed),
+            "asks" => phone::ask(self.stage, &typed),
+            "inspects" => web_space::inspect(self.stage, &typed),
             "types" => {
                 let run = run(self.command(home, &[], false), &format!("{typed}\n"));
                 let said = objects(&run.out);

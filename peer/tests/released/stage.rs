@@ -6,12 +6,15 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use crate::released::{moving, web_space};
+
 /// Names the released program that is to be recorded, instead of the one of this build.
 const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 7] = ["alice", "bob", "laptop", "central", "exported", "stick", "browser"];
+const KEPT: [&str; 11] =
+    ["alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone"];
 /// The beginning of 2100, in milliseconds since 1970.
 const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
 
@@ -26,14 +29,15 @@ pub struct Run {
 /// One machine.
 pub struct Stage {
     dir: tempfile::TempDir,
+    release: PathBuf,
 }
 
 impl Stage {
     /// A machine with the files that a release's lines speak of.
     pub fn new(release: &Path) -> Stage {
         let dir = tempfile::tempdir().unwrap();
-        let stage = Stage { dir };
-        stage.unpack(&release.join("files"));
+        let stage = Stage { dir, release: release.to_owned() };
+        copy(&release.join("files"), stage.dir.path());
         for folder in ["run", "tmp", "bin"] {
             fs::create_dir(stage.path(folder)).unwrap();
         }
@@ -49,12 +53,18 @@ impl Stage {
         self.dir.path().join(name)
     }
 
-    /// Lays out what is in a folder, closed to others as it was.
-    pub fn unpack(&self, folder: &Path) {
-        copy(folder, self.dir.path());
+    /// Where the release's recording has the file of this name.
+    pub fn recorded(&self, name: &str) -> PathBuf {
+        self.release.join("homes").join(name)
     }
 
-    /// Keeps the homes, the central's data and the exported images of this machine.
+    /// Lays out the recorded homes, closed to others as they were.
+    pub fn unpack(&self, homes: &Path) {
+        copy(homes, self.dir.path());
+        moving::move_in(self.dir.path());
+    }
+
+    /// Keeps the homes, the central's data and the other folders in [`KEPT`].
     pub fn keep(&self, homes: &Path) {
         let _ = fs::remove_dir_all(homes);
         for name in KEPT.into_iter().filter(|name| self.path(name).exists()) {
@@ -63,6 +73,8 @@ impl Stage {
         // As after a crash: this home's albums are read from their ops.
         fs::remove_dir_all(homes.join("laptop/checkpoints")).unwrap();
         prolong_links(&homes.join("alice/gallery/record.json"));
+        moving::move_out(homes, self.dir.path());
+        web_space::leave_out_page(&homes.join("web"));
     }
 
     /// The program, for the home of that name.
@@ -80,6 +92,7 @@ impl Stage {
             .env("CALOTYPE_HOME", self.path(home))
             .env("CALOTYPE_CENTRAL_DIR", self.path("central"))
             .env("CALOTYPE_DEVICE_NAME", home)
+            .env("CALOTYPE_NO_DESKTOP", "1")
             // What stands for the local network: nobody else hears of a test.
             .env("CALOTYPE_TEST_LAN", "127.0.0.1")
             .current_dir(self.dir.path())

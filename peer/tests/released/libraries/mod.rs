@@ -5,10 +5,14 @@
 mod albums;
 mod centrals;
 mod engines;
+mod formats;
 mod homes;
 mod links;
+mod models;
 mod parts;
 mod pictures;
+mod shares;
+mod vaults;
 
 use crdt::Author;
 use crdt::id::{BlobHash, Incarnation};

@@ -1,0 +1,114 @@
+//! Lets the home `fay` work in another folder than the one in which it was recorded.
+//!
+//! That home has a vault, a published link and a phone. It stores the folders of the first two as whole paths, and for the phone a
+//! port and the inode of its ledger. None of these holds on the computer that runs the test. Only these values are replaced, and not
+//! by today's libraries: everything around them stays as the release wrote it.
+
+use std::fs;
+use std::net::TcpListener;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use rand::Rng as _;
+use rusqlite::{Connection, params};
+use serde_json::{Value, json};
+
+use crate::released::{phone, read};
+
+const HOME: &str = "fay";
+/// Stands in a recording for the folder of all homes.
+const HERE: &str = "{here}";
+
+/// Takes the path of `machine` out of the homes that were copied from there.
+pub fn move_out(homes: &Path, machine: &Path) {
+    let home = homes.join(HOME);
+    if home.exists() {
+        replace_in_places(&home, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
+    }
+}
+
+/// Makes recorded homes at home in the folder to which they were copied.
+pub fn move_in(machine: &Path) {
+    let home = machine.join(HOME);
+    if !home.exists() {
+        return;
+    }
+
+    replace_in_places(&home, HERE, machine.canonicalize().unwrap().to_str().unwrap());
+    choose_free_port(&home.join("gallery/record.json"), &machine.join(phone::ACCOUNT));
+    for connection in entries(&home.join("gallery/connections")) {
+        adopt_ledger(&connection.join("ledger"));
+    }
+}
+
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect()
+}
+
+/// Replaces a text where a home names the places of its published links and its vaults.
+fn replace_in_places(home: &Path, old: &str, new: &str) {
+    for file in entries(&home.join("gallery")) {
+        if file.extension().is_some_and(|extension| extension == "link") {
+            fs::write(&file, read(&file).replace(old, new)).unwrap();
+        }
+    }
+
+    let database = Connection::open(home.join("calotype.db")).unwrap();
+    // Otherwise the old text stays in the file's free space.
+    database.pragma_update(None, "secure_delete", true).unwrap();
+
+    let mut select = database.prepare("SELECT space, key, value FROM kv").unwrap();
+    let rows = select.query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?))).unwrap();
+    let rows: Vec<(String, Vec<u8>, Vec<u8>)> = rows.map(Result::unwrap).collect();
+
+    for (space, key, value) in rows {
+        let Ok(text) = String::from_utf8(value) else { continue };
+        if !text.contains(old) {
+            continue;
+        }
+
+        let value = text.replace(old, new).into_bytes();
+        let update = "UPDATE kv SET value = ?3, chk = ?4 WHERE space = ?1 AND key = ?2";
+        database.execute(update, params![space, key, value, row_checksum(&space, &key, &value)]).unwrap();
+    }
+}
+
+/// The checksum that the release gives a row of the table `kv`.
+fn row_checksum(space: &str, key: &[u8], value: &[u8]) -> Vec<u8> {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(&(space.len() as u64).to_le_bytes());
+    hasher.update(&(key.len() as u64).to_le_bytes());
+    hasher.update(space.as_bytes()).update(key).update(value);
+    hasher.finalize().as_bytes()[..16].to_vec()
+}
+
+/// Gives the home and the phone the same new port, because the recorded one may be taken here.
+fn choose_free_port(record_file: &Path, account_file: &Path) {
+    // As the program does, look below the ports that the system gives to outgoing connections.
+    let mut candidates = (0..100).map(|_| rand::thread_rng().gen_range(20_000..32_000_u16));
+    let port = candidates.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap();
+
+    let mut record: Value = serde_json::from_str(&read(record_file)).unwrap();
+    let old_address = format!("127.0.0.1:{}", record["ports"]["connections_here"]);
+    let new_address = format!("127.0.0.1:{port}");
+    record["ports"]["connections_here"] = port.into();
+
+    fs::write(record_file, record.to_string().replace(&old_address, &new_address)).unwrap();
+    fs::write(account_file, read(account_file).replace(&old_address, &new_address)).unwrap();
+}
+
+/// A ledger's first line names the inode and the time of birth of its file, and a copy counts as lost. This one is to count as the
+/// original, as it does after an update of the program.
+fn adopt_ledger(file: &Path) {
+    let text = read(file);
+    let (first_line, changes) = text.split_once('\n').unwrap();
+    let (_checksum, head) = first_line.split_once(' ').unwrap();
+
+    let metadata = file.metadata().unwrap();
+    let mut head: Value = serde_json::from_str(head).unwrap();
+    head[0] = json!([metadata.ino(), metadata.created().ok()]);
+
+    let head = head.to_string();
+    let checksum = crc32fast::hash(head.as_bytes());
+    fs::write(file, format!("{checksum:08x} {head}\n{changes}")).unwrap();
+}
