@@ -62,25 +62,44 @@ impl CipherSuite for Suite {
     type Ksf = Argon2Stretching;
 }
 
-/// The memory for Argon2id in KiB. Tests make hundreds of accounts, so in a debug build, and in no other,
-/// `CALOTYPE_TEST_CHEAP_PASSWORDS` asks for the least. Such an account opens only with that variable.
+/// The password of the accounts that tests make. Since it stands here, no cost of hashing could protect it.
+const PASSWORD_OF_TESTS: &str = "a password of tests";
+
+/// The memory for Argon2id in KiB.
+///
+/// Tests make hundreds of accounts, so in a debug build `CALOTYPE_TEST_CHEAP_PASSWORDS` asks for the least. `cargo run` is a debug
+/// build too, and people make real accounts with it. So the variable has no effect on any password but that of the tests.
 #[doc(hidden)]
-pub fn argon2_kib(usual: u32) -> u32 {
-    let is_cheap = cfg!(debug_assertions) && std::env::var_os("CALOTYPE_TEST_CHEAP_PASSWORDS").is_some();
-    if is_cheap { Params::MIN_M_COST } else { usual }
+pub fn argon2_kib(usual: u32, password: &str) -> u32 {
+    let is_asked_for = cfg!(debug_assertions) && std::env::var_os("CALOTYPE_TEST_CHEAP_PASSWORDS").is_some();
+
+    if is_asked_for && password == PASSWORD_OF_TESTS { Params::MIN_M_COST } else { usual }
 }
 
 /// Makes each guess at a password costly, by Argon2id with our parameters. Those of `argon2::Argon2::default()` may
 /// change with that crate.
-#[derive(Default)]
-struct Argon2Stretching;
+struct Argon2Stretching {
+    memory_kib: u32,
+}
+
+impl Argon2Stretching {
+    fn for_password(password: &str) -> Self {
+        Self { memory_kib: argon2_kib(ARGON2_KIB, password) }
+    }
+}
+
+impl Default for Argon2Stretching {
+    fn default() -> Self {
+        Self { memory_kib: ARGON2_KIB }
+    }
+}
 
 impl opaque_ke::ksf::Ksf for Argon2Stretching {
     fn hash<L: ArrayLength<u8>>(
         &self,
         input: GenericArray<u8, L>,
     ) -> Result<GenericArray<u8, L>, InternalError> {
-        let params = Params::new(argon2_kib(ARGON2_KIB), ARGON2_PASSES, ARGON2_LANES, Some(L::USIZE))
+        let params = Params::new(self.memory_kib, ARGON2_PASSES, ARGON2_LANES, Some(L::USIZE))
             .map_err(|_| InternalError::KsfError)?;
         let mut output = GenericArray::default();
         // The input is already keyed by the account's OPRF key, so RFC 9807 allows a constant salt.
@@ -121,7 +140,8 @@ impl Registering {
     /// Returns the `upload` for `register-finish`. This runs Argon2, so do not call it on an async thread.
     pub fn finish(self, response: &[u8]) -> Result<Vec<u8>, PasswordError> {
         let response = RegistrationResponse::deserialize(response)?;
-        let params = ClientRegistrationFinishParameters::new(identifiers(&self.name), None);
+        let stretching = Argon2Stretching::for_password(&self.password);
+        let params = ClientRegistrationFinishParameters::new(identifiers(&self.name), Some(&stretching));
         let finish = self.state.finish(&mut OsRng, self.password.as_bytes(), response, params)?;
         Ok(finish.message.serialize().to_vec())
     }
@@ -150,7 +170,9 @@ impl LoggingIn {
     pub fn finish(self, response: &[u8]) -> Result<(Vec<u8>, ExportKey), PasswordError> {
         let response = CredentialResponse::deserialize(response)?;
         let context = context(&self.nonce);
-        let params = ClientLoginFinishParameters::new(Some(&context), identifiers(&self.name), None);
+        let stretching = Argon2Stretching::for_password(&self.password);
+        let params =
+            ClientLoginFinishParameters::new(Some(&context), identifiers(&self.name), Some(&stretching));
         let finish = self.state.finish(&mut OsRng, self.password.as_bytes(), response, params);
         let finish = finish.map_err(|_| PasswordError::Wrong)?;
         Ok((finish.message.serialize().to_vec(), Zeroizing::new(finish.export_key.to_vec())))

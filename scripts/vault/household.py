@@ -94,7 +94,7 @@ class Household:
         self.folder = folder
         (folder / ".config/calotype").mkdir(parents=True)
         (folder / ".config/calotype/config.toml").write_text('purge_delay = "0s"\nlan = false\nmdns = false\ninternet = false\n')
-        (folder / "password").write_text("correct horse battery staple\n")
+        (folder / "password").write_text("a password of tests\n")
 
         bucket = MockBucket(folder / "bucket", stack)
         self.places = [Place("stick", other_disk / "stick"), Place("disk", other_disk / "disk"), Place("cloud", bucket.data, bucket)]

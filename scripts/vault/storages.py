@@ -64,7 +64,7 @@ class Machine:
         self.folder.mkdir(mode=0o700)
         (self.folder / ".config/calotype").mkdir(parents=True)
         (self.folder / ".config/calotype/config.toml").write_text('purge_delay = "0s"\nlan = false\nmdns = false\ninternet = false\n')
-        (self.folder / "password").write_text("correct horse battery staple\n")
+        (self.folder / "password").write_text("a password of tests\n")
         self.command: Words = [program, "--home", "home", "--device-name", name, "--no-input"]
         # For the environment of its single commands.
         self.variables: dict[str, str] = {}

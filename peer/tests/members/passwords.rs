@@ -101,3 +101,27 @@ fn the_prompt_asks_for_the_old_password_and_twice_for_the_new_one() {
     assert!(!alice.screen.has("sesam"));
     assert_eq!(opens(&world.home("alice"), "new"), (true, true));
 }
+
+/// `cargo run` builds the program that the tests use, so a real account can be made while their variable is set.
+#[test]
+fn the_switch_for_cheap_passwords_affects_only_the_password_of_the_tests() {
+    let opens_without_switch = |password: &str| {
+        let world = World::new();
+        let home = world.home("alice");
+        std::fs::write(world.path("pw"), password).unwrap();
+        home.ok(&["register", "alice", "--password-file", "pw"]);
+
+        // The first asks the central, the second opens the key in the home. Each has a hash of its own.
+        [&["login", "alice"][..], &["recovery-words"]].map(|words| {
+            let mut command = home.command(words);
+            command.args(["--password-file", "pw"]).env_remove("CALOTYPE_TEST_CHEAP_PASSWORDS");
+            command.output().unwrap().status.success()
+        })
+    };
+
+    assert_eq!(opens_without_switch("my real password"), [true, true]);
+
+    // A release build ignores the switch altogether.
+    let is_release = !cfg!(debug_assertions);
+    assert_eq!(opens_without_switch("a password of tests"), [is_release, is_release]);
+}

@@ -319,7 +319,8 @@ pub mod escrow {
 /// Makes a key from a password.
 fn derive_key(password: &str, salt: &[u8]) -> Result<Zeroizing<[u8; 32]>, Failure> {
     let mut key = Zeroizing::new([0; 32]);
-    argon2::Params::new(central::password::argon2_kib(ARGON2_KIB), ARGON2_PASSES, ARGON2_LANES, Some(32))
+    let memory_kib = central::password::argon2_kib(ARGON2_KIB, password);
+    argon2::Params::new(memory_kib, ARGON2_PASSES, ARGON2_LANES, Some(32))
         .map(|params| argon2::Argon2::new(argon2::Algorithm::Argon2id, argon2::Version::V0x13, params))
         .and_then(|argon| argon.hash_password_into(password.as_bytes(), salt, &mut *key))
         .map_err(|error| Failure::new(Code::Internal, format!("cannot derive a key: {error}"), ""))?;

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 
 import { inWorld, once, until } from "./world.js";
 
-export const PASSWORD = "correct horse battery staple";
+export const PASSWORD = "a password of tests";
 export const PROGRAM = resolve(process.env.CALOTYPE ?? fileURLToPath(new URL("../../../../target/debug/calotype", import.meta.url)));
 
 /** @returns {NodeJS.ProcessEnv} one in which the program finds nothing of the user's own */
