@@ -29,6 +29,7 @@ pub mod raw;
 pub mod recipe;
 pub mod request;
 pub mod rows;
+pub mod signature;
 pub mod stage;
 mod talk;
 pub mod vault;
@@ -98,6 +99,7 @@ targets! {
     recipe 20_000 4,
     filters 1_500 24,
     words 8_000 16,
+    signature 1_000 8,
 }
 
 /// Makes a [`Seed`] with this name.
