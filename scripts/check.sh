@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The gate: what must hold before anything lands. CI calls it; so do you. One profile, dev.
+# The gate: what must hold before anything lands. CI calls it; so do you.
 #
 #   scripts/check.sh               everything
 #   scripts/check.sh PART…         some of it: lints, tests, browser, networks
@@ -40,8 +40,22 @@ print_times() {
     sort -rn | awk 'NR <= 10 { printf "%6d s  %s %s\n", $1, $2, $3 }'
 }
 
-# Always the whole workspace: a selection of packages has other features, and would build the dependencies anew.
-CLIPPY="cargo clippy --workspace --all-targets --locked -- -D warnings"
+# The lints have a build folder of their own, so that they can run beside a build without waiting for its lock.
+LINT_DIR="${CARGO_TARGET_DIR:-target}/lints"
+CLIPPY="cargo clippy --workspace --all-targets --locked --target-dir $LINT_DIR -- -D warnings"
+
+# The packages that plain `cargo test` tests (`default-members` in Cargo.toml).
+EVERYDAY=(calotype crdt proptests)
+
+# The crates that `cargo run` builds without assertions and overflow checks. This file turns both on for their tests, and for
+# `hostile`, which feeds them damaged files.
+CHECKS_ON=.config/checked.toml
+mapfile -t CHECKED < <(sed -n 's/ = {.*//p' "$CHECKS_ON")
+CHECKED+=(hostile)
+
+# Cargo's arguments for each of the two groups that `cargo test` leaves out. `features` keeps the dependencies from being built anew.
+CHECKED_PACKAGES=(--config "$CHECKS_ON" --package=features "${CHECKED[@]/#/--package=}")
+OTHER_PACKAGES=(--workspace "${EVERYDAY[@]/#/--exclude=}" "${CHECKED[@]/#/--exclude=}")
 
 check_texts() {
   step "format, scripts, dependencies"
@@ -78,13 +92,13 @@ quick() {
   step "lints"
   $CLIPPY
   step "tests of what differs from $base"
-  cargo nextest run --workspace --locked -E "$(tests_of_changes "$base" | paste -sd '|')"
+  cargo nextest run --workspace --locked --run-ignored all -E "$(tests_of_changes "$base" | paste -sd '|')"
 }
 
 # Tests and scripts mostly wait. Meanwhile clippy and rustdoc get the processor time that is left, in a process group of their own.
 start_lints() {
   set -m
-  RUSTDOCFLAGS="-D warnings" nice -n 19 bash -c "$CLIPPY && cargo doc --workspace --no-deps --locked" >"$work/lints.log" 2>&1 &
+  RUSTDOCFLAGS="-D warnings" nice -n 19 bash -c "$CLIPPY && cargo doc --workspace --no-deps --locked --target-dir $LINT_DIR" >"$work/lints.log" 2>&1 &
   background=$!
   set +m
 }
@@ -94,31 +108,49 @@ await_lints() {
   wait "$background" || { cat "$work/lints.log"; exit 1; }
 }
 
-# With the tests for every part, since without them the dependencies have other features and are built anew.
-build() {
-  step "build"
-  cargo build --workspace --locked --tests --example dht_nodes
+# What the scripts start.
+build_programs() {
+  step "build the programs"
+  cargo build --workspace --locked --bins --example dht_nodes
 }
 
-# All of the tests that needs the build folder, which clippy holds afterwards.
-prepare_tests() {
-  if cargo nextest --version >/dev/null 2>&1; then
-    cargo nextest list --workspace --locked --tests --list-type binaries-only --message-format json >"$work/programs.json"
+# run_tests ordinary|slow ARGUMENT…: the tests of the packages that cargo's arguments select. Slow tests are marked `#[ignore]`.
+run_tests() {
+  local of_nextest=default of_cargo=()
+  if [ "$1" = slow ]; then
+    of_nextest=only
+    of_cargo=(--ignored)
   fi
-  step "examples in the documentation"
-  cargo test --workspace --locked --doc --quiet
+
+  if cargo nextest --version >/dev/null 2>&1; then
+    # It overlaps the test programs.
+    cargo nextest run --locked --tests --run-ignored "$of_nextest" "${@:2}"
+    [ ! -e "$TEST_REPORT" ] || cat "$TEST_REPORT" >>"$work/tests.xml"
+  else
+    cargo test --locked --tests "${@:2}" -- "${of_cargo[@]}"
+  fi
 }
 
 check_tests() {
-  step "tests"
-  if [ -e "$work/programs.json" ]; then
-    # It overlaps the test programs.
-    cargo nextest run --binaries-metadata "$work/programs.json"
-    [ ! -e "$TEST_REPORT" ] || cp "$TEST_REPORT" "$work/tests.xml"
-  else
-    cargo test --workspace --locked --tests -- --test-threads 4
-  fi
+  # Most tests wait for processes that they started, so more of them run at once than a small machine has processors.
+  export RUST_TEST_THREADS=4
 
+  step "cargo test"
+  cargo test
+
+  step "the slow tests that it leaves out"
+  run_tests slow
+
+  step "pixels and ciphers, with assertions and overflow checks"
+  run_tests ordinary "${CHECKED_PACKAGES[@]}"
+  cargo test --locked --doc --quiet "${CHECKED_PACKAGES[@]}"
+
+  step "the other crates"
+  run_tests ordinary "${OTHER_PACKAGES[@]}"
+  cargo test --locked --doc --quiet "${OTHER_PACKAGES[@]}"
+}
+
+check_demos() {
   step "packages, demos"
   # The system's Python has the libraries that .ci/run installs.
   local python
@@ -164,10 +196,10 @@ wants() { [[ " $parts " == *" $1 "* ]]; }
 check_parts() {
   export CARGO_INCREMENTAL=0
   if wants lints; then check_texts; fi
-  if wants tests || wants browser || wants networks; then build; fi
-  if wants tests; then prepare_tests; fi
   if wants lints; then start_lints; fi
   if wants tests; then check_tests; fi
+  if wants tests || wants browser || wants networks; then build_programs; fi
+  if wants tests; then check_demos; fi
   if wants browser; then check_browser; fi
   if wants networks; then check_networks; fi
   if wants lints; then await_lints; fi

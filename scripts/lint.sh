@@ -5,7 +5,7 @@
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
 #   scripts/lint.sh javascript     ESLint, the pages' texts and catalogs, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
 #   scripts/lint.sh workflows      actionlint
-#   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs
+#   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs and in the tests
 #
 # The files in scripts/lint/unlinted.txt are older than these checks and stay out of them.
 set -euo pipefail
@@ -51,6 +51,12 @@ case "${1:-}" in
     of_both="$(features calotype && features calotype-lab)"
     unequal="$(sort -u <<<"$of_both" | awk '{ k = $1 " " $2 } k in seen { print seen[k]; print } { seen[k] = $0 }')"
     [ -z "$unequal" ] || { printf 'these would be built twice; add their features to crates/features:\n%s\n' "$unequal"; exit 1; }
+
+    # If tests turned on a further feature, `cargo test` would build that crate again after `cargo run`, and all above it.
+    units() { cargo tree --locked --prefix none -f '{p} {f}' "$@" | sed 's/ (\*)$//' | sort -u; }
+    changed="$(comm -23 <(units -p calotype -e normal,build) <(units --workspace -e normal,build,dev))"
+    [ -z "$changed" ] || { printf 'tests give these other features; add those to crates/features:\n%s\n' "$changed"; exit 1; }
+
     needs cargo-deny
     cargo deny --workspace --locked --log-level error check licenses sources
     ;;

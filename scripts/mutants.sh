@@ -16,13 +16,11 @@ WORK="$(cd "${MUTANTS_TARGET_DIR:-target/mutants}" && pwd)"
 TREE="$WORK/tree"
 export CARGO_TARGET_DIR="$WORK" CARGO_INCREMENTAL=1 CARGO_TERM_COLOR=never
 # Much is built and little is run. In many codegen units, a mutant is compiled with little else.
-QUICK=(--config=profile.dev.opt-level=0 --config=profile.dev.codegen-units=64 --locked)
+QUICK=(--config=.config/checked.toml --config=profile.dev.codegen-units=64 --locked)
 # Every package gets the features of the whole workspace, or each would build the dependencies anew. That flag is unstable:
 # https://doc.rust-lang.org/cargo/reference/unstable.html#feature-unification
 export RUSTC_BOOTSTRAP=1 CARGO_UNSTABLE_FEATURE_UNIFICATION=true CARGO_RESOLVER_FEATURE_UNIFICATION=workspace
-for pure in crdt engine filters; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
-# Without this a login takes seconds, and the limit on guesses runs out while it is tested.
-QUICK+=(--config=profile.dev.package.argon2.opt-level=3)
+for pure in codec crdt engine filters vault; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
 
 # Brings the copy up to the tree: tracked files as they are now. Others keep their times, so that cargo keeps their builds.
 copy_tree() {
@@ -41,7 +39,7 @@ copy_tree() {
 # Not in the crates that only test others. Without the exhaustive histories of crdt, which take longer than all its tests.
 generated() {
   cargo mutants --dir "$TREE" --in-place --output "$WORK" --timeout 300 --build-timeout 1800 \
-    --workspace --exclude 'proptests/**' "${QUICK[@]/#/--cargo-arg=}" "$@" -- -- --skip exhaustive::
+    --workspace --exclude 'proptests/**' "${QUICK[@]/#/--cargo-arg=}" "$@" -- -- --include-ignored --skip exhaustive::
 }
 
 usage() {

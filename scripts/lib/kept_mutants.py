@@ -63,7 +63,7 @@ def outcome(tree, where, test):
     path = re.search(rf"^(\S+::)?{test}(?=: test$)", output, re.MULTILINE)
     if not path:
         return "is no test", output
-    output, code = run(tree, TEST_SECONDS_MAX, *where, "--", "--exact", path[0])
+    output, code = run(tree, TEST_SECONDS_MAX, *where, "--", "--include-ignored", "--exact", path[0])
     if code is None:
         return f"no end in {TEST_SECONDS_MAX} s", output
     return "passes" if code == 0 else "fails", output

@@ -33,7 +33,7 @@ fn tour() -> Vec<Vec<Step>> {
 }
 
 fn step(line: &str) -> Step {
-    if let Some(words) = line.strip_prefix("$ cargo run --release") {
+    if let Some(words) = line.strip_prefix("$ cargo run") {
         return Step::Starts(words.strip_prefix(" -- ").unwrap_or(words).to_owned());
     }
     match line.split_once(" > ") {
