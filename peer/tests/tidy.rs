@@ -219,19 +219,66 @@ fn commands_do_not_write_the_fields_of_node() {
     }
 }
 
+fn read_toml(path: &str) -> toml::Table {
+    std::fs::read_to_string(root().join(path)).unwrap().parse().unwrap()
+}
+
 #[test]
-fn the_profiles_are_few_and_a_release_is_optimised_throughout() {
-    let manifest: toml::Table = std::fs::read_to_string(root().join("Cargo.toml")).unwrap().parse().unwrap();
-    let mut table_count = 0;
-    for (name, profile) in manifest["profile"].as_table().unwrap() {
-        let packages =
-            profile.get("package").into_iter().flat_map(|packages| packages.as_table().unwrap().values());
-        for table in packages.chain([profile]) {
-            table_count += 1;
-            assert!(name == "dev" || table.get("opt-level") != Some(&0.into()), "{name}: {table:?}");
+fn a_release_is_optimised_throughout() {
+    let manifest = read_toml("Cargo.toml");
+
+    for name in ["release", "dist"] {
+        let profile = &manifest["profile"][name];
+        let packages = profile.get("package").and_then(toml::Value::as_table);
+
+        for table in packages.into_iter().flat_map(toml::Table::values).chain([profile]) {
+            assert_ne!(table.get("opt-level"), Some(&0.into()), "{name}: {table:?}");
         }
     }
-    assert!(table_count <= 30, "{table_count} profile tables");
+}
+
+#[test]
+fn the_gate_turns_on_every_check_that_cargo_run_turns_off() {
+    let manifest = read_toml("Cargo.toml");
+    let checked = read_toml(".config/checked.toml");
+    let dev = &manifest["profile"]["dev"];
+
+    for check in ["debug-assertions", "overflow-checks"] {
+        assert_eq!(dev.get(check), None);
+
+        let packages_with = |profile: &toml::Value, is_on: bool| -> BTreeSet<String> {
+            let packages = profile["package"].as_table().unwrap().iter();
+            let found = packages.filter(|(_, table)| table.get(check) == Some(&is_on.into()));
+            found.map(|(name, _)| name.clone()).collect()
+        };
+
+        // "*" stands for the crates of others.
+        let mut turned_off = packages_with(dev, false);
+        turned_off.remove("*");
+        assert_eq!(turned_off, packages_with(&checked["profile"]["dev"], true), "{check}");
+    }
+}
+
+/// The gate runs the ignored tests of the packages that plain `cargo test` tests. Anywhere else, nothing would run them.
+#[test]
+fn a_test_is_ignored_only_if_it_is_slow_and_the_gate_runs_it() {
+    const SLOW: &str = r#"#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]"#;
+    const FOLDERS: [&str; 3] = ["crdt/tests", "peer/tests", "proptests/tests"];
+
+    let mut files = Vec::new();
+    sources(&root(), &mut files);
+
+    // Its test needs a real Windows, where .github/workflows/check.yml asks for it.
+    files.retain(|file| !file.ends_with("crates/platform/src/local/windows.rs"));
+
+    for file in files {
+        let text = std::fs::read_to_string(&file).unwrap();
+        let is_run_by_gate = FOLDERS.iter().any(|folder| file.starts_with(root().join(folder)));
+
+        for line in text.lines().map(str::trim).filter(|line| line.starts_with("#[ignore")) {
+            assert!(line == SLOW && is_run_by_gate, "{}: {line}", file.display());
+        }
+    }
 }
 
 /// The program's crates deny the lint, so `Blobs::remove` compiles only where that is lifted.

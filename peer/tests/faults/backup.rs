@@ -215,6 +215,7 @@ fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: S
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_backup_or_a_restore_that_is_cut_short_harms_nothing_and_can_be_run_again() {
     let world = World::new();
     let alice = alone(&world);

@@ -16,6 +16,7 @@ const PHOTOS: usize = 1040;
 const TAGS: [&str; 2] = ["beach", "forest"];
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn searches_follow_edits_restarts_and_damage_to_the_index() {
     if !are_installed(&["exiftool"]) {
         return;

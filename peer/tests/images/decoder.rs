@@ -113,6 +113,7 @@ fn gone(pid: Pid) -> bool {
 
 /// What a decoder gives is what decoding here gives: all channels and depths, turned, in several pieces, with metadata.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 async fn the_same_comes_out_as_in_one_process() {
     let decoder = decoder(Limits::default());
     let mut files = Vec::new();

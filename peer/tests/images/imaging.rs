@@ -273,6 +273,7 @@ fn the_place_is_taken_out() {
 
 /// Painted in a style: the same pixels by any number of threads and in any bands, and another member's check holds.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn painted_in_a_style() {
     let world = World::new();
     let home = album(&world);

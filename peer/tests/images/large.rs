@@ -19,6 +19,7 @@ fn count(home: &Home<'_>, flags: &[&str]) -> usize {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
@@ -42,6 +43,7 @@ fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
 
 /// In an album of this size purges are planned beside the loop, and their files are deleted in several turns.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_purge_of_thousands_deletes_its_photo_and_spares_the_other() {
     let world = World::new();
     let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
@@ -61,6 +63,7 @@ fn a_purge_of_thousands_deletes_its_photo_and_spares_the_other() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
     let world = World::new();
     let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
@@ -74,6 +77,7 @@ fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
 
 /// `--min-rating 0` selects all of these images, by the way that looks at each in full.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn quick_lists_equal_those_made_of_all_images_whatever_became_of_the_checkpoint() {
     for seed in 0..number("LISTS_SEEDS", 1) {
         let (world, mut rng) = (World::new(), StdRng::seed_from_u64(seed));

@@ -162,6 +162,7 @@ impl Drop for Watch {
 /// step. Alice asks nothing: her node makes both again in its spare time, tells her once who lied and how, shows it in
 /// the list and counts it. Asked, it says the same, and it still knows after a restart, without looking again.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_lie_is_found_without_being_looked_for() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
@@ -215,6 +216,7 @@ fn a_lie_is_found_without_being_looked_for() {
 /// that come out are not those that he names: they are not taken for them. Carol does not want others' versions checked,
 /// so those whose bytes are here stay as they are.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_version_that_nobody_holds_is_made_again() {
     let world = World::new();
     std::fs::create_dir_all(world.path(".config/calotype")).unwrap();

@@ -457,6 +457,7 @@ fn many_albums_cost_the_central_no_more_than_few() {
 /// A change of the password ends before the central has the new one, or after: the home is then as a crash there leaves it.
 /// The password that logs in opens the root key too, also after several such tries, and the last puts it into escrow again.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_password_change_that_is_cut_off_locks_nobody_out() {
     let world = World::new();
     let liar = Liar::start(&world);

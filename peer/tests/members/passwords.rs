@@ -24,6 +24,7 @@ fn write_words(world: &World, home: &Home<'_>, file: &str) {
 
 /// With the built-in central. Alice has a desk and a laptop, and has turned escrow on.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_new_password_replaces_the_old_one() {
     let world = World::with_real_passwords();
     std::fs::write(world.path("new"), "\u{feff}cafe\u{301}\r\n").unwrap();

@@ -109,6 +109,7 @@ fn live_edits_travel_by_gossip_alone() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_transfer_goes_on_where_it_was_killed() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);

@@ -36,6 +36,7 @@ fn assert_ends(world: &World, home: &Home<'_>) {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn members_see_a_link_fill_it_and_end_it() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
@@ -62,6 +63,7 @@ fn members_see_a_link_fill_it_and_end_it() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_outlasts_an_absent_or_damaged_web_space_but_not_its_time() {
     let world = World::new();
     let alice = begin(&world);
@@ -95,6 +97,7 @@ fn a_link_outlasts_an_absent_or_damaged_web_space_but_not_its_time() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
     let world = World::new();
     let (alice, mut random) = (begin(&world), StdRng::seed_from_u64(crate::world::number("SEED", 1)));

@@ -23,6 +23,7 @@ fn users(list: &Value, is_chosen: impl Fn(&Value) -> bool) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_large_album_works_with_few_links() {
     const MEMBERS: usize = 16;
     let world = World::new();
@@ -66,6 +67,7 @@ fn a_large_album_works_with_few_links() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);
@@ -105,6 +107,7 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn rates_are_limited_and_what_is_opened_comes_first() {
     const IMAGES: u64 = 8;
     for (limited, setting) in

@@ -83,6 +83,7 @@ fn settle(release: &Path, name: &str, answers: &Answers) {
 
 /// Every spelling, flag and named value is understood. `--help` stands last in each line, so nothing is done.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn every_command_takes_the_words_it_took() {
     for release in releases() {
         let stage = Stage::new(&release);
@@ -111,6 +112,7 @@ fn every_command_takes_the_words_it_took() {
 
 /// Every command is called as it was, from the first account on, in new homes.
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn every_call_ends_as_it_did_and_its_json_has_the_same_keys() {
     for release in releases() {
         let stage = Stage::new(&release);

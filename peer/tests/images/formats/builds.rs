@@ -19,6 +19,7 @@ fn probe(world: &World, name: &str) -> (String, u64, u64) {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_filtered_film_has_the_frames_of_its_source() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;
@@ -43,6 +44,7 @@ fn a_filtered_film_has_the_frames_of_its_source() {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn without_libx264_another_encoder_is_taken_or_the_lack_is_named() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;

@@ -55,6 +55,7 @@ fn assert_file_has_colours(world: &World, name: &str) {
 }
 
 #[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn hdr_has_its_colours_in_previews_versions_and_apply() {
     if !are_installed(&["ffmpeg"]) {
         return;
