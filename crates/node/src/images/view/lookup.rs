@@ -16,7 +16,7 @@ use crate::run::Snapshot;
 const ID_DIGITS_MIN: usize = 6;
 
 impl Snapshot {
-    /// Like [`Node::album_id`], but returns the album. Also fails with `unreachable` if nothing of it has arrived yet.
+    /// Like [`Self::album_id`], but returns the album. Also fails with `unreachable` if nothing of it has arrived yet.
     pub fn album(&self, label: Option<&str>) -> Result<&Album, Failure> {
         let album = self.engine.album(&self.album_id(label)?).filter(|album| album.has_genesis());
         album.ok_or_else(|| {

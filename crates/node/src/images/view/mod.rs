@@ -145,7 +145,7 @@ impl Snapshot {
         self.image_entry_by(album, view.clone(), self.name_of(&view.added_by), &Holdings::of(self, album))
     }
 
-    /// Like [`Node::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
+    /// Like [`Self::image_entry`] for many images. Each author's name is looked up only once, since that takes longer than all
     /// the rest.
     pub fn image_entries(&self, album: &Album, views: Vec<ImageView>) -> Vec<ImageEntry> {
         let (mut authors, holdings) = (BTreeMap::new(), Holdings::of(self, album));
