@@ -19,7 +19,11 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
+
+from driver import Driver, stop
 from turns import Job, time_in_turns
 
 # With three, the members who share work are stopped for 1.5 s at a time. After 3 s a helper would count as lost.
@@ -42,22 +46,19 @@ class Member:
         environment = ["env", f"CALOTYPE_CENTRAL_DIR={os.path.abspath(central)}"]
         pinned = ["taskset", "--cpu-list", str(processor)]
         self.program = [*environment, *pinned, calotype, "--home", name, "--no-lan", "--no-mdns"]
-        up = ["up", "--user", name, "--password-file", "pw", "--register", "--ready-file", f"{name}.ready"]
+        self.driver = Driver(self.program, Path.cwd(), dict(os.environ))
+        up = ["up", "--user", name, "--password-file", "pw", "--register"]
         with open(f"{name}.log", "w") as log:
-            self.process = subprocess.Popen(self.program + up, stdout=subprocess.DEVNULL, stderr=log)
+            self.process = self.driver.serve(*up, ready=Path(f"{name}.ready"), stdout=subprocess.DEVNULL, stderr=log)
 
     def end(self, show_log):
-        self.process.terminate()
-        code = self.process.wait()
+        code = stop(self.process)
         if show_log:
             with open(f"{self.name}.log") as log:
                 print(f"{self.name} ended with {code}:\n{log.read()}", file=sys.stderr)
 
-    def is_ready(self):
-        return os.path.exists(f"{self.name}.ready")
-
     def run(self, *arguments):
-        return subprocess.run([*self.program, *arguments], check=True, capture_output=True).stdout
+        return self.driver.run(*arguments, capture_output=True).stdout
 
     def links(self):
         return self.run("peers", "--json").count(b'"state":"linked"')
@@ -138,7 +139,6 @@ def main(calotype, count, recipe, rounds, kind):
 
     def start(name, central, processor):
         members.append(Member(calotype, name, central, processor))
-        wait_until(members[-1].is_ready, f"{name} is ready")
         return members[-1]
 
     try:

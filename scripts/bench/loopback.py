@@ -2,9 +2,13 @@
 
 import os
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
+sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
+
+from driver import KEEP_TO_ITSELF, Driver, stop
 from syncthing import until
 
 QUIET: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
@@ -15,29 +19,28 @@ class Peers:
         self.program, self.at = program, at
         at.mkdir()
         (at / "pw").write_text("a password of benches\n")
-        self.env = {**os.environ, "CALOTYPE_NO_DESKTOP": "1", "CALOTYPE_NO_PORT_MAPPING": "1", "XDG_RUNTIME_DIR": str(at), "XDG_CONFIG_HOME": str(at / "config")}
+        self.env = {**os.environ, **KEEP_TO_ITSELF, "XDG_RUNTIME_DIR": str(at), "XDG_CONFIG_HOME": str(at / "config")}
         self.env["CALOTYPE_CENTRAL_DIR"] = str(at / "central")
         self.running: dict[str, subprocess.Popen[bytes]] = {}
 
+    def driver(self, user: str, *words: str | Path) -> Driver:
+        return Driver(self.command(user, *words), self.at, self.env)
+
     def start(self, user: str, *words: str | Path, **streams: object) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(self.command(user, *words), env=self.env, cwd=self.at, **{**QUIET, **streams})
+        return self.driver(user, *words).start(**{**QUIET, **streams})
 
     def run(self, user: str, *words: str | Path, **streams: object) -> subprocess.CompletedProcess[bytes]:
-        return subprocess.run(self.command(user, *words), env=self.env, cwd=self.at, check=True, **{**QUIET, **streams})
+        return self.driver(user, *words).run(check=True, **{**QUIET, **streams})
 
     def command(self, user: str, *words: str | Path) -> list[str | Path]:
         return [self.program, "--home", self.at / user, "--no-lan", "--no-mdns", "--no-internet", *words]
 
     def up(self, user: str) -> None:
-        ready = self.at / f"{user}.ready"
-        ready.unlink(missing_ok=True)
-        self.running[user] = self.start(user, "up", "--user", user, "--register", "--password-file", "pw", "--ready-file", ready)
-        until(ready.exists)
+        account = ["--user", user, "--register", "--password-file", "pw"]
+        self.running[user] = self.driver(user, "up").serve(*account, ready=self.at / f"{user}.ready", **QUIET)
 
     def down(self, user: str) -> None:
-        process = self.running.pop(user)
-        process.terminate()
-        process.wait()
+        stop(self.running.pop(user))
 
     def join(self, user: str) -> None:
         self.run("a", "add-user", user)

@@ -61,11 +61,8 @@ class Nodes(Peers):
 
     def restart(self) -> None:
         """Without a password, as a service starts."""
-        ready = self.at / "a.ready"
-        ready.unlink(missing_ok=True)
         with open(self.at / "a.log", "w") as log:
-            self.running["a"] = self.start("a", "up", "--ready-file", ready, stderr=log)
-        self.wait_until(ready.exists, 0.005)
+            self.running["a"] = self.driver("a", "up").serve(ready=self.at / "a.ready", stdout=subprocess.DEVNULL, stderr=log)
 
     def wait_for_rest(self, user: str) -> None:
         """Until the node takes less than a tenth of a core, a minute at most."""

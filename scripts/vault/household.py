@@ -3,19 +3,24 @@
 import json
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
+
+from driver import Driver, Failed, environment
 from ledger import Ledger
 from mock_bucket import MockBucket
-from storages import PROGRAM, Words, environment, fake_clock, until
+from storages import PROGRAM, Words, fake_clock
 
 COMMAND_SECONDS_MAX = 120
 # Exit codes above this one mean a panic.
 EXIT_CODE_MAX = 7
+AS_ONE_TEXT: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
 
 
 class Broken(Exception):
@@ -118,18 +123,14 @@ class Household:
         name = f"{user}{self.computer_count}"
         return Computer(name, user, self.folder / name)
 
+    def driver(self, computer: Computer) -> Driver:
+        command: Words = [PROGRAM, "--home", computer.home, "--device-name", computer.name, "--no-input", "--no-lan", "--no-mdns"]
+        clock = fake_clock(f"+{self.days_passed}d") if self.days_passed else {}
+        return Driver(command, self.folder, environment(self.folder, CALOTYPE_CENTRAL_DIR=str(self.folder / computer.central), **clock))
+
     def start(self, computer: Computer, *words: str | Path) -> subprocess.Popen[str]:
         self.tell(f"{computer.name}$ {' '.join(map(str, words))}")
-        clock = fake_clock(f"+{self.days_passed}d") if self.days_passed else {}
-        return subprocess.Popen(
-            [PROGRAM, "--home", computer.home, "--device-name", computer.name, "--no-input", "--no-lan", "--no-mdns", *words],
-            cwd=self.folder,
-            env=environment(self.folder, CALOTYPE_CENTRAL_DIR=str(self.folder / computer.central), **clock),
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-        )
+        return self.driver(computer).start(*words, **AS_ONE_TEXT)
 
     def finish(self, process: subprocess.Popen[str]) -> Result:
         try:
@@ -161,11 +162,13 @@ class Household:
 
     @contextmanager
     def switched_on(self, computer: Computer) -> Iterator[None]:
-        ready = self.folder / "ready"
-        ready.unlink(missing_ok=True)
-        node = self.start(computer, "up", "--ready-file", ready)
+        self.tell(f"{computer.name}$ up")
         try:
-            until(lambda: ready.exists() or node.poll() is not None, COMMAND_SECONDS_MAX)
+            node = self.driver(computer).serve("up", ready=self.folder / "ready", **AS_ONE_TEXT)
+        except Failed as failure:
+            raise Broken(str(failure)) from failure
+
+        try:
             yield
         finally:
             node.terminate()

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -15,6 +15,7 @@ from typing import Any
 SCRIPTS = Path(__file__).resolve().parent.parent
 sys.path += [str(SCRIPTS / "bench"), str(SCRIPTS / "lib")]
 
+from driver import Driver, environment, logged, running, stop
 from syncthing import Device, free_port, until
 
 PROGRAM = Path(os.environ.get("CALOTYPE", SCRIPTS.parent / "target/debug/calotype")).resolve()
@@ -32,28 +33,9 @@ def files_in(folder: Path) -> list[Path]:
     return sorted(path for path in folder.rglob("*") if path.is_file())
 
 
-def environment(folder: Path, **more: str) -> dict[str, str]:
-    """One with nothing of the user's own: no settings, keys or proxy."""
-    return {"PATH": os.environ["PATH"], "HOME": str(folder), "XDG_RUNTIME_DIR": str(folder), "CALOTYPE_TEST_CHEAP_PASSWORDS": "1", "CALOTYPE_NO_DESKTOP": "1", "CALOTYPE_NO_PORT_MAPPING": "1", **more}
-
-
 def fake_clock(setting: str) -> dict[str, str]:
     """The variables that give a process another wall clock, such as "+31d", or "+0 x60" for a faster one. Timeouts keep their length."""
     return {"LD_PRELOAD": str(FAKETIME), "FAKETIME": setting, "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1"}
-
-
-@contextmanager
-def running(words: Words, folder: Path, is_ready: Callable[[], bool], **variables: str) -> Iterator[subprocess.Popen[bytes]]:
-    with (folder / "output").open("ab") as log:
-        env = environment(folder, **variables)
-        process = subprocess.Popen(words, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    try:
-        until(lambda: process.poll() is not None or is_ready())
-        assert process.poll() is None, (folder / "output").read_text()
-        yield process
-    finally:
-        process.terminate()
-        process.wait()
 
 
 class Machine:
@@ -69,9 +51,11 @@ class Machine:
         # For the environment of its single commands.
         self.variables: dict[str, str] = {}
 
+    def driver(self, **variables: str) -> Driver:
+        return Driver(self.command, self.folder, environment(self.folder, **variables))
+
     def attempt(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
-        command, env = [*self.command, "--json", *words], environment(self.folder, **self.variables)
-        run = subprocess.run(command, cwd=self.folder, env=env, input="", capture_output=True, text=True, check=False)
+        run = self.driver(**self.variables).run("--json", *words, input="", capture_output=True, text=True, check=False)
         assert SECRET not in run.stdout + run.stderr, f"{words[0]} shows the secret"
         return run
 
@@ -84,7 +68,7 @@ class Machine:
     def script(self, lines: Iterable[str]) -> None:
         """Runs lines such as `/createAlbum trip` in one process. All have to work."""
         text = "\n".join(lines)
-        run = subprocess.run(self.command, cwd=self.folder, env=environment(self.folder), input=text, capture_output=True, text=True, check=False)
+        run = self.driver().run(input=text, capture_output=True, text=True, check=False)
         assert run.returncode == 0, f"{self.name}: a script ended with {run.returncode}: {run.stdout[-2000:]}{run.stderr}"
 
     def register(self) -> str:
@@ -102,10 +86,13 @@ class Machine:
 
     @contextmanager
     def up(self, **variables: str) -> Iterator[subprocess.Popen[bytes]]:
-        ready = self.folder / "ready"
-        ready.unlink(missing_ok=True)
-        with running([*self.command, "up", "--ready-file", ready], self.folder, ready.exists, **variables) as process:
+        with logged(self.folder) as streams:
+            process = self.driver(**variables).serve("up", ready=self.folder / "ready", **streams)
+
+        try:
             yield process
+        finally:
+            stop(process)
 
 
 class Storage:
@@ -175,6 +162,7 @@ class Minio(Storage):
     def start(self) -> None:
         settings = {"MINIO_ROOT_USER": USER, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
         self.serve("server", "data", "--address", f"127.0.0.1:{self.port}", **settings)
+        # Its port answers before it has read its settings.
         until(lambda: "API: http" in (self.folder / "output").read_text())
 
     def place(self, machine: Machine) -> str:

@@ -148,11 +148,10 @@ fn tests_never_ask_the_router_for_a_port() {
         "lab/tests/suite/album.rs",
         "peer/examples/figures.rs",
         "peer/tests/released/stage.rs",
-        "scripts/bench/loopback.py",
         "scripts/check.sh",
+        "scripts/lib/driver.py",
         "scripts/lib/peers.sh",
         "scripts/nightly.sh",
-        "scripts/vault/storages.py",
     ] {
         let text = std::fs::read_to_string(root.join(file)).unwrap();
         assert!(text.contains("CALOTYPE_NO_PORT_MAPPING"), "{file}");

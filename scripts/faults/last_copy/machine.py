@@ -4,20 +4,21 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
+
+from driver import Driver, Failed, stop
 
 Json = dict[str, Any]
 
 # Each seed has a network of its own, so ports can be fixed, and copied homes find each other where they were.
 CENTRAL = "127.0.0.1:7440"
 PATIENCE_S = 90
-
-
-class Failed(Exception):
-    """A promise was broken, or the seed cannot go on."""
 
 
 def until_none(complaint: Callable[[], str | None], seconds: float = PATIENCE_S) -> None:
@@ -45,9 +46,10 @@ class Machine:
     def __init__(self, folder: Path, name: str, program: Path, address: str) -> None:
         self.folder, self.name, self.program, self.address = folder, name, program, address
         self.home = folder / name
+        self.log = folder / f"{name}.log"
         self.node: subprocess.Popen[bytes] | None = None
 
-    def begin(self, *words: str, has_reply: bool = True) -> subprocess.Popen[bytes]:
+    def driver(self) -> Driver:
         environment = {
             "PATH": os.environ["PATH"],
             "HOME": str(self.folder),
@@ -56,15 +58,11 @@ class Machine:
             "CALOTYPE_CENTRAL": CENTRAL,
             "CALOTYPE_DEVICE_NAME": self.name,
         }
-        with open(self.folder / f"{self.name}.log", "ab") as log:
-            return subprocess.Popen(
-                [str(self.program), *words, *(["--json", "--no-sync", "--yes"] if has_reply else [])],
-                cwd=self.folder,
-                env=environment,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE if has_reply else log,
-                stderr=log,
-            )
+        return Driver([self.program], self.folder, environment)
+
+    def begin(self, *words: str) -> subprocess.Popen[bytes]:
+        with self.log.open("ab") as log:
+            return self.driver().start(*words, "--json", "--no-sync", "--yes", stdout=subprocess.PIPE, stderr=log)
 
     def ask(self, *words: str) -> Json:
         return reply_of(self.begin(*words))
@@ -78,14 +76,8 @@ class Machine:
     def start(self, *words: str) -> None:
         """Starts `up`, or the server that the words name."""
         ready = self.folder / f"{self.name}.ready"
-        ready.unlink(missing_ok=True)
-        self.node = self.begin(*(words or ["up"]), "--listen", self.address, "--ready-file", str(ready), has_reply=False)
-
-        def complaint() -> str | None:
-            self.check_alive()
-            return None if ready.exists() else f"{self.name} does not start"
-
-        until_none(complaint)
+        with self.log.open("ab") as log:
+            self.node = self.driver().serve(*(words or ["up"]), "--listen", self.address, ready=ready, stdout=log, stderr=log)
 
     def check_alive(self) -> None:
         if self.node and self.node.poll() is not None:
@@ -97,8 +89,7 @@ class Machine:
 
     def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
         assert self.node
-        self.send(number)
-        self.node.wait(PATIENCE_S)
+        stop(self.node, number, PATIENCE_S)
         self.node = None
 
     def stored(self, blob: str) -> bytes | None:
