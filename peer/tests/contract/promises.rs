@@ -5,7 +5,8 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::world::{PATIENCE, World, bmp, wait_for};
+use crate::world::output::Capture as _;
+use crate::world::{ENDLESS_GRANT_WAIT, PATIENCE, World, bmp, wait_for};
 
 /// These keys, and no `null` where a value is promised.
 fn keys(value: &Value, promised: &str) {
@@ -220,7 +221,7 @@ fn entering_waits_for_a_grant_under_way() {
     let world = World::new();
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     let alice_up = world.up("alice", &["--register"]);
-    let bob_up = world.up("bob", &["--register"]);
+    let bob_up = bob.up_with(&["--user", "bob", "--password-file", "pw", "--register"], &ENDLESS_GRANT_WAIT);
     alice.ok(&["create-album", "trip"]);
     let enter =
         bob.command(&["enter-album", "trip"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -315,7 +316,8 @@ fn a_stream_of_news() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
-    let mut watch = bob.command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut watch =
+        bob.command(&["watch", "--json"]).stdout(Stdio::piped()).capture_errors().spawn().unwrap();
     let (tell, news) = std::sync::mpsc::channel::<Value>();
     let lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     let reader = std::thread::spawn(move || {

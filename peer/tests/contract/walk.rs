@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use crate::contract::calls::{CALLS, Call, Good, LINES};
 use crate::contract::redact::Redact;
+use crate::world::output::Capture as _;
 use crate::world::{Home, Run, World, wait_for};
 
 /// Where the golden texts are, beside this file.
@@ -162,7 +163,7 @@ impl Story<'_> {
     /// Bob's words until they are heard: the first ones may be said before somebody listens.
     fn first_line(&self, words: &[&str]) -> Option<Value> {
         let mut command = self.command(&[&[self.call.name], words].concat());
-        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = command.stdout(Stdio::piped()).capture_errors().spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let heard = std::thread::spawn(move || {
             let mut notices = lines.map(|line| one_object(&(line.unwrap() + "\n")).unwrap());

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
 
+use crate::world::output::Capture as _;
 use crate::world::{self, World, bmp};
 use commands::api::{Register, Secret};
 use serde_json::Value;
@@ -264,7 +265,7 @@ fn a_recipe_from_file_to_file() {
     assert_eq!(home.run(&["apply", "in.bmp", "nowhere/out.png", "sepia"], "").code, 4);
     std::fs::write(world.path("large.bmp"), world::bitmap(2000, 2000)).unwrap();
     let slow = ["median:20"; 8].join("+");
-    let mut child = home.command(&["apply", "large.bmp", "out.png", &slow]).spawn().unwrap();
+    let mut child = home.command(&["apply", "large.bmp", "out.png", &slow]).capture_output().spawn().unwrap();
     let pid = rustix::process::Pid::from_child(&child);
     // In the background of a script SIGINT is ignored until the program has its own handler.
     world::wait_for("a handler of SIGINT", || {
@@ -317,7 +318,8 @@ fn up_serves_until_it_is_told_to_end() {
     assert_eq!(second.code, 1);
     assert!(second.err.contains(&up.pid().to_string()), "{second:?}");
 
-    let mut watch = home.command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut watch =
+        home.command(&["watch", "--json"]).stdout(Stdio::piped()).capture_errors().spawn().unwrap();
     let mut news = BufReader::new(watch.stdout.take().unwrap());
     let mut line = String::new();
     // The first chat lines may be said before `watch` listens.

@@ -7,6 +7,7 @@ use std::process::{Child, Stdio};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
+use crate::world::output::Capture as _;
 use crate::world::{World, wait_for};
 
 /// The demo ends its peers only if it is asked to end, not if it is killed.
@@ -28,7 +29,8 @@ fn the_demo_shows_a_sample_album_until_ctrl_c() {
     let temp = world.path("temp");
     std::fs::create_dir(&temp).unwrap();
     let mut command = world.home("unused").command(&["demo", "--gallery", "--json"]);
-    let mut demo = Demo(command.env("TMPDIR", &temp).stdout(Stdio::piped()).spawn().unwrap());
+    let mut demo =
+        Demo(command.env("TMPDIR", &temp).stdout(Stdio::piped()).capture_errors().spawn().unwrap());
     let mut line = String::new();
     BufReader::new(demo.0.stdout.as_mut().unwrap()).read_line(&mut line).unwrap();
     let told: Value = serde_json::from_str(&line).unwrap();

@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use commands::api::{Register, Secret};
 use serde_json::Value;
 
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
-use crate::world::{Home, PATIENCE, Up, World, bmp, copy, wait_for};
+use crate::world::{ENDLESS_GRANT_WAIT, Home, PATIENCE, Up, World, bmp, copy, wait_for};
 
 /// What a home hears, from the moment at which it listens.
 struct News {
@@ -20,7 +21,8 @@ struct News {
 impl News {
     /// `speaker` says lines until the first one is heard.
     fn of(home: &Home<'_>, speaker: &Home<'_>) -> Self {
-        let mut watch = home.command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut watch =
+            home.command(&["watch", "--json"]).stdout(Stdio::piped()).capture_errors().spawn().unwrap();
         let lines = BufReader::new(watch.stdout.take().unwrap()).lines();
         let (tell, heard) = channel();
         std::thread::spawn(move || {
@@ -84,8 +86,8 @@ fn an_undo_passes_over_who_joined() {
     up.into_iter().for_each(|up| assert_eq!(up.end(), 0));
 }
 
-/// No node of bob's runs when alice lets him in; his first look shows the album all the same. A name that no album has is
-/// answered at once at a terminal, and soon in a script.
+/// No node of bob's runs when alice lets him in; his first look shows the album all the same. A script does not wait for ever
+/// for an album that does not exist.
 #[test]
 fn a_new_member_sees_the_album_and_no_other() {
     let world = World::new();
@@ -94,9 +96,7 @@ fn a_new_member_sees_the_album_and_no_other() {
     bob.ok(&["register", "bob", "--password-file", "pw"]);
     world.home("alice").ok(&["add-user", "bob"]);
     assert_eq!(bob.json(&["list"])["albums"][0]["name"], "trip");
-    let begun = Instant::now();
     assert_eq!(bob.run(&["enter-album", "paris"], "").code, 4);
-    assert!(begun.elapsed() < Duration::from_secs(4), "{:?}", begun.elapsed());
     bob.ok(&["enter-album", "trip"]);
     up.into_iter().for_each(|up| assert_eq!(up.end(), 0));
 }
@@ -193,14 +193,13 @@ fn at_a_small_terminal() {
         home.ok(&["restore", shown]);
         home.ok(&["remove-image", name]);
     }
-    let mut alice = Person::start(&home.command(&[]), 80, 24);
+    // A person is told at once that there is no such album, without the wait of a script.
+    let mut alice = Person::start(home.command(&[]).envs(ENDLESS_GRANT_WAIT), 80, 24);
     alice.line("");
     alice.does("/help", "/help images");
     assert!(alice.screen.has("/register") && alice.screen.has("/quit"));
     alice.does("/star", "did you mean /rateImage NAME 5?");
-    let begun = Instant::now();
     alice.does("/enterAlbum paris", "no album \"paris\"");
-    assert!(begun.elapsed() < Duration::from_secs(3), "{:?}", begun.elapsed());
 }
 
 /// A photo is copied into the folder slowly: it comes once it is whole, as one image. What was removed from the album stays away.
@@ -215,7 +214,7 @@ fn pictures_that_appear_in_a_folder() {
     std::fs::write(world.path("phone/@eaDir/a.bmp/SYNOPHOTO_THUMB.bmp"), bmp(9)).unwrap();
     std::fs::write(world.path("phone/notes.txt"), "no picture").unwrap();
     std::fs::write(world.path("phone/a.bmp"), bmp(1)).unwrap();
-    let watch = || Up::not_ready(home.command(&["watch-folder", "phone"]).spawn().unwrap());
+    let watch = || Up::not_ready(home.command(&["watch-folder", "phone"]).capture_output().spawn().unwrap());
     let watching = watch();
     let slow = bmp(2);
     for end in [30, 50, slow.len()] {

@@ -8,6 +8,7 @@ use commands::api::{Export, ExportReport, ExportRound};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
+use crate::world::output::Capture as _;
 use crate::world::{Up, World, bmp, number, wait_for};
 
 const LEDGER: &str = ".calotype-follow";
@@ -100,7 +101,11 @@ fn the_command_follows_other_members_with_dates_and_sidecars() {
     let (_peers, alice, bob) = (world.trip(&["alice", "bob"]), world.home("alice"), world.home("bob"));
     let follow = || {
         Up::not_ready(
-            alice.command(&["export", "out", "--follow", "--by-date", "--sidecars"]).spawn().unwrap(),
+            alice
+                .command(&["export", "out", "--follow", "--by-date", "--sidecars"])
+                .capture_output()
+                .spawn()
+                .unwrap(),
         )
     };
     let path = |name: &str| world.path("out").join(name);

@@ -8,6 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::readers::are_installed;
 use crate::world::namespace::is_in_namespace;
+use crate::world::output::Capture as _;
 use crate::world::{PATIENCE, Up, World, wait_for};
 
 /// Xvfb, dbus-daemon and dunst. The bus is where all peers of the world would look for it.
@@ -30,9 +31,13 @@ impl<'a> Desktop<'a> {
         desktop.first_line_of("dbus-daemon --config-file=bus.xml --print-address");
         let mut dunst = desktop.command("stdbuf -oL dunst -conf dunstrc -print");
         dunst.env("DISPLAY", format!(":{}", display.trim()));
-        desktop
-            .programs
-            .push(dunst.stdout(std::fs::File::create(world.path("shown")).unwrap()).spawn().unwrap());
+        desktop.programs.push(
+            dunst
+                .stdout(std::fs::File::create(world.path("shown")).unwrap())
+                .capture_errors()
+                .spawn()
+                .unwrap(),
+        );
         wait_for("dunst", || {
             desktop.command("dunstctl count").output().unwrap().status.success().then_some(())
         });
@@ -53,7 +58,7 @@ impl<'a> Desktop<'a> {
     }
 
     fn first_line_of(&mut self, line: &str) -> String {
-        self.programs.push(self.command(line).stdout(Stdio::piped()).spawn().unwrap());
+        self.programs.push(self.command(line).stdout(Stdio::piped()).capture_errors().spawn().unwrap());
         let output = self.programs.last_mut().unwrap().stdout.as_mut().unwrap();
         BufReader::new(output).lines().next().unwrap().unwrap()
     }

@@ -8,6 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::readers::are_installed;
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{Home, Up, World, wait_for};
 
@@ -152,7 +153,7 @@ fn without_a_service_the_first_click_serves_the_gallery_and_the_second_only_open
     assert!(home.run(&["service", "open"], "").err.contains("no screen"));
 
     let mut command = home.command(&["service", "open"]);
-    let _first = Up::not_ready(with_browser(&world, &mut command).spawn().unwrap());
+    let _first = Up::not_ready(with_browser(&world, &mut command).capture_output().spawn().unwrap());
     follow_opened_link(&world);
     assert!(command.status().unwrap().success());
     follow_opened_link(&world);

@@ -7,6 +7,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, wait_for};
 
 /// The folders that a home names as those of its node's sockets.
@@ -120,7 +121,7 @@ fn root_asks_the_node_of_a_user() {
     command.env_clear().args(like.get_args()).uid(NOBODY).gid(NOBODY);
     command.current_dir(world.path(""));
     command.envs(like.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let node = Up::not_ready(command.spawn().unwrap());
+    let node = Up::not_ready(command.capture_output().spawn().unwrap());
     wait_for("the node", || ready.exists().then_some(()));
     home.ok(&["status"]);
     assert_eq!(node.end(), 0);

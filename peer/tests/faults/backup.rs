@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::full_disk::{fill, photos, with_small_disk};
+use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, bmp, catch_moment, wait_for};
 
 fn blob(root: &Path, bytes: &[u8]) -> PathBuf {
@@ -233,32 +233,52 @@ fn a_home_that_has_lost_its_database_does_not_replace_the_backup() {
     assert!(alice.run(&["backup", "stick"], "").err.contains("that this home has lost"));
 }
 
-/// Starts a command, and ends it by a signal while it writes a file in `tmp`.
-fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: Signal) {
-    let mut process = Up::not_ready(home.command(args).stdout(Stdio::null()).spawn().unwrap());
-    catch_moment("the large file", || {
-        assert!(process.is_alive(), "it came to its end");
-        let is_large = |entry: fs::DirEntry| entry.metadata().is_ok_and(|about| about.len() > 1 << 20);
-        fs::read_dir(world.path(tmp)).ok()?.flatten().any(is_large).then_some(())
-    });
+const FILM_BYTES: u64 = 200 << 20;
+
+/// Starts a command, and ends it by a signal while it writes the first half of the film in `tmp`. Returns `None` if the command
+/// was past that before the test could stop it.
+fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: Signal) -> Option<()> {
+    let is_in_first_half = || {
+        let files = fs::read_dir(world.path(tmp)).into_iter().flatten().flatten();
+        files.flat_map(|file| file.metadata()).any(|about| (1 << 20..FILM_BYTES / 2).contains(&about.len()))
+    };
+
+    let mut process = Up::not_ready(home.command(args).capture_output().spawn().unwrap());
+    catch_moment("the large file", || (is_in_first_half() || !process.is_alive()).then_some(()));
+    if !process.is_alive() {
+        return None;
+    }
+
+    // While it is stopped, what the test sees stays true until the signal arrives.
+    process.signal(Signal::STOP);
+    if !is_in_first_half() {
+        return None;
+    }
+
     process.signal(signal);
+    process.signal(Signal::CONT);
     wait_for("its end", || (!process.is_alive()).then_some(()));
+    Some(())
 }
 
 #[test]
 #[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_backup_or_a_restore_that_is_cut_short_harms_nothing_and_can_be_run_again() {
+    wait_for("a run in which each command is cut short", cut_backups_and_restores_short);
+}
+
+fn cut_backups_and_restores_short() -> Option<()> {
     let world = World::new();
     let alice = alone(&world);
     alice.ok(&["backup", "stick"]);
     let earlier = state_file(&world, "");
     add(&world, &alice, 3);
-    let film = vec![0; 200 << 20];
+    let film = vec![0; FILM_BYTES as usize];
     let stored = blob(&world.path("alice"), &film);
     fs::create_dir_all(stored.parent().unwrap()).unwrap();
     fs::File::create(&stored).unwrap().set_len(film.len() as u64).unwrap();
     for signal in [Signal::INT, Signal::KILL] {
-        cut_short(&world, &alice, &["backup", "stick"], "stick/tmp", signal);
+        cut_short(&world, &alice, &["backup", "stick"], "stick/tmp", signal)?;
         assert_eq!(state_file(&world, ""), earlier);
     }
     world.home("early").ok(&["restore-backup", "stick"]);
@@ -268,12 +288,13 @@ fn a_backup_or_a_restore_that_is_cut_short_harms_nothing_and_can_be_run_again() 
 
     let new = world.home("new");
     for signal in [Signal::INT, Signal::KILL] {
-        cut_short(&world, &new, &["restore-backup", "stick"], "new/tmp", signal);
+        cut_short(&world, &new, &["restore-backup", "stick"], "new/tmp", signal)?;
         assert!(new.run(&["status"], "").err.contains("is not finished"));
     }
     assert_eq!(new.json(&["restore-backup", "stick"])["files"], 7);
     assert_eq!(new.names(), ["1.bmp", "2.bmp", "3.bmp"]);
     assert_eq!(new.json(&["fsck"])["images"], 7);
+    Some(())
 }
 
 /// The small disk is the folder `bob`.

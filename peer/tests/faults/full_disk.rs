@@ -7,6 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 use serde_json::Value;
 
 use crate::world::namespace::is_in_namespace;
+use crate::world::output::Capture as _;
 use crate::world::{Home, PATIENCE, Up, World, bitmap, one_digest, wait_for};
 
 /// Runs `test` in a world in which bob's home has a disk of 12 MiB, too small for the database's own reserve. Mounting takes a
@@ -44,7 +45,13 @@ pub(super) fn photos(world: &World, count: u8) {
 
 /// Bob's `watch`, once it listens, and its news.
 fn watch(world: &World) -> (Up, Receiver<Value>) {
-    let mut child = world.home("bob").command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = world
+        .home("bob")
+        .command(&["watch", "--json"])
+        .stdout(Stdio::piped())
+        .capture_errors()
+        .spawn()
+        .unwrap();
     let lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
     let (sender, news) = channel();
     std::thread::spawn(move || {

@@ -5,6 +5,7 @@ use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::time::SystemTime;
 
+use crate::world::output::Capture as _;
 use crate::world::{Home, PATIENCE, Up, World, copy, one_digest, wait_for};
 
 fn replica(home: &Home<'_>) -> String {
@@ -99,7 +100,7 @@ fn a_ready_file_speaks_of_the_living() {
     let words =
         ["up", "--user", "alice", "--password-file", "pw", "--register", "--ready-file", "alice.ready"];
     let mut waiting = home.command(&[&words[..], &["--central", &central]].concat());
-    let waiting = Up::not_ready(waiting.spawn().unwrap());
+    let waiting = Up::not_ready(waiting.capture_output().spawn().unwrap());
     wait_for("the old file to go", || (!file.exists()).then_some(()));
     assert_eq!(home.json(&["status"])["pid"], waiting.pid(), "before anything else");
     std::fs::write(&file, "{}").unwrap();
@@ -160,7 +161,7 @@ fn a_closed_terminal_is_a_regular_end_except_under_nohup() {
         command.arg(signal_flag).arg(plain.get_program()).args(plain.get_args());
         command.env_clear().envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
 
-        let up = Up::not_ready(command.current_dir(world.path("")).spawn().unwrap());
+        let up = Up::not_ready(command.current_dir(world.path("")).capture_output().spawn().unwrap());
         wait_for("the ready file", || ready_file.exists().then_some(()));
         up.signal(rustix::process::Signal::HUP);
         up

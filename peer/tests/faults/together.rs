@@ -4,6 +4,7 @@ use crdt::id::{AlbumId, BlobHash};
 use serde_json::{Value, json};
 
 use crate::faults::liar::{Liar, device_of};
+use crate::world::output::Capture as _;
 use crate::world::{Up, World, bitmap, wait_for};
 
 fn album_of(world: &World) -> AlbumId {
@@ -56,7 +57,7 @@ fn who_sends_wrong_pixels_is_not_asked_again() {
     // The recipe takes longer than the liar.
     let mut run = |recipe: &str| {
         let mut command = world.home("alice").command(&["filter", "--all", recipe, "--together", "--json"]);
-        let mut child = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
+        let mut child = command.stdout(std::process::Stdio::piped()).capture_errors().spawn().unwrap();
         wait_for("the versions", || {
             liar.answer(&mut lies);
             child.try_wait().unwrap()

@@ -42,6 +42,24 @@ fn a_frozen_peer_holds_nobody_up_and_goes_on() {
     assert_eq!(bob.end(), 0);
 }
 
+/// This test measures time, because a person waits for the end. A wait in the program would delay every try, while a busy
+/// computer delays only some.
+#[test]
+fn a_linked_peer_ends_within_five_seconds() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    assert_eq!(peers.remove(1).end(), 0);
+
+    wait_for("a quick end", || {
+        let bob = world.up("bob", &[]);
+        world.sync(&["alice", "bob"]);
+
+        let asked = Instant::now();
+        assert_eq!(bob.end(), 0);
+        (asked.elapsed() < Duration::from_secs(5)).then_some(())
+    });
+}
+
 /// A node whose runtime is blocked for good is ended by its own watchdog, which says so and leaves its own exit code. The
 /// node is a real one; what blocks it is this test, which runs itself as the process that hangs.
 #[test]

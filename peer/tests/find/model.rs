@@ -9,6 +9,7 @@ use rustix::process::{Pid, Signal, getpriority_process, kill_process};
 use siglip::{LOOSE_MATCH_MIN, MATCH_MIN, Model, SAME_MIN, SIMILAR_MIN, Setup, Vector};
 use tempfile::TempDir;
 
+use crate::world::output::Capture as _;
 use crate::world::wait_for;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype");
@@ -136,7 +137,7 @@ async fn a_process_ends_with_its_parent() {
     let tiny = Installed::new(|_| {}).await;
     let mut command = Command::new(PROGRAM);
     command.args(["--run-model", "texts", "tiny"]).arg(tiny.folder.path().join("cache"));
-    let mut child = command.stdin(Stdio::piped()).spawn().unwrap();
+    let mut child = command.stdin(Stdio::piped()).capture_output().spawn().unwrap();
     drop(child.stdin.take());
     assert!(wait_for("its end", || child.try_wait().unwrap()).success());
 }

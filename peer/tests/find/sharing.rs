@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::search::{BLUE, PARIS, RED, ROME, exif, names, photo};
 use crate::faults::liar::{Liar, device_of};
+use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, wait_for};
 
 const MODEL: &str = "colours";
@@ -98,7 +99,8 @@ fn assert_finds_the_red_ones(world: &World, user: &str) {
 
 fn assert_warned_of_alice(world: &World, user: &str) {
     let news = std::fs::File::create(world.path("news")).unwrap();
-    let _watch = Up::not_ready(home(world, user).command(&["watch"]).stdout(news).spawn().unwrap());
+    let _watch =
+        Up::not_ready(home(world, user).command(&["watch"]).stdout(news).capture_errors().spawn().unwrap());
     let read = || std::fs::read_to_string(world.path("news")).unwrap();
     wait_for("the warning", || read().contains("alice sent a search index that does not fit").then_some(()));
 }

@@ -7,6 +7,7 @@ use codec::{Limits, Media, Metadata};
 use filters::{Channels, Raster, Recipe, Samples};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::world::output::Capture as _;
 use crate::world::{World, wait_for};
 
 /// A file that is high enough for several pieces.
@@ -69,7 +70,12 @@ fn ctrl_c_in_the_middle_leaves_nothing() {
     let world = World::new();
     std::fs::write(world.path("in.jpg"), tall_picture(Media::Jpeg)).unwrap();
     let slow = format!("resize:8000+{}", ["median:20"; 7].join("+"));
-    let mut child = world.home("nobody").command(&["apply", "in.jpg", "out.jpg", &slow]).spawn().unwrap();
+    let mut child = world
+        .home("nobody")
+        .command(&["apply", "in.jpg", "out.jpg", &slow])
+        .capture_output()
+        .spawn()
+        .unwrap();
     wait_for("the new file", || has_temporary_file(&world.path(".")).then_some(()));
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(130));

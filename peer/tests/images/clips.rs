@@ -8,6 +8,7 @@ use codec::clip::{ClipInfo, GifWriter, frame, rgba};
 use codec::{Clip, ClipLimits, ClipWriter, Limits};
 use filters::{Raster, Recipe};
 
+use crate::world::output::Capture as _;
 use crate::world::{World, wait_for};
 
 /// A square that moves over a background in few colours.
@@ -84,7 +85,7 @@ fn a_clip_that_does_not_come_to_its_end() {
     std::fs::write(world.path("in.gif"), gif((600, 500), 60, 40)).unwrap();
     std::fs::write(world.path("out.gif"), "before").unwrap();
     let slow = ["median:20"; 8].join("+");
-    let mut child = home.command(&["apply", "in.gif", "out.gif", &slow]).spawn().unwrap();
+    let mut child = home.command(&["apply", "in.gif", "out.gif", &slow]).capture_output().spawn().unwrap();
     let begun =
         || std::fs::read_dir(world.path(".")).unwrap().flatten().any(|it| is_stray(&it)).then_some(());
     wait_for("the file that is being written", begun);

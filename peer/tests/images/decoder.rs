@@ -598,6 +598,8 @@ fn a_node_outlives_its_decoders() {
 
     let adding = begin(&["add-image", "slow.jpg"]);
     let child = decoder();
+    // Now it cannot end by finishing its work.
+    kill_process(child, Signal::STOP).unwrap();
     kill_process(Pid::from_child(&adding), Signal::INT).unwrap();
     wait_for("the decoder's end", || gone(child).then_some(()));
     let output = adding.wait_with_output().unwrap();

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use crate::world::{self, World, catch_moment, wait_for};
+use crate::world::output::Capture as _;
+use crate::world::{self, World, wait_for};
 use serde_json::Value;
 
 /// Flips in one run; the nightly run asks for more.
@@ -185,7 +186,8 @@ fn what_nobody_reads_is_checked_in_spare_time_and_healed() {
     let (sender, heard) = std::sync::mpsc::channel();
     let mut watches = Vec::new();
     let warning = wait_for("the warning", || {
-        let mut watch = bob.command(&["watch"]).stdout(std::process::Stdio::piped()).spawn().unwrap();
+        let mut watch =
+            bob.command(&["watch"]).stdout(std::process::Stdio::piped()).capture_errors().spawn().unwrap();
         let mut lines = std::io::BufReader::new(watch.stdout.take().unwrap()).lines().map_while(Result::ok);
         watches.push(world::Up::not_ready(watch));
         let sender = sender.clone();
@@ -200,19 +202,29 @@ fn the_check_goes_on_where_it_was_before_a_restart() {
     let world = World::new();
     let bob = world.home("bob");
     bob.ok(&["register", "bob", "--password-file", "pw"]);
-    let mut files: Vec<PathBuf> = (0..160).map(|n| stored_file(&world, "bob", &[n])).collect();
-    for (n, file) in (0..).zip(&files) {
+
+    // The check reads at most 32 files a second, so its round outlasts the test's patience.
+    let mut files: Vec<PathBuf> =
+        (0..2400u16).map(|n| stored_file(&world, "bob", &n.to_le_bytes())).collect();
+    for (n, file) in (0u16..).zip(&files) {
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-        std::fs::write(file, [n]).unwrap();
+        std::fs::write(file, n.to_le_bytes()).unwrap();
     }
     files.sort();
     flip(&files[10], 0, 0);
     let up = bob.up_with(&[], &CHECK_AT_ONCE);
-    catch_moment("the first to be found", || (!files[10].exists()).then_some(()));
+    wait_for("the first to be found", || (!files[10].exists()).then_some(()));
     up.kill();
+
+    // Only one file stays for the rest of the round.
+    let last = files.pop().unwrap();
+    for file in &files[11..] {
+        std::fs::remove_file(file).unwrap();
+    }
+
     flip(&files[0], 0, 0);
-    flip(&files[159], 0, 0);
+    flip(&last, 0, 0);
     let _up = bob.up_with(&[], &CHECK_AT_ONCE);
-    wait_for("the last to be found", || (!files[159].exists()).then_some(()));
+    wait_for("the last to be found", || (!last.exists()).then_some(()));
     assert!(files[0].exists(), "the round began anew");
 }

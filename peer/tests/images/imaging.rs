@@ -2,6 +2,7 @@
 
 use std::process::Stdio;
 
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{self, Home, World, bitmap, catch_moment};
 use serde_json::Value;
@@ -118,7 +119,12 @@ fn what_is_made_when_the_run_is_stopped_stays() {
     let blobs = world.path("alice/blobs");
     let before = files(&blobs);
     let slow = ["median:10"; 8].join("+");
-    let child = home.command(&["filter", "--all", &slow, "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let child = home
+        .command(&["filter", "--all", &slow, "--json"])
+        .stdout(Stdio::piped())
+        .capture_errors()
+        .spawn()
+        .unwrap();
     // Each has a preview, too.
     catch_moment("two versions", || (files(&blobs) >= before + 4).then_some(()));
     let pid = rustix::process::Pid::from_child(&child);

@@ -5,6 +5,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
+use crate::world::output::Capture as _;
 use crate::world::{Home, World, catch_moment, number};
 
 const MANY: usize = FACTS_PER_TURN + 300;
@@ -25,7 +26,7 @@ fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
     let _peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     add_many(&alice);
-    let mut rating = alice.command(&["rate-image", "*", "4"]).spawn().unwrap();
+    let mut rating = alice.command(&["rate-image", "*", "4"]).capture_output().spawn().unwrap();
     while rating.try_wait().unwrap().is_none() {
         alice.ok(&["say", "meanwhile"]);
     }
@@ -68,7 +69,7 @@ fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
     let world = World::new();
     let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
     add_many(&alice);
-    let mut tagging = alice.command(&["tag", "beach", "*"]).spawn().unwrap();
+    let mut tagging = alice.command(&["tag", "beach", "*"]).capture_output().spawn().unwrap();
     catch_moment("a tag shows", || (count(&alice, &["--tag", "beach"]) > 0).then_some(()));
     peer.kill();
     tagging.wait().unwrap();

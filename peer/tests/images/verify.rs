@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::formats::{hdr, pixel, raws, shown};
 use crate::readers::are_installed;
+use crate::world::output::Capture as _;
 use crate::world::{self, PATIENCE, World, wait_for};
 use crdt::fact::{Fact, Image, Version};
 use crdt::id::{AlbumId, BlobHash, Digest, Incarnation};
@@ -123,8 +124,13 @@ struct Watch {
 impl Watch {
     /// Returns once it hears.
     fn start(world: &World, home: &str) -> Self {
-        let mut child =
-            world.home(home).command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = world
+            .home(home)
+            .command(&["watch", "--json"])
+            .stdout(Stdio::piped())
+            .capture_errors()
+            .spawn()
+            .unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let (tell, news) = channel();
         std::thread::spawn(move || {

@@ -81,11 +81,13 @@ fn sync_and_an_invitation_end_the_pause_between_two_tries() {
         }
 
         alice.run(words, "");
-        // Without the pause, two tries come within a second. With it, they would take 24 s at least.
-        let began = Instant::now();
-        next_try();
-        next_try();
-        assert!(began.elapsed() < Duration::from_secs(10), "{words:?}");
+
+        // Unless the pauses begin anew, each further one lasts 16 s at least.
+        let mut last_try = next_try();
+        wait_for(&format!("a short pause after {words:?}"), || {
+            let before = std::mem::replace(&mut last_try, next_try());
+            (last_try - before < Duration::from_secs(8)).then_some(())
+        });
     }
 }
 

@@ -10,6 +10,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::vaults::{begin, files_in};
+use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, bitmap, wait_for};
 
 /// The line of `status` about all photos, without its label.
@@ -275,7 +276,7 @@ fn watched_and_followed_folders_are_listed_while_their_commands_run() {
     }
     world.image("inbox/a.bmp", 9);
     std::fs::write(world.path("out/a.bmp"), "somebody's file").unwrap();
-    let start = |words: &[&str]| Up::not_ready(alice.command(words).spawn().unwrap());
+    let start = |words: &[&str]| Up::not_ready(alice.command(words).capture_output().spawn().unwrap());
     let watcher = start(&["watch-folder", "inbox"]);
     let follower = start(&["export", "out", "--follow"]);
 

@@ -4,6 +4,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Stdio};
 
 use crate::world::central::Central;
+use crate::world::output::Capture as _;
 use crate::world::{Home, Run, World, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -159,7 +160,8 @@ fn a_wrong_guess_uses_the_code_up() {
 
     let _alice = world.up("alice", &[]);
     wait_for("the code to be burnt", || (states(&home) == ["used", "burnt"]).then_some(()));
-    let mut watch = home.command(&["watch", "--json"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut watch =
+        home.command(&["watch", "--json"]).stdout(Stdio::piped()).capture_errors().spawn().unwrap();
     let lines = BufReader::new(watch.stdout.take().unwrap()).lines();
     let mut news = lines.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
     let burnt = news.find(|news| news["kind"] == "code-burnt").unwrap();
@@ -375,7 +377,7 @@ fn who_waits_in_vain_has_his_words() {
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
     let has_account = |user: &str| {
-        crate::world::catch_moment("an account", || {
+        crate::world::wait_for("an account", || {
             let text = std::fs::read_to_string(world.path(user).join("account.json")).ok()?;
             text.contains("\"confirmed\": true").then_some(())
         });

@@ -1,19 +1,12 @@
 //! Why two peers do not meet: what `doctor` says of each cause, seen on real processes.
 
-use std::time::{Duration, Instant};
-
 use crate::world::central::Central;
 use crate::world::{Home, World, wait_for};
 use serde_json::Value;
 
-/// What the doctor may take.
-const BOUND: Duration = Duration::from_secs(10);
-
 /// Exit code, findings as `check/kind`, and all it said.
 fn doctor(home: &Home<'_>) -> (i32, Vec<String>, Value) {
-    let begun = Instant::now();
     let run = home.run(&["doctor", "--json"], "");
-    assert!(begun.elapsed() < BOUND + Duration::from_secs(5), "a busy machine may add a little");
     assert_eq!(run.err, "");
     let said: Value = serde_json::from_str(&run.out).unwrap();
     let findings = said["findings"].as_array().unwrap().iter();

@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use crate::world::{self, World, catch_moment, wait_for};
+use crate::world::{self, World, wait_for};
 
 const A_HASH: &str = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
 
@@ -112,12 +112,18 @@ fn live_edits_travel_by_gossip_alone() {
 #[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_transfer_goes_on_where_it_was_killed() {
     let world = World::new();
+
+    // At this rate the 48 MB take four minutes, so the download is still on its way when the test looks.
+    let settings = world.path(".config/calotype/config.toml");
+    std::fs::create_dir_all(settings.parent().unwrap()).unwrap();
+    std::fs::write(&settings, "download_limit = \"200 kB/s\"").unwrap();
     let mut peers = world.trip(&["alice", "bob"]);
-    // 48 MB without compression: long enough to be caught on its way.
+    std::fs::remove_file(settings).unwrap();
+
     std::fs::write(world.path("large.bmp"), world::bitmap(4000, 4000)).unwrap();
     world.home("alice").ok(&["add-image", "large.bmp"]);
     let parts = world.path("bob/parts");
-    catch_moment("the download to begin", || {
+    wait_for("the download to begin", || {
         let mut files = std::fs::read_dir(&parts).unwrap().map(|entry| entry.unwrap().path());
         files.find(|path| path.extension().is_some_and(|ending| ending == "part"))
     });

@@ -7,6 +7,7 @@ use rand::{Rng as _, SeedableRng as _};
 use serde_json::Value;
 
 use super::vaults::{assert_fails, begin, files_in};
+use crate::world::output::Capture as _;
 use crate::world::{Home, World, catch_moment, wait_for};
 
 /// Nothing can listen on port 0.
@@ -116,7 +117,7 @@ fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
         alice.ok(&["add-image", &name]);
         shown.push(name);
         if random.gen_bool(0.4) {
-            let mut sync = alice.command(&["sync"]).spawn().unwrap();
+            let mut sync = alice.command(&["sync"]).capture_output().spawn().unwrap();
             catch_moment("an update", || {
                 (std::fs::read(&status).unwrap() != before || sync.try_wait().unwrap().is_some())
                     .then_some(())

@@ -1,5 +1,6 @@
 //! Roles with real processes: who may give which, what each may do, what becomes of those who are removed.
 
+use crate::world::output::Capture as _;
 use crate::world::{self, Home, World, wait_for};
 use serde_json::Value;
 
@@ -146,7 +147,7 @@ impl Watch {
     fn begin(home: &Home<'_>) -> Self {
         use std::io::{BufRead as _, BufReader};
         let mut command = home.command(&["watch", "--json"]);
-        let mut child = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
+        let mut child = command.stdout(std::process::Stdio::piped()).capture_errors().spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let (tell, heard) = std::sync::mpsc::channel();
         std::thread::spawn(move || {

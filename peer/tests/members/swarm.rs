@@ -5,7 +5,7 @@ use std::time::Instant;
 use commands::api::{AddUser, CreateAlbum, EnterAlbum, GetImages, Reply};
 use serde_json::{Value, json};
 
-use crate::world::{Up, World, bitmap, catch_moment, wait_for};
+use crate::world::{Up, World, bitmap, wait_for};
 
 /// Starts a user's peer with this text as its config.toml.
 fn up_with_settings(world: &World, user: &str, settings: &str, more: &[&str]) -> Up {
@@ -129,7 +129,7 @@ fn rates_are_limited_and_what_is_opened_comes_first() {
         let start = Instant::now();
         alice.ok(&["add-image", "photos", "--no-sync"]);
         assert!(alice.ok(&["status"]).contains("not with other members yet; keep calotype running"));
-        let status = catch_moment("a download", || {
+        let status = wait_for("a download", || {
             Some(bob.json(&["status"]))
                 .filter(|it| it["download_rate"].is_u64() && bob.names().len() == IMAGES as usize)
         });

@@ -5,6 +5,7 @@ use std::process::Child;
 
 use serde_json::Value;
 
+use super::output::Capture as _;
 use super::{World, wait_for};
 
 /// A running central. It is killed when this is dropped.
@@ -20,7 +21,7 @@ impl Central {
     pub fn start(world: &World, data: &str, listen: &str) -> Self {
         let file = world.path("central.ready");
         let args = ["central", "--data", data, "--listen", listen, "--ready-file", "central.ready"];
-        let child = world.home("nobody").command(&args).spawn().unwrap();
+        let child = world.home("nobody").command(&args).capture_output().spawn().unwrap();
         let ready = wait_for("the central", || {
             let text = std::fs::read_to_string(&file).ok()?;
             let ready: Value = serde_json::from_str(&text).ok()?;

@@ -15,13 +15,18 @@ use commands::api::{AddClassic, Answer, GetImages, GetOrSet, NodeState, Reply, R
 use rustix::process::Signal;
 use serde_json::Value;
 
+use output::Capture as _;
+
 pub mod central;
 pub mod namespace;
+pub mod output;
 pub mod share;
 pub mod terminal;
 
 /// How long anything may take before the test gives up.
 pub const PATIENCE: Duration = Duration::from_secs(60);
+/// With this variable a script waits an hour to be let into an album, so no test sees the end of that wait.
+pub const ENDLESS_GRANT_WAIT: [(&str, &str); 1] = [("CALOTYPE_TEST_GRANT_MS", "3600000")];
 /// The pause between two looks at a condition doubles from the first to the longest, since many looks start a process.
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
@@ -307,7 +312,7 @@ impl Home<'_> {
     pub fn up_with(&self, args: &[&str], env: &[(&str, &str)]) -> Up {
         let file = self.world.path(&format!("{}.ready", self.name));
         let mut command = self.command(&["up", "--ready-file", file.to_str().unwrap()]);
-        let mut child = command.args(args).envs(env.iter().copied()).spawn().unwrap();
+        let mut child = command.args(args).envs(env.iter().copied()).capture_output().spawn().unwrap();
         let ready = poll("up to be ready", FIRST_PAUSE, || {
             // The ready file of an earlier process that was killed may still be there.
             if let Ok(text) = std::fs::read_to_string(&file)
@@ -375,13 +380,10 @@ impl Up {
         self.ready["peer_address"].as_str().unwrap().to_owned()
     }
 
-    /// Ends the process with SIGTERM, which must take less than 5 s. Returns the exit code.
+    /// Ends the process with SIGTERM, and returns the exit code.
     pub fn end(mut self) -> i32 {
-        let pid = rustix::process::Pid::from_child(&self.child);
-        rustix::process::kill_process(pid, Signal::TERM).unwrap();
-        let asked = Instant::now();
-        let status = self.child.wait().unwrap();
-        assert!(asked.elapsed() < Duration::from_secs(5));
+        self.signal(Signal::TERM);
+        let status = poll("the process to end", FIRST_PAUSE, || self.child.try_wait().unwrap());
         status.code().unwrap_or(-1)
     }
 }

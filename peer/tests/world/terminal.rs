@@ -11,7 +11,7 @@ use rustix::fs::{Mode, OFlags};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
-use super::{PATIENCE, World, catch_moment, wait_for};
+use super::{PATIENCE, World, wait_for};
 
 /// The content of the terminal's screen. It understands those control sequences of ECMA-48 that the prompt uses.
 pub struct Screen {
@@ -330,7 +330,7 @@ impl Person {
 
     /// Waits until a command is running instead of the line editor. Only then does Ctrl-C send a signal.
     pub fn is_at_work(&self) {
-        catch_moment("the command to run", || {
+        wait_for("the command to run", || {
             let modes = tcgetattr(&self.keys).unwrap().local_modes;
             modes.contains(LocalModes::ISIG | LocalModes::ICANON).then_some(())
         });

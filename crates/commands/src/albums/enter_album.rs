@@ -12,6 +12,8 @@ use crate::prelude::*;
 /// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
 /// wait: the name may be misspelt.
 const GRANT_WAIT: Duration = Duration::from_millis(1500);
+/// Replaces [`GRANT_WAIT`] in tests, in milliseconds.
+const TEST_WAIT_VARIABLE: &str = "CALOTYPE_TEST_GRANT_MS";
 /// Time between two questions to the central while waiting.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -72,7 +74,7 @@ impl Command for EnterAlbum {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let grant_wait = if self.at_once { Duration::ZERO } else { GRANT_WAIT };
+        let grant_wait = if self.at_once { Duration::ZERO } else { grant_wait_of_scripts() };
         let album = find_album(node, &self, Instant::now() + grant_wait).await.map_err(|failure| {
             match failure.code {
                 Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
@@ -86,6 +88,11 @@ impl Command for EnterAlbum {
             opened => opened.map(Reply::Entered),
         }
     }
+}
+
+fn grant_wait_of_scripts() -> Duration {
+    let test_ms = std::env::var(TEST_WAIT_VARIABLE).ok().and_then(|ms| ms.parse().ok());
+    test_ms.map_or(GRANT_WAIT, Duration::from_millis)
 }
 
 /// The failure to show if an album does not open because this user was removed from it. Members who are online do not answer

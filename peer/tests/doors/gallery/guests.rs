@@ -13,6 +13,7 @@ use super::uploads::{offer, piece_path};
 use super::{Gallery, is_open};
 use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
+use crate::world::output::Capture as _;
 use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
 
 const GUIDE: &str = include_str!("../../../../docs/how-to/guests.md");
@@ -421,7 +422,12 @@ fn a_link_works_through_the_nginx_block_of_the_guide_and_guessing_is_slowed() {
     );
     let mut nginx = Command::new("nginx");
     let _nginx = Up::not_ready(
-        nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(world.path("")).spawn().unwrap(),
+        nginx
+            .args(["-e", "stderr", "-c", "nginx.conf", "-p"])
+            .arg(world.path(""))
+            .capture_output()
+            .spawn()
+            .unwrap(),
     );
 
     let (guest, page) = (guest(&world), link(&alice, &["--add", "--originals"]));

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
+use crate::world::output::Capture as _;
 use crate::world::{self, Home, PATIENCE, World, wait_for};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -76,7 +77,7 @@ impl Answer {
 impl Gallery {
     fn start(home: &Home<'_>, more: &[&str]) -> Self {
         let mut command = home.command(&[&["gallery", "--json"], more].concat());
-        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = command.stdout(Stdio::piped()).capture_errors().spawn().unwrap();
         let mut line = String::new();
         let mut out = BufReader::new(child.stdout.take().unwrap());
         out.read_line(&mut line).unwrap();

@@ -11,6 +11,7 @@ use super::acts::alone;
 use super::curl::{Curl, host_of, origin_of, text};
 use super::{Gallery, until};
 use crate::readers::{are_installed, output_of};
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{Home, Up, World, wait_for};
 
@@ -80,8 +81,12 @@ fn a_paired_browser_comes_back_whenever_a_node_runs_until_it_is_ended() {
     let _up = alice.up(&[]);
     browser.wait_for_status(&page, 200);
 
-    let mut stream =
-        browser.command(&format!("{page}api/events"), &["-N"]).stdout(Stdio::piped()).spawn().unwrap();
+    let mut stream = browser
+        .command(&format!("{page}api/events"), &["-N"])
+        .stdout(Stdio::piped())
+        .capture_errors()
+        .spawn()
+        .unwrap();
     let mut news = BufReader::new(stream.stdout.take().unwrap());
     until(&mut news, "event: online");
     assert_eq!(alice.run(&["browsers", "--end", "00000000"], "").code, 4);
@@ -173,7 +178,12 @@ fn a_phone_stays_paired_and_the_network_is_served_only_while_one_is() {
     link_of(&alice, "");
     assert_eq!([&page, &page.replace("127.0.0.2", "127.0.0.3")].map(|page| phone.get(page).status), [0, 0]);
     let mut pairing = alice.command(&["gallery", "--phone"]);
-    let mut child = pairing.env("CALOTYPE_TEST_LAN", "127.0.0.3").stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = pairing
+        .env("CALOTYPE_TEST_LAN", "127.0.0.3")
+        .stdout(Stdio::piped())
+        .capture_errors()
+        .spawn()
+        .unwrap();
     let mut printed = BufReader::new(child.stdout.take().unwrap());
     let pairing = Up::not_ready(child);
     assert!(phone.pair(&until(&mut printed, "https://")).starts_with("https://127.0.0.3:"));

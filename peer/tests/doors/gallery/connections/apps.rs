@@ -9,6 +9,7 @@ use super::super::curl::text;
 use super::{Phone, camera};
 use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
+use crate::world::output::Capture as _;
 use crate::world::{World, bmp, wait_for};
 
 const PROPFIND: &[u8] = br#"<?xml version="1.0"?><D:propfind xmlns:D="DAV:" xmlns:oc="http://owncloud.org/ns"><D:prop>
@@ -67,7 +68,7 @@ fn the_android_app_logs_in_uploads_and_goes_on_after_a_kill() {
     let film = std::fs::read(world.path("film.mp4")).unwrap();
     phone.ask(201, "PUT U/9f86/000001", &film[..2_000_000]);
     let mut slow = phone.curl.command(&phone.address("U/9f86/000002"), &["-u", &phone.account(), "-T", "-"]);
-    let mut slow = slow.stdin(std::process::Stdio::piped()).spawn().unwrap();
+    let mut slow = slow.stdin(std::process::Stdio::piped()).capture_output().spawn().unwrap();
     std::io::Write::write_all(slow.stdin.as_mut().unwrap(), &film[2_000_000..2_900_000]).unwrap();
     let temporary = world.path(&format!("alice/gallery/connections/{}/tmp", phone.told("id")));
     wait_for("half a chunk", || {

@@ -10,6 +10,7 @@ use super::super::acts::alone;
 use super::super::curl::text;
 use super::{Phone, camera};
 use crate::readers::are_installed;
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{World, bmp, number, wait_for};
 
@@ -182,7 +183,9 @@ fn a_followed_folder_outlasts_a_restart_and_a_watched_one_leaves_out_unfinished_
     assert!(!alice.names().iter().any(|name| name.contains("half")));
 
     let mut follow = alice.command(&["export", "--follow", "out"]);
-    let _follow = crate::world::Up::not_ready(follow.stdout(std::process::Stdio::null()).spawn().unwrap());
+    let _follow = crate::world::Up::not_ready(
+        follow.stdout(std::process::Stdio::null()).capture_errors().spawn().unwrap(),
+    );
     wait_for("the first round", || alice.json(&["status"])["jobs"][0]["last_success"].as_str().map(drop));
     up.end();
     let _up = alice.up(&[]);

@@ -11,6 +11,7 @@ use super::clients::{program, rclone};
 use super::{Phone, camera};
 use crate::images::films::write_film;
 use crate::readers::are_installed;
+use crate::world::output::Capture as _;
 use crate::world::{Up, World, bmp, wait_for};
 
 const GUIDE: &str = include_str!("../../../../../docs/how-to/phone.md");
@@ -110,7 +111,7 @@ fn phones_and_guests_come_through_the_caddy_block_of_the_guide() {
         .replace("127.0.0.1:8490", host_of(text(&proxy, "upstream")));
     let options = "{\nadmin off\nlocal_certs\nskip_install_trust\nauto_https disable_redirects\ndefault_bind 127.0.0.81\n}";
     std::fs::write(world.path("Caddyfile"), format!("{options}{block}")).unwrap();
-    let _caddy = Up::not_ready(program(&world, "caddy").arg("run").spawn().unwrap());
+    let _caddy = Up::not_ready(program(&world, "caddy").arg("run").capture_output().spawn().unwrap());
     let at_home = Phone::connect(&world, &alice, &[]);
     at_home.curl.wait_for_status(&format!("{public}/status.php"), 404);
     // At a 404 for its files, an app that once came this way would delete its copies.
