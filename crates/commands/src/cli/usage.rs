@@ -4,6 +4,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::plain_words::plain_words;
 use super::suggest::Suggester;
+use super::suggest::opposites::are_opposite_flags;
 use crate::api::{Code, Failure};
 use crate::names::{self, Spelling};
 use crate::parse::parser_for;
@@ -64,6 +65,12 @@ pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
     let first_paragraph = text.split("\n\n").next().unwrap_or_default();
     let message = first_paragraph.strip_prefix("error: ").unwrap_or(first_paragraph);
     let message: Vec<&str> = message.lines().map(str::trim).collect();
+
+    // clap's usage line has the suggested flag too, so nothing of its advice is kept.
+    if let Some(hint) = hint_without_opposite(error) {
+        return Failure::new(Code::Usage, message.join(" "), hint);
+    }
+
     let mut hints: Vec<String> = Vec::new();
     for line in text.lines().map(str::trim) {
         if let Some(tip) = line.strip_prefix("tip: ") {
@@ -76,6 +83,19 @@ pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
         hints.push("the same command with --help explains it, with an example".to_owned());
     }
     Failure::new(Code::Usage, message.join(" ").trim_end_matches('.'), hints.join("; "))
+}
+
+/// Another hint, if clap suggests a flag that means the opposite of the one that was typed.
+fn hint_without_opposite(error: &clap::Error) -> Option<&'static str> {
+    let typed = error.get(ContextKind::InvalidArg)?.to_string();
+    let suggested = error.get(ContextKind::SuggestedArg)?.to_string();
+
+    if suggested.ends_with("rating") && are_opposite_flags(&typed, "--min-rating") {
+        return Some(
+            "--rating ..2 chooses the images with at most 2 stars, and --rating none those without any",
+        );
+    }
+    are_opposite_flags(&typed, &suggested).then_some("the same command with --help lists its flags")
 }
 
 /// Whether clap's error is an answer: the help or the version was asked for.
@@ -177,6 +197,27 @@ mod tests {
 
     fn prompt(words: &[&str]) -> Failure {
         failure(&crate::parse_line(words).unwrap_err(), Spelling::Slash)
+    }
+
+    #[test]
+    fn no_hint_offers_the_opposite_flag() {
+        for (command, typed, opposite) in [
+            ("rm", "--max-rating", "--min-rating"),
+            ("rm", "--maxrating", "--min-rating"),
+            ("rm", "--no-rating", "--min-rating"),
+            ("rm", "--untag", "--tag"),
+            ("rm", "--not-person", "--person"),
+            ("rm", "--no-filter", "--filter"),
+            ("add", "--no-strip-gps", "--strip-gps"),
+        ] {
+            for failure in [shell(&[command, typed, "1"]), prompt(&[command, typed, "1"])] {
+                assert!(failure.message.contains(typed) && !failure.hint.contains(opposite), "{failure:?}");
+            }
+        }
+
+        assert!(shell(&["rm", "--max-rating", "1"]).hint.starts_with("--rating ..2"));
+        assert!(shell(&["rm", "--min-ratng", "1"]).hint.contains("'--min-rating'"));
+        assert!(shell(&["rm", "--nostacks"]).hint.contains("'--no-stacks'"));
     }
 
     #[test]
