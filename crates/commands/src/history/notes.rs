@@ -57,14 +57,28 @@ impl Notes {
         // News has only the first of many.
         let is_told = self.notes.len() > 1 || self.count == 1;
         if is_told && self.notes.iter().all(is_alike) {
-            let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
-            let list = human::list_names(&names, 3);
-            let images = if self.count <= 3 { list } else { human::count(self.count, "image", "images") };
-            return note_text(self.field, first, &images);
+            return note_text(self.field, first, &self.images());
         }
+
+        // Each note has the angle at which its image stands now, so the angles differ even after one and the same turn.
+        if self.field == Field::Turn {
+            return format!("turned {}", self.images());
+        }
+
         let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
         let example = note_text(self.field, first, &short_name(&first.name));
-        format!("{verb} {}: {example}, and so on", self.counted())
+        format!("{verb} {}: {example}, and {} more", self.counted(), self.count.saturating_sub(1))
+    }
+
+    /// The names of the images, or their number if they are many or not all known.
+    fn images(&self) -> String {
+        let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
+
+        if self.count <= 3 && names.len() as u64 == self.count {
+            human::list_names(&names, 3)
+        } else {
+            human::count(self.count, "image", "images")
+        }
     }
 
     /// `took back 3 tags`, `took back the caption of a.jpg`.
@@ -134,7 +148,7 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         }
         (Field::Place, None) => format!("gave {image} the place of the file again"),
         (Field::Source, _) => format!("noted where the date or place of {image} came from"),
-        (Field::Turn, Some(degrees)) => format!("turned {image}, now by {degrees}°"),
+        (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Top, Some(_)) => format!("chose a version to show for {image}"),
         (Field::Top, None) => format!("chose to show the original of {image}"),

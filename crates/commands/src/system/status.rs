@@ -462,7 +462,7 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
         None => "all your images have reached other members; you may switch off",
         Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
         Some(StillLacking::OtherComputer) => {
-            "other homes have your images, but some have not left this computer"
+            "some images have not left this computer: the members who have them use it too"
         }
         Some(StillLacking::Storage) => {
             "your images have reached other members, but a vault or a link still lacks something"

@@ -30,6 +30,10 @@ impl Show for Story {
         let events =
             self.events.iter().filter(|event| event.kind != "removed" || !purges.contains(&event.header));
         let rows: Vec<_> = events.map(row).collect();
+
+        // A table would cut long lines at the screen's edge, where the dots stand. Uncut, they are wrapped when they are printed.
+        let lines = terminal::table::with_screen_width(None, || lay_out_rows("  ", &rows));
+
         let (image, album) = (paint.bold(&short_name(&self.name)), clean(&self.album));
         let is_in = if self.here { "is in" } else { "is not in" };
         let why_commands = self.same_name.iter().map(|hash| format!("/why {}", human::short_id(hash)));
@@ -38,7 +42,7 @@ impl Show for Story {
         let look_up =
             self.purged_by.as_ref().map(|_| "/purges tells which devices have deleted it".to_owned());
         Page {
-            out: format!("{image} {is_in} {album}: {}\n{}", self.reason(), lay_out_rows("  ", &rows)),
+            out: format!("{image} {is_in} {album}: {}\n{lines}", self.reason()),
             notes: match why_commands.is_empty() {
                 true => String::new(),
                 false => {

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use messages::{Failure, News};
+use tokio::time::Instant;
 
 use super::connecting::{CentralConnection, connect};
 use super::session::serve_connection;
@@ -19,6 +20,9 @@ pub(crate) const RECONNECT_WAIT_MIN: Duration = Duration::from_millis(200);
 /// The longest wait before connecting again.
 pub(crate) const RECONNECT_WAIT_MAX: Duration = Duration::from_secs(15);
 
+/// How long a lost connection to the built-in central is no news. When the process that serves it ends, another one takes over.
+const TAKEOVER_TIME: Duration = Duration::from_secs(3);
+
 /// Connects to the central, and again after each loss, until the node ends.
 pub async fn run(handle: Handle) {
     // It fails only when the node ends.
@@ -31,6 +35,8 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
     let mut wait = RECONNECT_WAIT_MIN;
     // Looks for the central in the local network as long as it cannot be reached, since it may have a new address.
     let mut search = None;
+    // A loss that the user has not been told of yet, and when to tell it.
+    let mut untold_loss: Option<(News, Instant)> = None;
     let connection_request = handle.with(|node| node.central.connection_request.clone()).await?;
     loop {
         let read_choice = |node: &mut Node| {
@@ -43,8 +49,14 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
             Ok(connection) => {
                 (wait, search) = (RECONNECT_WAIT_MIN, None);
                 let client = connection.client.clone();
+                let is_news = untold_loss.take().is_none();
+                let quiet_time = if matches!(choice, CentralChoice::Embedded { .. }) {
+                    TAKEOVER_TIME
+                } else {
+                    Duration::ZERO
+                };
                 let is_still_chosen =
-                    handle.with(move |node| take_connection(node, connection, &choice)).await?;
+                    handle.with(move |node| take_connection(node, connection, &choice, is_news)).await?;
                 if !is_still_chosen {
                     continue;
                 }
@@ -52,7 +64,8 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
                     reason = serve_connection(handle, &client) => reason,
                     () = leave_request.notified() => continue,
                 };
-                handle.with(move |node| note_lost_connection(node, reason)).await?;
+                let loss = handle.with(move |node| note_lost_connection(node, reason)).await?;
+                untold_loss = loss.map(|loss| (loss, Instant::now() + quiet_time));
             }
             Err(reason) => {
                 let note_error = move |node: &mut Node| {
@@ -63,6 +76,11 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
                 search = search.or_else(|| key.map(CentralSearch::start));
             }
         }
+
+        if let Some((loss, _)) = untold_loss.take_if(|(_, due)| *due <= Instant::now()) {
+            handle.with(move |node| news::report(node, None, loss)).await?;
+        }
+
         // The pause before the next attempt.
         tokio::select! {
             () = tokio::time::sleep(wait) => wait = (wait * 2).min(RECONNECT_WAIT_MAX),
@@ -77,7 +95,12 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
 }
 
 /// Uses a new connection from now on. Returns `false` if another central was chosen meanwhile.
-fn take_connection(node: &mut Node, connection: CentralConnection, choice: &CentralChoice) -> bool {
+fn take_connection(
+    node: &mut Node,
+    connection: CentralConnection,
+    choice: &CentralChoice,
+    is_news: bool,
+) -> bool {
     if node.config.central != *choice {
         return false;
     }
@@ -87,18 +110,18 @@ fn take_connection(node: &mut Node, connection: CentralConnection, choice: &Cent
     node.central.is_logging_in = node.signed_in;
     node.central.address = Some(address.clone());
     node.central.key = Some(key);
-    if had_failed && node.signed_in {
+    if had_failed && is_news && node.signed_in {
         news::report(node, None, News::CentralUp { address });
     }
     true
 }
 
-fn note_lost_connection(node: &mut Node, reason: String) {
+/// Returns the news of the loss, if somebody is logged in.
+fn note_lost_connection(node: &mut Node, reason: String) -> Option<News> {
     node.central.client = None;
     let machine_off = machine_off_message(node, node.config.central.name());
     node.central.connect_error = Some(machine_off.unwrap_or_else(|| reason.clone()));
-    if node.signed_in {
-        let reason = central_machine(node).map_or(reason, |machine| format!("it runs on {machine}"));
-        news::report(node, None, News::CentralDown { reason });
-    }
+
+    let reason = central_machine(node).map_or(reason, |machine| format!("it runs on {machine}"));
+    node.signed_in.then_some(News::CentralDown { reason })
 }
