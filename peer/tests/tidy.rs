@@ -281,6 +281,24 @@ fn a_test_is_ignored_only_if_it_is_slow_and_the_gate_runs_it() {
     }
 }
 
+/// `undo` would take a command that is written past `Node::write_draft` for a person's.
+#[test]
+fn every_command_is_written_with_its_origin() {
+    const CALLS: [&str; 4] = ["engine.edit(", "engine.write(", "engine.revise(", "engine.write_revision("];
+
+    let mut files = shipped_code();
+    files.retain(|(path, code)| {
+        let code: String = code.split_whitespace().collect();
+        !path.starts_with("crates/engine/") && CALLS.iter().any(|call| code.contains(call))
+    });
+    let paths: BTreeSet<&str> =
+        files.iter().map(|(path, _)| path.trim_start_matches("crates/node/src/")).collect();
+
+    // These write only empty ops or the user's name, which are no commands of the history.
+    let without_commands = ["account/called.rs", "account/returning/mod.rs", "swarm/mod.rs", "vaults/mod.rs"];
+    assert_eq!(&paths - &without_commands.into(), ["run/origin.rs"].into());
+}
+
 /// The program's crates deny the lint, so `Blobs::remove` compiles only where that is lifted.
 #[test]
 fn only_one_function_can_delete_an_original() {

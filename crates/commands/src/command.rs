@@ -161,6 +161,11 @@ pub trait Show {
         false
     }
 
+    /// The album's name, if the command has changed it. The commands that the page offers have to use that.
+    fn new_album_name(&self) -> Option<&str> {
+        None
+    }
+
     /// The id of the command that was written, for the gallery's Undo.
     fn undo_id(&self) -> Option<&str> {
         None
@@ -186,6 +191,10 @@ impl<T: Show> Show for Box<T> {
 
     fn names_commands(&self) -> bool {
         (**self).names_commands()
+    }
+
+    fn new_album_name(&self) -> Option<&str> {
+        (**self).new_album_name()
     }
 
     fn undo_id(&self) -> Option<&str> {

@@ -1,10 +1,12 @@
 //! How commands change an album. An album is a set of facts: images, ratings, chat lines, roles. An edit adds some and
 //! removes others.
 //!
-//! It takes two steps. [`write_edit`] changes the album in memory, and returns the id of the command and a `Durable`: a future
+//! It takes two steps. `write_edit_by` changes the album in memory, and returns the id of the command and a `Durable`: a future
 //! that ends when the edit is on disk. The command awaits that with [`wait_until_stored`], outside the node's loop, before it replies.
 //!
 //! A command that chooses among all images, or may be about thousands, goes by `plan_edit` instead, which leaves the loop free.
+//!
+//! Either way the caller states the edit's [`Origin`], because a bare `undo` takes back only what a person did.
 
 use std::ops::ControlFlow;
 
@@ -23,8 +25,9 @@ pub struct Edit {
 pub type CommandId = crdt::id::HeaderHash;
 
 /// Writes facts and removes others, as one command of this user; does nothing if there are none.
-pub fn write_edit(
+pub(crate) fn write_edit_by(
     node: &mut Node,
+    origin: Origin,
     album: AlbumId,
     facts: Vec<Fact>,
     removes: Vec<crdt::FactId>,
@@ -33,8 +36,7 @@ pub fn write_edit(
         return Ok(None);
     }
     refuse_if_quit(node, album)?;
-    let now = node.now();
-    let written = node.engine.write(now, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
+    let written = node.write_draft(origin, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
     Ok(Some(Edit { command: written.command, durable: node.durable(written.token) }))
 }
 
@@ -51,6 +53,7 @@ fn refuse_if_quit(node: &Node, album: AlbumId) -> Result<()> {
 /// An edit that was planned on a snapshot. No other is planned until it is written or dropped.
 pub(crate) struct PlannedEdit {
     wish: Wish,
+    origin: Origin,
     /// The album as the plan saw it.
     seen: Box<Album>,
     author: Option<crdt::Author>,
@@ -60,6 +63,7 @@ pub(crate) struct PlannedEdit {
 /// Calls `plan` off the loop. It returns whatever the command needs later, the album, and what to write there.
 pub(crate) async fn plan_edit<T: Send + 'static>(
     node: &Handle,
+    origin: Origin,
     plan: impl FnOnce(&Snapshot) -> Result<(T, AlbumId, Wish)> + Send + 'static,
 ) -> Result<(T, PlannedEdit)> {
     let turn = node.edit_turns.wait().await;
@@ -67,7 +71,7 @@ pub(crate) async fn plan_edit<T: Send + 'static>(
         let (outcome, album, wish) = plan(node)?;
         let (seen, author) =
             (Box::new(album_here(node, album)?.clone()), node.engine.me().map(|me| me.author.clone()));
-        Ok((outcome, PlannedEdit { wish, seen, author, turn }))
+        Ok((outcome, PlannedEdit { wish, origin, seen, author, turn }))
     };
     node.read_snapshot(read).await?
 }
@@ -102,16 +106,17 @@ impl PlannedEdit {
             check(node, &files)?;
             drop(self.seen);
             Ok::<_, Failure>(ControlFlow::Break(match self.wish {
-                Wish::Draft(draft) => write_edit(node, id, draft.facts, draft.removes)?,
-                Wish::Revision(revision) => Some(write_revision(node, id, &revision)?),
+                Wish::Draft(draft) => write_edit_by(node, self.origin, id, draft.facts, draft.removes)?,
+                Wish::Revision(revision) => Some(write_revision_by(node, self.origin, id, &revision)?),
             }))
         };
-        let (PlannedEdit { wish, seen, author, turn }, files, check) =
+        let (PlannedEdit { wish, origin, seen, author, turn }, files, check) =
             match node.with(write_if_small).await?? {
                 ControlFlow::Break(edit) => return stored_command(edit).await,
                 ControlFlow::Continue(large) => large,
             };
-        let sign = move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?);
+        let sign =
+            move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?.with_origin(origin));
         let command = blocking(sign).await.map_err(edit_failure)?.write(node, turn, files, check).await?;
         // The edit is stored, so a node that ends just now is no failure. `log` makes a missing summary itself.
         let _ = crate::history::summaries::summarise(node, id, command).await;
@@ -131,20 +136,53 @@ impl PlannedEdit {
 }
 
 /// Takes a command back, or brings images back from the trash, as one command of this user.
-pub fn write_revision(node: &mut Node, album: AlbumId, revision: &crdt::Revision) -> Result<Edit> {
-    let now = node.now();
-    let written = node.engine.write_revision(now, album, revision).map_err(edit_failure)?;
+fn write_revision_by(
+    node: &mut Node,
+    origin: Origin,
+    album: AlbumId,
+    revision: &crdt::Revision,
+) -> Result<Edit> {
+    let written = node.write_revision(origin, album, revision).map_err(edit_failure)?;
     Ok(Edit { command: written.command, durable: node.durable(written.token) })
 }
 
-/// As [`write_edit`], for callers who do not need the id.
+/// As [`write_edit_by`], for callers who do not need the id.
+pub(crate) fn edit_by(
+    node: &mut Node,
+    origin: Origin,
+    album: AlbumId,
+    facts: Vec<Fact>,
+    removes: Vec<crdt::FactId>,
+) -> Result<Option<Durable>> {
+    Ok(write_edit_by(node, origin, album, facts, removes)?.map(|edit| edit.durable))
+}
+
+/// Writes facts and removes others, as one command of this user; does nothing if there are none.
+#[deprecated(note = "it counts as a person's command; `Node::write_draft` takes the origin")]
+pub fn write_edit(
+    node: &mut Node,
+    album: AlbumId,
+    facts: Vec<Fact>,
+    removes: Vec<crdt::FactId>,
+) -> Result<Option<Edit>> {
+    write_edit_by(node, Origin::Person, album, facts, removes)
+}
+
+/// As `write_edit`, for callers who do not need the id.
+#[deprecated(note = "it counts as a person's command; `Node::write_draft` takes the origin")]
 pub fn edit(
     node: &mut Node,
     album: AlbumId,
     facts: Vec<Fact>,
     removes: Vec<crdt::FactId>,
 ) -> Result<Option<Durable>> {
-    Ok(write_edit(node, album, facts, removes)?.map(|edit| edit.durable))
+    edit_by(node, Origin::Person, album, facts, removes)
+}
+
+/// Takes a command back, or brings images back from the trash, as one command of this user.
+#[deprecated(note = "it counts as a person's command; `Node::write_revision` takes the origin")]
+pub fn write_revision(node: &mut Node, album: AlbumId, revision: &crdt::Revision) -> Result<Edit> {
+    write_revision_by(node, Origin::Person, album, revision)
 }
 
 /// Waits until an edit is on disk, if there was one, and returns the id of its command.

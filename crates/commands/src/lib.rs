@@ -69,7 +69,7 @@ pub use editing::apply;
 use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
 use find::faces::{index_faces, list_faces, name_faces};
 use find::{at_place, duplicates, index, keep_best, places, search, similar};
-use history::{get_or_set, log, restore, seen, trash, undo, why};
+use history::{get_or_set, last_change, log, restore, seen, trash, undo, why};
 pub use images::show::{load_recipe, turned};
 use images::{
     add_image, browse_album, export, export_follow, export_web, get_images, get_metadata, image_choice, open,

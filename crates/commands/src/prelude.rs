@@ -12,7 +12,7 @@ pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
 pub use messages::{Code, Failure, Secret};
 pub use node::blobs::blocking;
-pub use node::run::{Durable, Handle, Node, Snapshot, Wish, clock_ms, rfc3339};
+pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::{Deserialize, Serialize};
@@ -23,11 +23,8 @@ pub use crate::api::{Reply, Request, Result};
 pub(crate) use crate::check;
 pub(crate) use crate::command::selects_by;
 pub use crate::command::{Access, Command, Show};
-pub(crate) use crate::edits::plan_edit;
-pub use crate::edits::{
-    CommandId, Edit, album_here, edit, edit_failure, stored_command, wait_until_stored, write_edit,
-    write_revision,
-};
+pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
+pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
 pub use crate::ui::done::reply_done;
 pub use crate::ui::widths::*;
 pub use crate::ui::{Page, page_with_next};

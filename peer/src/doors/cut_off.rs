@@ -8,7 +8,6 @@ use super::perform::ask_with_progress;
 use commands::api::{Code, CutOff, LastCopies, LastCopyList, Reply, Result};
 use commands::control::Control;
 use commands::host::run_blocking;
-use commands::names::respell;
 use commands::ui::{Paint, Ui, render_reply};
 
 /// Returns whether to go on: nothing is left that only `who` has and all vaults were read, or the person has agreed to do without it.
@@ -20,7 +19,7 @@ pub(super) async fn secure_last_copies(
 ) -> Result<bool> {
     let ask = |fetch| ask_with_progress(LastCopies { of: who.clone(), fetch }.into(), control, ui, stop);
     let text_of = |list: &LastCopyList| {
-        respell(&render_reply(&Reply::LastCopies(list.clone()), Paint::Plain, None).out, ui.spelling)
+        ui.spell_offers(&render_reply(&Reply::LastCopies(list.clone()), Paint::Plain, None).out)
     };
     let mut list: LastCopyList = match ask(false).await {
         // An older node does not know the request, and a device may be known only to the central. The command itself reports a

@@ -6,7 +6,6 @@ use super::password;
 use commands::api::{ConnectionList, Feeders, Request, Result};
 use commands::control::Control;
 use commands::host::run_blocking;
-use commands::names::respell;
 use commands::ui::Ui;
 
 /// Returns whether to send the request. Where nobody can be asked the warning is only printed, so that scripts go on.
@@ -21,6 +20,6 @@ pub(super) async fn may_share(request: &Request, control: &Control, ui: &Ui) -> 
         ui.print_message(&warning);
         return Ok(true);
     }
-    let text = respell(&warning, ui.spelling);
+    let text = ui.spell_offers(&warning);
     run_blocking(move || password::is_confirmed(&text, "Share it? Type yes: ")).await
 }

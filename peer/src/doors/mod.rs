@@ -26,7 +26,7 @@ use commands::names::Spelling;
 use commands::service::{Service, ServiceAction};
 use commands::settings::Settings;
 use commands::ui::help::{self, HelpPages};
-use commands::ui::{Paint, Ui};
+use commands::ui::{Paint, Ui, offers};
 use commands::up::Up;
 use commands::{self, Cli, Color, Context, GlobalFlags, ShellCommand};
 use perform::CommandError;
@@ -216,6 +216,11 @@ fn read_invocation(cli: Cli) -> Result<(Invocation, Option<ShellCommand>)> {
         _ => false,
     };
     start_logging(cli.process.verbose, is_service);
+
+    // The lines of a prompt or a script inherit `--album`. The next command in the shell does not.
+    offers::set_album(cli.flags.album.clone().filter(|_| cli.command.is_some()));
+    offers::set_home(cli.process.home.as_deref());
+
     let invocation = Invocation {
         settings,
         flags: cli.flags,

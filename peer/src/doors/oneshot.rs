@@ -18,7 +18,7 @@ use super::{CANCELLED, Invocation, block_on, report_failure};
 use commands::api::{Code, Failure, Request, Result, Sync};
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
-use commands::ui::Ui;
+use commands::ui::{Ui, offers};
 use commands::{DoorTask, LocalAnswer};
 use household::Gathering;
 
@@ -42,6 +42,8 @@ pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
 }
 
 async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Result<u8> {
+    offers::note_album_argument(&task, None);
+
     let mut interrupt = Interrupt::listen()?;
     let deadline = Instant::now() + LOCK_WAIT;
     let (host, people, code) = loop {

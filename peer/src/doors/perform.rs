@@ -17,7 +17,6 @@ use commands::DoorTask;
 use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
-use commands::names::respell;
 use commands::ui::{Meter, Paint, Ui, picture, render_reply};
 
 /// How often the progress display is redrawn while the node reports nothing.
@@ -250,7 +249,7 @@ async fn confirm_and_quit(
 ) -> Result<(), CommandError> {
     let reply = ask_with_progress(quit.into(), control, ui, stop).await?;
     let Reply::QuitQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
-    let text = respell(&render_reply(&reply, Paint::Plain, None).out, ui.spelling);
+    let text = ui.spell_offers(&render_reply(&reply, Paint::Plain, None).out);
     if !run_blocking(move || password::is_confirmed(&text, "Quit the album? Type yes: ")).await? {
         ui.print_message("nothing was changed\n");
         stop.cancel();

@@ -4,8 +4,10 @@
 mod bad;
 mod calls;
 mod docs;
+mod offers;
 mod papers;
 mod promises;
 mod redact;
 mod tour;
 mod walk;
+mod wording;

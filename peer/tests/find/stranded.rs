@@ -48,6 +48,11 @@ fn a_plain_removal_as_by_an_older_program_is_answered_too() {
     let _bob = apart(&world, &["keep-best", "--all"], &["remove-image", "sea.bmp", "sea-turned.bmp"]);
     let _alice = world.up("alice", &[]);
     wait_for_names(&world, &["sea-small.bmp"]);
+
+    // Alice has not asked for the rescue, so her undo takes back `keep-best`.
+    let alice = world.home("alice");
+    alice.ok(&["undo"]);
+    assert!(alice.names().contains(&"sea-small.bmp".to_owned()));
 }
 
 #[test]

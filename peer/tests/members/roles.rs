@@ -123,7 +123,13 @@ fn a_table_of_roles_and_commands() {
             assert_eq!(run.code == 5, rank(has) < rank(need), "{has}: {act:?}: {run:?}");
             if run.code == 5 {
                 let message = denied(&bob, act);
-                assert_eq!(message, format!("this needs the role {need}, and yours is {has}"), "{act:?}");
+                let expected = match (has, act[0]) {
+                    ("contributor", "remove-image") => {
+                        "only alice or a curator can remove a.bmp: it is not yours".to_owned()
+                    }
+                    _ => format!("this needs the role {need}, and yours is {has}"),
+                };
+                assert_eq!(message, expected, "{act:?}");
                 assert_eq!(bob.digest(), before, "{act:?}");
             }
         }

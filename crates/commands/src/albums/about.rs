@@ -90,7 +90,7 @@ pub(super) async fn change_album(
         let album = node.album(label.as_deref())?;
         require_owner(node, album, changed)?;
         let (id, was, draft) = (album.id(), album.name().to_owned(), plan(node, album)?);
-        let edit = write_edit(node, id, draft.facts, draft.removes)?;
+        let edit = write_edit_by(node, Origin::Person, id, draft.facts, draft.removes)?;
         let album = album_here(node, id)?;
         let reply = ChangedAlbum {
             album: album.name().to_owned(),
@@ -129,6 +129,10 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
 }
 
 impl Show for ChangedAlbum {
+    fn new_album_name(&self) -> Option<&str> {
+        (self.changed == AlbumPart::Name).then_some(&self.album)
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }
@@ -147,7 +151,7 @@ impl Show for ChangedAlbum {
             }
             (AlbumPart::Cover, _, None) => format!("cleared the cover of {album}"),
             (AlbumPart::Deleted, ..) => {
-                let next = format!("/quitAlbum {} frees its room here; /undo", as_argument(&self.album));
+                let next = "/undo takes the deletion back; /quitAlbum frees its room here";
                 let notes = "each member is told, and decides whether to keep a copy; yours is still here\n";
                 return Page { notes: notes.to_owned(), ..page_with_next(format!("deleted {album}"), next) };
             }

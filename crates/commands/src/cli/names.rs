@@ -54,30 +54,41 @@ pub fn respell(text: &str, spelling: Spelling) -> String {
     if spelling == Spelling::Slash || !text.contains('/') {
         return text.to_owned();
     }
-    let command_names = prompt_command_names();
+
     let mut out = String::with_capacity(text.len() + 16);
-    let mut rest = text;
-    while let Some(slash) = rest.find('/') {
-        out.push_str(&rest[..slash]);
-        let after_slash = &rest[slash + 1..];
-        let word: String = after_slash.chars().take_while(|c| c.is_ascii_alphanumeric()).collect();
-        let after_word = &after_slash[word.len()..];
-        // A slash within a path, as in `a/list` or `/list/x`, does not begin a command.
-        let word_begins = out.chars().next_back().is_none_or(|c| c.is_whitespace() || "`(\"'".contains(c));
-        let word_ends = !after_word.starts_with(['/', '-', '_']);
-        let name = to_kebab_case(&word);
-        // The shell has no `quit`.
-        if word_begins && word_ends && command_names.contains(&name) && name != "quit" {
-            out.push_str("calotype ");
-            out.push_str(&name);
-            rest = after_word;
-        } else {
-            out.push('/');
-            rest = after_slash;
-        }
+    let mut copied = 0;
+    for CommandName { name, span } in commands_in(text) {
+        out.push_str(&text[copied..span.start]);
+        out.push_str("calotype ");
+        out.push_str(&name);
+        copied = span.end;
     }
-    out.push_str(rest);
-    out
+    out + &text[copied..]
+}
+
+/// The name of a command in a message.
+pub(crate) struct CommandName {
+    /// In kebab-case.
+    pub name: String,
+    /// Where it stands, with its slash.
+    pub span: std::ops::Range<usize>,
+}
+
+/// The commands that a message names in the prompt's spelling. `/quit` is left out, as the shell does not have it.
+pub(crate) fn commands_in(text: &str) -> impl Iterator<Item = CommandName> {
+    text.match_indices('/').filter_map(|(slash, _)| {
+        let word: String = text[slash + 1..].chars().take_while(char::is_ascii_alphanumeric).collect();
+        let span = slash..slash + 1 + word.len();
+
+        // A slash within a path, as in `a/list` or `/list/x`, does not begin a command.
+        let word_begins =
+            text[..slash].chars().next_back().is_none_or(|c| c.is_whitespace() || "`(\"'".contains(c));
+        let word_ends = !text[span.end..].starts_with(['/', '-', '_']);
+
+        let name = to_kebab_case(&word);
+        let is_command = word_begins && word_ends && name != "quit" && prompt_command_names().contains(&name);
+        is_command.then_some(CommandName { name, span })
+    })
 }
 
 #[cfg(test)]

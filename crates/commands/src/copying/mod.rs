@@ -207,7 +207,7 @@ async fn copy(
     }
     let make_copies =
         move |node: &Snapshot| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
-    let (((mut report, files), plan), edit) = plan_edit(node, make_copies).await?;
+    let (((mut report, files), plan), edit) = plan_edit(node, Origin::Person, make_copies).await?;
     let are_still_here = |node: &Node, files: &BTreeSet<BlobHash>| {
         let message = "one of these files was freed while it was being copied; nothing was changed";
         let is_so = files.iter().all(|file| node.engine.is_here(file) && !node.engine.is_being_freed(file));
@@ -219,7 +219,8 @@ async fn copy(
         return Ok(Reply::Copied(report));
     }
     let (from, to) = (plan.from, plan.to);
-    let remove = async { plan_edit(node, move |node| plan.removal(node)).await?.1.write(node).await };
+    let remove =
+        async { plan_edit(node, Origin::Person, move |node| plan.removal(node)).await?.1.write(node).await };
     let removal = remove.await.map_err(|failure| {
         let message = format!("they were copied, but stay in {} too: {}", report.album, failure.message);
         Failure {

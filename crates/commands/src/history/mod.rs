@@ -4,6 +4,7 @@ pub(crate) mod arrivals;
 pub(crate) mod effects;
 pub(crate) mod get_or_set;
 pub(crate) mod history_reader;
+pub(crate) mod last_change;
 pub(crate) mod log;
 pub(crate) mod notes;
 pub(crate) mod restore;

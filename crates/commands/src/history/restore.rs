@@ -136,7 +136,7 @@ impl Returning {
 
 impl RestoreImages {
     pub(crate) async fn restore(self, node: &Handle) -> Result<Restored> {
-        let (returning, edit) = plan_edit(node, move |node| self.plan(node)).await?;
+        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
         returning.write(node, edit).await
     }
 

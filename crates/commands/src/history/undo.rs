@@ -8,10 +8,10 @@ use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;
 use crdt::note::Field;
 use crdt::undo::{Left, UndoError};
-use node::albums::confirms_quit;
 
 use crate::history::effects::{Effect, LogEntry, effects_text};
 use crate::history::history_reader::HistoryReader;
+use crate::history::last_change::first_by_person;
 use crate::history::without_copy::{WithoutCopy, ask_members};
 use crate::image_choice::view_of_removed;
 use crate::keep::holders::LOST_HINT;
@@ -25,6 +25,7 @@ const ID_DIGITS: usize = 64;
 ///
 /// That may be a whole import, a removal, a rating or a filtered version. What others did meanwhile stays. Type it
 /// again to go one command further back, or give the digits that /log shows to take back a certain one, also an undo.
+/// What a phone, a guest or a watched folder has added is taken back only by its digits.
 /// Changes of members are not undone: /removeUser ends what /addUser did, and the other way round.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
@@ -92,7 +93,8 @@ impl Command for Undo {
 impl Undo {
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
-        let ((mut report, mut files, check), edit) = plan_edit(node, move |node| self.prepare(node)).await?;
+        let ((mut report, mut files, check), edit) =
+            plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
@@ -119,20 +121,13 @@ impl Undo {
         let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (user, device) = (me.author.user(), me.author.device.public());
         rights::require_role_even_if_deleted(node, album, Role::Viewer)?;
-        // Without an id, the album chooses the user's last command on this device.
-        let command_id = self.command.as_ref().map(|digits| find_command(album, digits)).transpose()?;
-        let undo = match album.undo(&user, &device, command_id.as_ref()) {
-            Err(UndoError::Membership(command)) if command_id.is_none() && confirms_quit(album, &command) => {
-                let typed = last_typed_command(album, &user, &device).ok_or(UndoError::Nothing);
-                typed.and_then(|id| album.undo(&user, &device, Some(&id)))
-            }
-            // A guest link changes no photo, and has a command that ends it.
-            Ok(undo) if command_id.is_none() && makes_guest_link(album, &undo.command) => {
-                let typed = last_typed_command(album, &user, &device).ok_or(UndoError::Nothing);
-                typed.and_then(|id| album.undo(&user, &device, Some(&id)))
-            }
-            undo => undo,
+
+        let command_id = match &self.command {
+            Some(digits) => Some(find_command(album, digits)?),
+            None => first_by_person(node, album, album.history()),
         };
+        let undo = command_id.ok_or(UndoError::Nothing).and_then(|id| album.undo(&user, &device, Some(&id)));
+
         if !undo.as_ref().is_ok_and(|undo| takes_back_deletion(album, &undo.revision)) {
             rights::refuse_if_deleted(node, album)?;
         }
@@ -182,28 +177,7 @@ impl Undo {
 /// The report as far as it is known before the undo, the files that come back, and what must still hold.
 type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck);
 
-/// The command that [`Album::undo`] chooses by default, if it also passes over the confirmations of quits, and guest links.
-fn last_typed_command(album: &Album, user: &UserId, device: &PublicKey) -> Option<HeaderHash> {
-    let is_typed = |command: &history::Command| {
-        let first_fact = album.op(&command.id).and_then(|op| op.facts.first()).map(|text| &text.fact);
-        !confirms_quit(album, command)
-            && !album.is_from_outside(command)
-            && !makes_guest_link(album, command)
-            && !matches!(
-                first_fact,
-                Some(
-                    Fact::Genesis { .. }
-                        | Fact::Grant { invite: Some(_), .. }
-                        | Fact::Purge { expired: true, .. }
-                )
-            )
-    };
-    let own = album.history().filter(|command| (&command.user, &command.device) == (user, device));
-    let mut in_effect = own.filter(|it| it.undoes.is_none() && it.undone_by.is_none() && !it.is_held());
-    in_effect.find(is_typed).map(|command| command.id)
-}
-
-fn makes_guest_link(album: &Album, command: &history::Command) -> bool {
+pub(super) fn makes_guest_link(album: &Album, command: &history::Command) -> bool {
     album.op(&command.id).and_then(|op| op.facts.first()).is_some_and(|text| is_of_guest_link(&text.fact))
 }
 
@@ -350,6 +324,11 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
 }
 
 impl Show for UndoReport {
+    fn new_album_name(&self) -> Option<&str> {
+        let is_renaming = |effect: &Effect| matches!(effect, Effect::Renamed { .. });
+        self.undone.did.iter().any(is_renaming).then_some(&self.album)
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {

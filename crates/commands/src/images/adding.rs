@@ -115,7 +115,7 @@ pub fn start_adding_with_words(
     note_stored(node, files)?;
     facts.extend(words);
     let no_removes = Vec::new();
-    let edit = write_edit(node, album_id, facts, no_removes)?;
+    let edit = write_edit_by(node, Origin::Person, album_id, facts, no_removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
 }

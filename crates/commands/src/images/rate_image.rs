@@ -170,7 +170,7 @@ pub(crate) async fn rate_images(
         };
         Ok(((images, album.name().to_owned()), id, Wish::draft(new_ratings, former_ratings)))
     };
-    let ((images, album), edit) = plan_edit(node, plan_ratings).await?;
+    let ((images, album), edit) = plan_edit(node, Origin::Person, plan_ratings).await?;
     // Writes nothing if there was no rating to take back.
     let (id, command) = (edit.album(), edit.write(node).await?);
     let read_ratings = move |node: &Snapshot| {

@@ -171,7 +171,7 @@ pub(crate) async fn remove_images(
             RemovedImages { album: album.name().to_owned(), removed: removed_entries.collect(), left };
         Ok((removal, album.id(), Wish::draft(Vec::new(), ids)))
     };
-    let (removal, edit) = plan_edit(node, plan_removal).await?;
+    let (removal, edit) = plan_edit(node, Origin::Person, plan_removal).await?;
     Ok((removal, edit.write(node).await?))
 }
 
@@ -247,7 +247,7 @@ pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[I
             return Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[view.user]));
         }
         if of_others.len() == views.len() {
-            return failure;
+            return only_of_others(node, album, views);
         }
         let hint = format!(
             "{} of these {} images are of others; --by with your name leaves them out",
@@ -256,6 +256,31 @@ pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[I
         );
         Failure { hint, ..failure }
     })
+}
+
+/// The failure for a contributor who has chosen nothing but images of other members.
+fn only_of_others(node: &Snapshot, album: &Album, views: &[ImageView]) -> Failure {
+    let message = match views {
+        [view] => format!(
+            "only {} or a curator can remove {}: it is not yours",
+            node.name_of(&view.user),
+            view.name
+        ),
+        _ => format!(
+            "these {} images are not yours: only who added them or a curator can remove them",
+            views.len()
+        ),
+    };
+
+    let authors: Vec<UserId> = views.iter().map(|view| view.user).collect();
+    let name_of = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
+    let hint = format!(
+        "{}; {} can make you a curator with /setRole {} curator",
+        rights::whom_to_ask(node, album, &authors),
+        name_of(album.owner()),
+        as_argument(&name_of(node.user()))
+    );
+    Failure::new(Code::Denied, message, hint)
 }
 
 impl Show for RemovedImage {

@@ -98,7 +98,7 @@ impl Comments {
             if Some(comment.user) == node.user() { Role::Viewer } else { Role::Curator },
         )?;
         list.removed = Some(list.comments.remove(index));
-        Ok((list, write_edit(node, id, Vec::new(), vec![comment.id])?))
+        Ok((list, write_edit_by(node, Origin::Person, id, Vec::new(), vec![comment.id])?))
     }
 }
 

@@ -134,7 +134,7 @@ pub(crate) async fn write_notes(
         let (reply, facts) = plan.finish();
         Ok((reply, album.id(), Wish::draft(facts, Vec::new())))
     };
-    let (reply, edit) = plan_edit(node, plan_notes).await?;
+    let (reply, edit) = plan_edit(node, Origin::Person, plan_notes).await?;
     let id = edit.write(node).await?.map(|command| command.hex());
     Ok(Reply::Noted(NotedImages { id, ..reply }))
 }

@@ -90,7 +90,7 @@ impl RoleChange {
             }
         };
         let (facts, removes) = (fact.into_iter().collect(), Vec::new());
-        let durable = edit(node, album_id, facts, removes)?;
+        let durable = edit_by(node, Origin::Person, album_id, facts, removes)?;
         Ok(Self { album: album_id, user, was, role, durable, before })
     }
 

@@ -83,6 +83,6 @@ impl RemoveChat {
 
         let album_id = album.id();
         let removes = lines.into_iter().map(|line| line.id).collect();
-        Ok((done, write_edit(node, album_id, Vec::new(), removes)?))
+        Ok((done, write_edit_by(node, Origin::Person, album_id, Vec::new(), removes)?))
     }
 }

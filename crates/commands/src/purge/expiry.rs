@@ -48,7 +48,10 @@ impl Command for ExpireTrash {
                 return Ok((message, None));
             }
             let fact = after_ms.map(|after| Fact::Expiry { after, at: clock_ms() });
-            Ok::<_, Failure>((message, edit(node, album.id(), fact.into_iter().collect(), removes)?))
+            Ok::<_, Failure>((
+                message,
+                edit_by(node, Origin::Person, album.id(), fact.into_iter().collect(), removes)?,
+            ))
         };
         let (message, durable) = node.with(write).await??;
         wait_until_stored(durable).await?;

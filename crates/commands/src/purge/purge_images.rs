@@ -181,7 +181,7 @@ impl Command for Purge {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (mut reply, edit) = plan_edit(node, move |node| self.plan(node)).await?;
+        let (mut reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
         let (album, command) = (edit.album(), edit.write(node).await?);
         if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
             purged.id = Some(command.hex());

@@ -142,7 +142,7 @@ impl Command for CallBack {
             }
             call_back::plan(node, album, &purges)
         };
-        let (returning, edit) = plan_edit(node, plan).await?;
+        let (returning, edit) = plan_edit(node, Origin::Person, plan).await?;
         let (album, mut restored, _) = returning.write(node, edit).await?;
         without_copy::ask_members(node, album, &mut restored.restored).await?;
         Ok(Reply::Restored(restored))

@@ -239,6 +239,7 @@ commands! {
     unsent: asks Unsent answers NotSent(UnsentImages);
     central: asks TrustCentral answers Trusted(TrustedCentral);
     prompt: says Prompt answers Prompt(PromptFacts);
+    last_change: asks LastChange answers UndoTarget(UndoTarget);
     at_prompt: asks AtPrompt;
     shutdown: says Shutdown;
     apply: answers Applied(ApplyReport);

@@ -77,7 +77,7 @@ async fn pair_films(node: &Handle, id: AlbumId, halves: Vec<[BlobHash; 2]>) -> R
         let notes = dates
             .into_iter()
             .map(|(film, taken)| Note::of_file(film, Field::Taken, Some(taken), clock_ms()).into());
-        edit(node, id, notes.collect(), Vec::new())
+        edit_by(node, Origin::Background, id, notes.collect(), Vec::new())
     };
     wait_until_stored(node.with(write).await??).await
 }

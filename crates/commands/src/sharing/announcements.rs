@@ -204,7 +204,7 @@ impl Announcement {
     pub async fn write(self, node: &Handle) -> Result<()> {
         let write = move |node: &mut Node| {
             let notes = vec![self.note(self.id.clone()).into(), self.open_note().into()];
-            edit(node, node.album_id(Some(&self.album))?, notes, Vec::new())
+            edit_by(node, Origin::Person, node.album_id(Some(&self.album))?, notes, Vec::new())
         };
         wait_until_stored(node.with(write).await??).await
     }
@@ -220,7 +220,13 @@ impl Announcement {
             if outdated.is_empty() {
                 return Ok(None);
             }
-            edit(node, album.id(), vec![open_note.into()], outdated.iter().map(|view| view.id).collect())
+            edit_by(
+                node,
+                Origin::Person,
+                album.id(),
+                vec![open_note.into()],
+                outdated.iter().map(|view| view.id).collect(),
+            )
         };
         wait_until_stored(node.with(write).await??).await
     }
@@ -277,7 +283,11 @@ pub(super) async fn retract(node: &Handle, album: String, id: String, retraction
             notes.retain(|view| is_permit(&view.note.key));
         }
 
-        edit(node, album.id(), Vec::new(), notes.iter().map(|view| view.id).collect())
+        let origin = match retraction {
+            Retraction::Permit | Retraction::Everything => Origin::Person,
+            Retraction::Confirmation => Origin::Background,
+        };
+        edit_by(node, origin, album.id(), Vec::new(), notes.iter().map(|view| view.id).collect())
     };
     wait_until_stored(node.with(write).await??).await
 }

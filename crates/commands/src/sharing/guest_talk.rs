@@ -64,7 +64,7 @@ impl Command for GuestTalk {
             })?;
             let speaker = self.speaker();
             let (id, (facts, removes)) = (album.id(), speaker.draft(album, file, self.deed.as_ref())?);
-            let durable = edit(node, id, facts, removes)?;
+            let durable = edit_by(node, Origin::Background, id, facts, removes)?;
             Ok::<_, Failure>((speaker.lines(album_here(node, id)?, file), durable))
         };
         let (lines, durable) = node.with(talk).await??;

@@ -141,6 +141,20 @@ fn news_of_a_moment_become_few_lines() {
     assert_eq!(told_twice(Notice { news: chat, ..added("", "") }), ["bob: ha", "bob: ha"]);
 }
 
+#[test]
+fn news_of_another_album_offers_commands_for_that_album() {
+    let line = |news: &News, own_album| {
+        let notice = Notice { at: String::new(), news: news.clone(), album: Some("old".into()) };
+        notice::summary_at_prompt(&[notice], Some(own_album)).concat()
+    };
+    let changes = News::MoreChanges { count: 2, by: "bob".into() };
+    let chat = News::Chat { user: "bob".into(), text: "try /undo".into() };
+
+    assert_eq!(line(&changes, "trip"), "2 more changes in old: /log --album old shows them");
+    assert_eq!(line(&changes, "old"), "2 more changes in old: /log shows them");
+    assert_eq!(line(&chat, "trip"), "bob: try /undo");
+}
+
 /// The pages of `/net` (what was sent and received) and `/getOrSet` (the album's OR-set) on terminals of 80 and of 20
 /// columns.
 #[test]

@@ -15,6 +15,8 @@ pub mod json;
 pub(crate) mod layout;
 mod local;
 pub mod notice;
+#[doc(hidden)]
+pub mod offers;
 mod page;
 pub mod picture;
 mod progress;
@@ -64,16 +66,18 @@ impl Ui {
 
     /// Prints a reply of the node.
     pub fn print_reply(&self, reply: &Reply) -> io::Result<()> {
+        offers::follow_renaming(reply);
+
         if self.json {
             if let Some(warning) = reply.as_show().warning() {
-                self.print_message(&names::respell(&warning, self.spelling));
+                self.print_message(&self.spell_offers(&warning));
             }
             return write_out(&reply.json());
         }
 
         let mut page = render_reply(reply, self.out, screen_columns());
         if reply.as_show().names_commands() {
-            page.out = names::respell(&page.out, self.spelling);
+            page.out = self.spell_offers(&page.out);
         }
         if self.is_verbose {
             page.notes.extend(reply.as_show().details());
@@ -96,13 +100,15 @@ impl Ui {
 
     /// Shows a failure, and the part of the work that was done.
     pub fn print_failure(&self, failure: &Failure) -> io::Result<()> {
+        let failure = &Failure { hint: self.scope().apply(&failure.hint), ..failure.clone() };
+
         if self.json {
             return write_out(&json::failure(failure, self.spelling));
         }
         if let Some(reply) = Reply::from_failure(failure) {
             let page = render_reply(&reply, self.out, screen_columns());
             write_folded(&page.out)?;
-            self.print_message(&names::respell(&page.notes, self.spelling));
+            self.print_message(&self.spell_offers(&page.notes));
         }
         self.print_message(&failure::text(failure, self.spelling, self.err));
         Ok(())
@@ -114,7 +120,8 @@ impl Ui {
             return write_out(&json::notice(notice));
         }
         let time = terminal::time::time_of_day(&notice.at);
-        let text = names::respell(&notice::text(notice), self.spelling);
+        let scope = offers::Scope { album: notice.album.clone(), ..self.scope() };
+        let text = names::respell(&notice::text_in(notice, &scope), self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 
@@ -140,13 +147,27 @@ impl Ui {
     /// Prints a line to stderr, only if a person reads it.
     pub fn print_remark(&self, line: &str) {
         if self.has_person && !self.json {
-            self.print_message(&format!("{}\n", self.err.dim(&names::respell(line, self.spelling))));
+            self.print_message(&format!("{}\n", self.err.dim(&self.spell_offers(line))));
         }
+    }
+
+    /// Writes the commands in a message as they have to be typed here.
+    #[doc(hidden)]
+    pub fn spell_offers(&self, text: &str) -> String {
+        names::respell(&self.scope().apply(text), self.spelling)
+    }
+
+    fn scope(&self) -> offers::Scope {
+        let scope = offers::Scope::of_line();
+
+        // A prompt stays in its home, and a program that calls this one passes the home each time.
+        let needs_home = self.spelling == Spelling::Shell && self.has_person && !self.json;
+        offers::Scope { home: scope.home.filter(|_| needs_home), album: scope.album }
     }
 
     fn print_page(&self, page: &Page) -> io::Result<()> {
         write_folded(&page.out)?;
-        self.print_message(&names::respell(&page.notes, self.spelling));
+        self.print_message(&self.spell_offers(&page.notes));
         if let Some(next) = &page.next {
             self.print_remark(&format!("Next: {next}"));
         }

@@ -4,6 +4,7 @@
 
 use terminal::as_argument;
 
+use super::offers::Scope;
 use super::{clean, human, shorten};
 use crate::api::{NamedNote, News, Notes, Notice};
 use crate::sharing::outsiders::WAITING_TAG;
@@ -188,8 +189,30 @@ pub fn text(notice: &Notice) -> String {
     }
 }
 
+/// As [`text`], with the flags that its commands need. What members wrote stays as it is.
+pub(super) fn text_in(notice: &Notice, scope: &Scope) -> String {
+    match &notice.news {
+        News::Chat { .. } => text(notice),
+        News::Noted { key, .. } if key != WAITING_TAG => text(notice),
+        _ => scope.apply(&text(notice)),
+    }
+}
+
 /// News that came at the same moment, in few lines: many images of one member become one line.
 pub fn summary(notices: &[Notice]) -> Vec<String> {
+    summarise(notices, &text)
+}
+
+/// As [`summary`], for a prompt in the album of this name. The commands in news of another album name that one.
+#[doc(hidden)]
+pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
+    summarise(notices, &|notice| {
+        let album = notice.album.clone().filter(|album| Some(album.as_str()) != own_album);
+        text_in(notice, &Scope { album, home: None })
+    })
+}
+
+fn summarise(notices: &[Notice], text: &dyn Fn(&Notice) -> String) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let mut remaining = notices;
     while let Some(first) = remaining.first() {

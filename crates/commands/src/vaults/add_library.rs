@@ -272,7 +272,8 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
             let name = album.name().to_owned();
             let removes = facts_of(album, id);
             let new_fact = crdt::vault::Vault { credentials: place.to_state().1, at: clock_ms(), ..fact };
-            let durable = edit(node, album_id, vec![Fact::Vault(Box::new(new_fact))], removes)?;
+            let durable =
+                edit_by(node, Origin::Person, album_id, vec![Fact::Vault(Box::new(new_fact))], removes)?;
             Ok::<_, Failure>(Some((name, durable)))
         };
 

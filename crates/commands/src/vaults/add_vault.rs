@@ -253,7 +253,7 @@ impl Command for AddVault {
             let (fact, removes) =
                 (Fact::Vault(Box::new(crdt::vault::Vault { at: clock_ms(), ..new })), facts_of(album, id));
             let album = album.id();
-            Ok::<_, Failure>((album_name, true, edit(node, album, vec![fact], removes)?))
+            Ok::<_, Failure>((album_name, true, edit_by(node, Origin::Person, album, vec![fact], removes)?))
         };
         let (album_name, shared, durable) = node.with(tell_members).await??;
         wait_until_stored(durable).await?;

@@ -76,7 +76,8 @@ impl Command for InviteLink {
             at,
         };
         wait_until_stored(
-            node.with(move |node| edit(node, id, vec![Fact::Invite(invite)], Vec::new())).await??,
+            node.with(move |node| edit_by(node, Origin::Person, id, vec![Fact::Invite(invite)], Vec::new()))
+                .await??,
         )
         .await?;
         vault.write_changes().await?;
@@ -133,7 +134,7 @@ pub(crate) async fn cancel(node: &Handle, number: u32) -> Result<Option<String>>
         let (album, _, link) =
             links(node).filter(|it| it.1 == number).max_by_key(|it| it.2.state == LinkState::Open)?;
         let (id, removes) = (album.id(), link.stated.is_live.then_some(link.stated.id));
-        Some((id, edit(node, id, Vec::new(), removes.into_iter().collect())))
+        Some((id, edit_by(node, Origin::Person, id, Vec::new(), removes.into_iter().collect())))
     };
     let Some((id, durable)) = node.with(remove).await? else { return Ok(None) };
     wait_until_stored(durable?).await?;

@@ -187,7 +187,7 @@ async fn remove(node: &Handle, vault: NamedVault, delete: bool) -> Result<Remova
             let message = "the vault is not deleted: more photos have come meanwhile";
             return Err(Failure::new(Code::Denied, message, "/sync fetches them"));
         }
-        Ok((absent, edit(node, album, Vec::new(), facts)?))
+        Ok((absent, edit_by(node, Origin::Person, album, Vec::new(), facts)?))
     };
     let (absent_originals, durable) = node.with(remove_facts).await??;
     let is_for_all_members = durable.is_some();

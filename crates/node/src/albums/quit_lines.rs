@@ -13,7 +13,7 @@ use crdt::{Album, Change, ChatLine};
 use engine::{QUIT_LINE, Standing, quit_lines};
 
 use crate::news;
-use crate::run::{Node, clock_ms};
+use crate::run::{Node, Origin, clock_ms};
 
 /// For how many milliseconds a confirmation waits while the quitter is linked. Members do not answer a former member, and the
 /// quitter has to see first that the line has arrived.
@@ -100,7 +100,7 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
     let quitters = newest.into_values().filter(|line| !is_outdated(album, line)).map(|line| line.user);
     let facts = quitters.map(|user| Fact::Role { user, role: Role::None, at: clock_ms() });
     let (facts, removes) = (facts.collect(), lines.iter().map(|line| line.id).collect());
-    if let Err(error) = node.engine.edit(now, id, facts, removes) {
+    if let Err(error) = node.write_draft(Origin::Background, id, &crdt::Draft { facts, removes }) {
         tracing::info!(%error, "a member who has quit is not removed");
     }
     true

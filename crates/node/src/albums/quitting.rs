@@ -21,14 +21,15 @@ use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::central::ListedAlbum;
 use crate::keep::change_policy;
-use crate::run::{Durable, Handle, Node, Snapshot, clock_ms};
+use crate::run::{Durable, Handle, Node, Origin, Snapshot, clock_ms};
 
 /// The database's space for the steps, by album.
 const SPACE: &str = "quit";
 /// The space for `AlbumStates::offered`.
 const OFFERED: &str = "quit-offered";
 /// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 5] = [OFFERED, "seen", "taken", "held-dropped", "moves"];
+const SPACES_BY_ALBUM: [&str; 6] =
+    [OFFERED, crate::run::BACKGROUND_SPACE, "seen", "taken", "held-dropped", "moves"];
 /// How long the command waits for a linked member to confirm.
 const HEARD_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -361,8 +362,8 @@ fn take_lines_back(node: &mut Node, id: AlbumId) {
     let own_lines: Vec<_> = own_lines.map(|line| line.id).collect();
     let is_complete = !own_lines.is_empty()
         || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
-    let now = node.now();
-    let is_taken_back = own_lines.is_empty() || node.engine.edit(now, id, Vec::new(), own_lines).is_ok();
+    let draft = crdt::Draft { facts: Vec::new(), removes: own_lines };
+    let is_taken_back = draft.removes.is_empty() || node.write_draft(Origin::Background, id, &draft).is_ok();
     node.carry_out();
     if is_complete && is_taken_back {
         node.album_states.quits.remove(&id);

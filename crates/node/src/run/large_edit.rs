@@ -19,7 +19,7 @@ use store::Write;
 use tokio::sync::OwnedMutexGuard;
 
 use super::storage::{adds_nothing, arrival_time_writes, write_of};
-use super::{Handle, Node, releasing_memory};
+use super::{Handle, Node, Origin, releasing_memory};
 
 /// Most facts that come or go in one turn of the loop.
 pub const FACTS_PER_TURN: usize = 2048;
@@ -135,6 +135,13 @@ impl LargeEdit {
         parts.push(part);
         let command = command.expect("an empty draft is not written");
         Ok(LargeEdit { album, command, base: snapshot.hashes().last(), writes, is_urgent, parts })
+    }
+
+    /// Stores the command's origin together with its ops.
+    #[doc(hidden)]
+    pub fn with_origin(mut self, origin: Origin) -> Self {
+        self.writes.extend(origin.mark(self.album, self.command));
+        self
     }
 
     /// Steps 2 and 3. They go on if the caller stops waiting. Returns the id of the command.

@@ -16,7 +16,7 @@ use crate::blobs::blocking;
 use crate::code::answer::grant_durably;
 use crate::code::invite::{CannotAnswer, Invite, check_may_answer};
 use crate::code::seats;
-use crate::run::{Handle, clock_ms};
+use crate::run::{Handle, Origin, clock_ms};
 
 /// The database's space of the facts that wait for the user's admission.
 const WAITING: &str = "vault-waiting";
@@ -155,8 +155,10 @@ impl Vault {
             // A file may have been given twice, and a crash may have come between this edit and the deleting.
             let mut seen = BTreeSet::new();
             facts.retain(|fact| !matches!(fact, Fact::Image(it) if album.names_blob(&it.hash) || !seen.insert(it.hash)));
-let now = node.now();
-            let token = node.engine.edit(now, id, facts, Vec::new()).ok()?;
+
+            // This is the user's own import, which only had to wait.
+            let draft = crdt::Draft { facts, removes: Vec::new() };
+            let token = node.write_draft(Origin::Person, id, &draft).ok()?.token;
             Some((keys, node.durable(token)))
         });
         if let Some((keys, durable)) = written.await?

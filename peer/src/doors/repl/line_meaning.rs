@@ -5,8 +5,8 @@ use super::Prompt;
 use commands::api::{Code, Failure, Result};
 use commands::command_line::{self, TypedLine};
 use commands::names::Spelling;
-use commands::ui::Ui;
 use commands::ui::help::{self, HelpPages};
+use commands::ui::{Ui, offers};
 use commands::{Context, DoorTask, PromptCommand};
 
 /// What a typed line asks for.
@@ -50,6 +50,7 @@ impl Prompt<'_> {
             Err(error) => return Err(commands::usage::failure_of_line(&error, words, Spelling::Slash)),
         };
         let named_album = parsed.flags.album.clone();
+        offers::set_album(named_album.clone());
         let flags = self.album.fill_in(self.invocation.line_flags(parsed.flags), named_album);
         let ui = Ui {
             json: flags.json,
@@ -60,7 +61,10 @@ impl Prompt<'_> {
         match parsed.command {
             PromptCommand::Quit => Ok(LineMeaning::Quit),
             PromptCommand::More => match &self.next_page {
-                Some(request) => Ok(LineMeaning::Task(DoorTask::Ask(request.clone()), ui)),
+                Some((request, album)) => {
+                    offers::set_album(album.clone());
+                    Ok(LineMeaning::Task(DoorTask::Ask(request.clone()), ui))
+                }
                 None => Err(Failure::new(
                     Code::NotFound,
                     "there is no next page",

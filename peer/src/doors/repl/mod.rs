@@ -21,6 +21,7 @@ use self::news::{NewsDisplay, TerminalUse};
 use self::own_album::OwnAlbum;
 use self::prompt_text::format_prompt;
 use self::reader::{ReadResult, Reader};
+use self::recent_changes::RecentChanges;
 use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
@@ -45,6 +46,7 @@ mod paste;
 mod paste_end;
 mod prompt_text;
 mod reader;
+mod recent_changes;
 mod recent_chat;
 mod result;
 mod run_line;
@@ -85,6 +87,7 @@ struct Prompt<'a> {
     news: NewsDisplay,
     album: OwnAlbum,
     recent_chat: RecentChat,
+    recent_changes: RecentChanges,
     start: Instant,
     /// The process of another program's node, while that is suspended.
     suspended_node: Option<u32>,
@@ -92,8 +95,8 @@ struct Prompt<'a> {
     last_facts: PromptFacts,
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
-    /// The request for the next page of the last list, for `/more`.
-    next_page: Option<Request>,
+    /// The request for the next page of the last list, for `/more`, and the `--album` that was typed with that list.
+    next_page: Option<(Request, Option<String>)>,
     /// The user and the album for which missed changes were shown last.
     user_and_album: Option<(String, String)>,
 }
@@ -120,6 +123,7 @@ impl<'a> Prompt<'a> {
             news,
             album: OwnAlbum::new(invocation.flags.album.clone()),
             recent_chat: RecentChat::default(),
+            recent_changes: RecentChanges::default(),
             start: Instant::now(),
             suspended_node: None,
             last_facts: PromptFacts::default(),
@@ -286,6 +290,7 @@ impl<'a> Prompt<'a> {
             facts.central.clear();
         }
         self.news.set_user(facts.user.clone());
+        self.news.set_album(facts.album.clone());
         format_prompt(&facts, screen_columns().unwrap_or(80))
     }
 

@@ -83,7 +83,13 @@ impl NewsDisplay {
         let terminal_of_thread = terminal.clone();
         // Printing blocks while readline is busy, so it has its own thread and does not hold up the runtime.
         std::thread::spawn(move || print_outputs(&output_queue, &terminal_of_thread, printer));
-        let feed = NewsFeed { outputs, own_user: Arc::default(), news_arrived: Arc::default(), ui };
+        let feed = NewsFeed {
+            outputs,
+            own_user: Arc::default(),
+            own_album: Arc::default(),
+            news_arrived: Arc::default(),
+            ui,
+        };
         let news_task = tokio::spawn(feed.clone().run(control.clone()));
         NewsDisplay { terminal, feed, news_task }
     }
@@ -91,6 +97,11 @@ impl NewsDisplay {
     /// Sets the user of this prompt. What they do themselves is no news for them.
     pub fn set_user(&self, user: Option<String>) {
         *self.feed.own_user.lock().unwrap_or_else(PoisonError::into_inner) = user;
+    }
+
+    /// Sets the name of this prompt's album. News of other albums names them in the commands that it offers.
+    pub fn set_album(&self, name: Option<String>) {
+        *self.feed.own_album.lock().unwrap_or_else(PoisonError::into_inner) = name;
     }
 
     /// Says who uses the terminal from now on. It must be called before they begin. Postponed lines are shown first.

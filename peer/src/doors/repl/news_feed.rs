@@ -24,6 +24,8 @@ pub struct NewsFeed {
     pub outputs: mpsc::Sender<Output>,
     /// The name of the user who is logged in.
     pub own_user: Arc<Mutex<Option<String>>>,
+    /// The name of the prompt's album.
+    pub own_album: Arc<Mutex<Option<String>>>,
     /// Wakes the prompt, which then checks whether its text is still right.
     pub news_arrived: Arc<Notify>,
     pub ui: Ui,
@@ -42,7 +44,8 @@ impl NewsFeed {
             }
             let user = self.own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
             notices.retain(|notice| !is_own_action(notice, user.as_deref()) && !is_left_out(notice));
-            for line in notice::summary(&notices) {
+            let album = self.own_album.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            for line in notice::summary_at_prompt(&notices, album.as_deref()) {
                 if self.outputs.send(Output::News(line)).is_err() {
                     return;
                 }

@@ -27,6 +27,11 @@ impl OwnAlbum {
         self.flag.clone().or_else(|| self.label.clone())
     }
 
+    /// The id of the album, once the prompt has settled on one.
+    pub fn id(&self) -> Option<&str> {
+        self.label.as_deref()
+    }
+
     /// Completes the flags of a line. `named` is the line's own `--album`.
     pub fn fill_in(&self, flags: GlobalFlags, named: Option<String>) -> GlobalFlags {
         GlobalFlags { album: named.or_else(|| self.flag.clone()), prompt_album: self.label.clone(), ..flags }

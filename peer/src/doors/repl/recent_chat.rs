@@ -11,10 +11,13 @@ use commands::api::{OwnLines, RemoveChat, Request, Say};
 pub struct RecentChat(Vec<Say>);
 
 impl RecentChat {
-    /// The task that removes the newest line, if `task` is a plain `/undo` in that line's album.
-    pub fn undo_for(&self, task: &DoorTask) -> Option<DoorTask> {
-        let DoorTask::Ask(Request::Undo(undo)) = task else { return None };
-        let said = self.0.last().filter(|said| undo.command.is_none() && said.album == undo.album)?.clone();
+    /// The task that removes the newest line. If `/undo` has named an album, the line must be in that one.
+    pub fn undo(&self, named_album: Option<&str>) -> Option<DoorTask> {
+        let said = self
+            .0
+            .last()
+            .filter(|said| named_album.is_none() || said.album.as_deref() == named_album)?
+            .clone();
 
         let lines = OwnLines::Exactly { text: said.text, at: None };
         Some(DoorTask::Ask(RemoveChat { album: said.album, lines }.into()))

@@ -14,7 +14,7 @@ use crate::doors::service::offer;
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Say};
 use commands::command_line::{self, TypedLine};
-use commands::ui::{Screen, Ui};
+use commands::ui::{Screen, Ui, offers};
 use tokio_util::sync::CancellationToken;
 
 impl Prompt<'_> {
@@ -25,6 +25,7 @@ impl Prompt<'_> {
         is_last: bool,
         interrupt: &mut Interrupt,
     ) -> AfterLine {
+        offers::set_album(None);
         let meaning = match self.parse_line(line) {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_stop(&self.ui, &failure),
@@ -96,7 +97,7 @@ impl Prompt<'_> {
         }
     }
 
-    /// As [`Prompt::run_task`], and keeps what the prompt has to know afterwards: its album, and its last chat lines.
+    /// As [`Prompt::run_task`], and keeps what the prompt has to know afterwards: its album, and its last changes and chat lines.
     async fn run_and_remember(
         &mut self,
         task: DoorTask,
@@ -104,7 +105,13 @@ impl Prompt<'_> {
         is_chat: bool,
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
-        let task = self.recent_chat.undo_for(&task).unwrap_or(task);
+        offers::note_album_argument(&task, self.album.label().as_deref());
+        let task = self.own_undo(&task).unwrap_or(task);
+
+        let change_before = tokio::select! {
+            change = self.recent_changes.look_before(&task, &self.host.control) => change,
+            () = interrupt.pressed() => return None,
+        };
         let own_task = self.album.apply_to(task.clone(), &self.host.control).await;
         let result = self.run_task(own_task, ui, is_chat, interrupt).await;
 
@@ -112,6 +119,13 @@ impl Prompt<'_> {
             matches!(&result, Some(Err(CommandError::Failure(failure))) if failure.code != Code::Partial);
         if !has_done_nothing {
             self.recent_chat.note(&task);
+
+            if let Some(before) = change_before {
+                tokio::select! {
+                    () = self.recent_changes.note(&task, before, &self.host.control) => {}
+                    () = interrupt.pressed() => {}
+                }
+            }
         }
 
         if matches!(result, Some(Ok(()))) {
@@ -122,6 +136,23 @@ impl Prompt<'_> {
             }
         }
         result
+    }
+
+    /// What an `/undo` without digits means, if the last thing done at this prompt was a chat line, or a change in another album.
+    fn own_undo(&mut self, task: &DoorTask) -> Option<DoorTask> {
+        if !matches!(task, DoorTask::Ask(Request::Undo(undo)) if undo.command.is_none()) {
+            return None;
+        }
+
+        let named_album = offers::Scope::of_line().album;
+        let chat_removal = self.recent_chat.undo(named_album.as_deref());
+        if chat_removal.is_some() || named_album.is_some() {
+            return chat_removal;
+        }
+
+        let (undo, album) = self.recent_changes.take_undo_elsewhere(self.album.id())?;
+        offers::set_album(Some(album));
+        Some(undo)
     }
 
     /// After the invitation that `line` has made. While the question stands, no news appears.
@@ -200,7 +231,7 @@ impl Prompt<'_> {
     async fn show_page(&mut self, list: Request, ui: &Ui) -> Result<(), CommandError> {
         let page = ask_with_progress(list.clone(), &self.host.control, ui, &CancellationToken::new()).await?;
         ui.print_reply(&page)?;
-        self.next_page = list.next_page(&page);
+        self.next_page = list.next_page(&page).map(|request| (request, offers::Scope::of_line().album));
         if self.next_page.is_some() {
             ui.print_remark("Next: /more");
         }

@@ -12,7 +12,7 @@ use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request};
 use commands::control;
-use commands::ui::Ui;
+use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
 
 /// Largest number of entries that are added with one request.
@@ -106,8 +106,13 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
     ) {
         return None;
     }
-    let meaning = read_line(invocation, line, *ui).ok()?;
-    let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui) = meaning else {
+
+    // The hints that are printed next are still about the group's album.
+    let scope = offers::Scope::of_line();
+    let meaning = read_line(invocation, line, *ui);
+    offers::set_album(scope.album);
+
+    let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui) = meaning.ok()? else {
         return None;
     };
     (line_ui.json == ui.json && entry.album.as_deref() == album).then_some(entry)

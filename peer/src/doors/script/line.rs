@@ -50,6 +50,7 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         }
         Err(error) => return Err(commands::usage::failure_of_line(&error, &words, Spelling::Slash)),
     };
+    commands::ui::offers::set_album(line.flags.album.clone());
     let flags = invocation.line_flags(line.flags);
     let ui = Ui { json: flags.json, is_verbose: line.verbose || ui.is_verbose, ..ui };
     match line.command {

@@ -21,7 +21,7 @@ use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure
 use commands::api::{Request, Result};
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
-use commands::ui::Ui;
+use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
 
 /// Runs all lines. Returns the exit code of the first one that failed.
@@ -71,6 +71,7 @@ impl<'a> Script<'a> {
             };
             let Some(line) = line else { break };
             self.line_number += 1;
+            offers::set_album(None);
             // If a line with `--json` cannot be parsed, the failure is still printed as JSON.
             let ui = &Ui { json: ui.json || line.as_deref().is_ok_and(has_json_flag), ..*ui };
             let code = match line.and_then(|line| read_line(self.invocation, &line, *ui)) {
@@ -99,6 +100,8 @@ impl<'a> Script<'a> {
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.
     async fn run_task(&mut self, task: DoorTask, ui: &Ui) -> u8 {
+        offers::note_album_argument(&task, self.invocation.flags.album.as_deref());
+
         if let Some(sync) = sync_request(&task) {
             self.sync = Some(sync);
         }

@@ -229,7 +229,7 @@ async fn keep_copies(
         let (reply, draft) = plan(node, album, find_groups(node, album)?, &origins)?;
         Ok((reply, id, Wish::Draft(draft)))
     };
-    let (reply, edit) = plan_edit(node, make_plan).await?;
+    let (reply, edit) = plan_edit(node, Origin::Person, make_plan).await?;
     Ok(KeptBest { id: edit.write(node).await?.map(|command| command.hex()), ..reply })
 }
 

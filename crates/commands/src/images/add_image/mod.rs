@@ -322,6 +322,7 @@ impl AddedImages {
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
+        let origin = found_by.origin();
         let plan = move |node: &Snapshot| {
             let (mut facts, lost) =
                 Telling::new(node, album_here(node, id)?, &images).into_facts(&told_files);
@@ -348,7 +349,7 @@ impl AddedImages {
             entries.extend(facts);
             Ok(((outcome, files, counts, lost), id, Wish::draft(entries, Vec::new())))
         };
-        let ((mut outcome, files, counts, lost), edit) = plan_edit(node, plan).await?;
+        let ((mut outcome, files, counts, lost), edit) = plan_edit(node, origin, plan).await?;
         for part in Vec::from_iter(files.iter().copied()).chunks(node::run::FACTS_PER_TURN) {
             let part = part.iter().copied().collect();
             node.with(move |node| adding::note_stored(node, part)).await??;

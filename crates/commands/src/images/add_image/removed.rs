@@ -26,6 +26,17 @@ pub(crate) enum FoundBy {
     Phone(BTreeMap<PathBuf, Stated>),
 }
 
+impl FoundBy {
+    pub(super) fn origin(&self) -> Origin {
+        match self {
+            FoundBy::User | FoundBy::FolderSearch => Origin::Person,
+            FoundBy::Guest { .. } | FoundBy::Visitor { .. } | FoundBy::Watcher | FoundBy::Phone(_) => {
+                Origin::Background
+            }
+        }
+    }
+}
+
 /// A file that was left out because its image was removed from the album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RemovedFile {

@@ -188,7 +188,7 @@ impl Held {
             return Err(why_not_acceptable(node, album, &chosen, own_role));
         }
         let no_removes = Vec::new();
-        let durable = edit(node, id, facts, no_removes)?;
+        let durable = edit_by(node, Origin::Person, id, facts, no_removes)?;
         let album = album_here(node, id)?;
         // The commands that have an effect now. The others are still on hold.
         let freed: BTreeSet<HeaderHash> = album.freed(&chosen).into_iter().collect();

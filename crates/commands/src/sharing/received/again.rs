@@ -62,7 +62,8 @@ pub(in crate::sharing) async fn bring_place(
         let degrees = degrees.filter(|_| here.noted(&photo, Field::Place).is_none());
         let note =
             degrees.map(|degrees| Note::of_file(photo, Field::Place, Some(note::place(degrees)), clock_ms()));
-        let durable = edit(node, album, note.map(Fact::from).into_iter().collect(), Vec::new())?;
+        let durable =
+            edit_by(node, Origin::Background, album, note.map(Fact::from).into_iter().collect(), Vec::new())?;
         Ok::<_, Failure>((Some(Fate::Added(photo.hex())), durable))
     };
     let (fate, durable) = node.with(write).await??;
@@ -143,7 +144,7 @@ pub(in crate::sharing) async fn trash_replaced(
         let here = album_here(node, album)?;
         let views = replaced.iter().flat_map(|hash| here.images_of_blob(hash));
         let entries = views.filter(|view| Some(view.user) == node.user()).map(|view| view.id).collect();
-        edit(node, album, Vec::new(), entries)
+        edit_by(node, Origin::Background, album, Vec::new(), entries)
     };
     wait_until_stored(node.with(remove).await??).await
 }

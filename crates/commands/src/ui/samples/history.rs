@@ -237,6 +237,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             undone(entry("alice", vec![rated(Some(5), Some(3))]), vec![rated(Some(3), Some(5))], vec![]),
         ),
         (
+            "last change",
+            Reply::UndoTarget(UndoTarget {
+                album_id: OTHER_HASH.into(),
+                label: "trip".into(),
+                command: Some(HASH.into()),
+            }),
+        ),
+        (
             "undone undo",
             undone(
                 LogEntry {

@@ -15,7 +15,7 @@ use messages::Failure;
 use crate::code::exchange::Claim;
 use crate::code::invite::{Invite, check_may_answer};
 use crate::code::seats;
-use crate::run::{Durable, Handle, Node, clock_ms};
+use crate::run::{Durable, Handle, Node, Origin, clock_ms};
 use crate::{central as node_central, news, reach};
 
 /// Why a joiner is not let in: an error code and a message, for the fourth message.
@@ -113,8 +113,8 @@ pub fn grant_membership(
     // If this node knows the name with another key, people have to decide who is meant. So this fails.
     node.claim_name(&name, user).map_err(|failure| ("denied", failure.message))?;
     let fact = Fact::Grant { user, role: invite.role, name, at: clock_ms(), invite: free_seat };
-    let now = node.now();
-    let token = node.engine.edit(now, invite.album, vec![fact], Vec::new());
+    let draft = crdt::Draft { facts: vec![fact], removes: Vec::new() };
+    let token = node.write_draft(Origin::Background, invite.album, &draft).map(|written| written.token);
     Ok(Some(node.durable(token.map_err(|error| ("denied", error.to_string()))?)))
 }
 

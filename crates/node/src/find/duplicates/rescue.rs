@@ -6,7 +6,7 @@ use crdt::id::{AlbumId, PublicKey};
 use crdt::{Album, Change, ImageView};
 use engine::stranded::{self, RemovedCopy};
 
-use crate::run::Handle;
+use crate::run::{Handle, Origin};
 use crate::stacks::{Reach, Stacks};
 use crate::{albums, news};
 
@@ -33,11 +33,11 @@ fn rescue_soon(handle: &Handle, id: AlbumId) {
         let (ids, names): (Vec<_>, Vec<_>) = views.map(|view| (view.id, view.image.name)).unzip();
         let Some(revision) = album.restore(&ids) else { return };
         let (names, album) = (terminal::human::list_names(&names, 5), album.name().to_owned());
-        let now = node.now();
-        let text = match node.engine.write_revision(now, id, &revision) {
+        let text = match node.write_revision(Origin::Background, id, &revision) {
             Ok(_) => format!("restored {names} in {album}: the copy that you had kept was removed meanwhile"),
             Err(_) => {
-                format!("{album} has no copy of {names} left but in its trash; a curator can /restore it")
+                let label = terminal::quote_if_needed(&album);
+format!("{album} has no copy of {names} left but in its trash; a curator can restore it from /trash --album={label}")
             }
         };
         news::warn(node, text);

@@ -16,7 +16,7 @@ use rand::seq::SliceRandom as _;
 
 use super::{Poster, make_poster};
 use crate::blobs::blocking;
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, Node, Origin, clock_ms};
 
 /// The pause between two looks, in milliseconds. It is random, as the order of the films is, so that members seldom make the same
 /// preview.
@@ -76,8 +76,7 @@ impl Job {
         let facts = vec![Fact::Preview { image: self.file, preview, at: clock_ms() }];
         let write = move |node: &mut Node| {
             node.feed(Event::BlobsHere { blobs: vec![preview.hash] });
-            let now = node.now();
-            let written = node.engine.write(now, album, &Draft { facts, removes: Vec::new() });
+            let written = node.write_draft(Origin::Background, album, &Draft { facts, removes: Vec::new() });
             written.ok().map(|written| node.durable(written.token))
         };
         let refused = || Failure::new(Code::Denied, "the album has not taken its preview", "");

@@ -8,6 +8,7 @@ mod clients;
 mod idle;
 mod private;
 mod reach;
+mod undo;
 mod viewer;
 
 use serde_json::Value;

@@ -98,7 +98,7 @@ impl Command for Answers {
             return Ok(Reply::Answers(node.read_snapshot(read).await??));
         }
 
-        let (list, edit) = plan_edit(node, move |node: &Snapshot| self.plan(node)).await?;
+        let (list, edit) = plan_edit(node, Origin::Person, move |node: &Snapshot| self.plan(node)).await?;
         let id = edit.write(node).await?.map(|command| command.hex());
         Ok(Reply::Answers(AnswerList { id, ..list }))
     }

@@ -128,7 +128,9 @@ impl AlbumOfLink {
 
             let deed = deed_of(words, sender.name, &speaker, album, file);
             match speaker.draft(album, file, deed.as_ref()) {
-                Ok((facts, removes)) => Ok((Outcome::Arrived, edit(node, id, facts, removes)?)),
+                Ok((facts, removes)) => {
+                    Ok((Outcome::Arrived, edit_by(node, Origin::Background, id, facts, removes)?))
+                }
                 Err(failure) if failure.code == Code::TooLarge => Ok((Outcome::TooLarge, None)),
                 Err(_) => Ok((Outcome::BadText, None)),
             }

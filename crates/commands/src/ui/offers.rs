@@ -1,0 +1,166 @@
+//! Makes the commands that a reply or a hint offers act on the album and the home that it spoke of.
+//!
+//! Messages name commands plainly, as in `/undo takes it back`. Typed like that, they act on the current album of the usual home.
+//! So if the line had `--album old`, the message is printed as `/undo --album old takes it back`, and likewise with `--home`.
+//!
+//! A process carries out one typed line at a time. Its door says here what that line has named, and [`Ui`](super::Ui) reads it.
+
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use terminal::{as_argument, quote_if_needed};
+
+use crate::DoorTask;
+use crate::api::{Reply, Request};
+use crate::cli::names::{CommandName, commands_in};
+
+/// The commands that get no `--album`: they are about no album or about all, or they always name theirs. Any other command gets the
+/// flag, which does no harm where it is not needed.
+const WITHOUT_ALBUM: &[&str] = &[
+    "approve-device", "block", "browsers", "central", "change-password", "config", "connections",
+    "create-album", "delete-set-aside", "devices", "doctor", "enter-album", "escrow", "filters",
+    "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album", "link", "list", "login",
+    "logout", "more", "net", "notices", "offline", "online", "peers", "published", "recover",
+    "recovery-words", "register", "revoke-device", "set-name", "status", "storage", "unblock", "verify-user",
+    "watch", "web-space",
+];
+
+/// The commands whose first argument is an album.
+const WITH_ALBUM_ARGUMENT: &[&str] = &["delete-album", "invite", "quit-album"];
+
+/// After these words comes a command for another person or computer, which has another home.
+const FOR_SOMEBODY_ELSE: &[&str] = &[
+    "enters it with ", "let you in with ", "let you in again with ", "same words after ",
+    "members use it after ", " to type ", "if you have not yet, type ", "runs there and ", "a curator with ",
+];
+
+/// What offered commands have to name.
+#[derive(Debug, Clone, Default)]
+pub struct Scope {
+    pub album: Option<String>,
+    pub home: Option<String>,
+}
+
+static OF_LINE: Mutex<Scope> = Mutex::new(Scope { album: None, home: None });
+
+fn of_line() -> MutexGuard<'static, Scope> {
+    OF_LINE.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Notes the `--home` of the process.
+pub fn set_home(home: Option<&Path>) {
+    of_line().home = home.map(|path| path.display().to_string());
+}
+
+/// Notes the album that the present line names; `None` if it acts where the next line will act too.
+pub fn set_album(label: Option<String>) {
+    of_line().album = label;
+}
+
+/// Notes an album that is named by an argument, as in `/deleteAlbum old`. `usual` is the one that a line gets if it names none.
+pub fn note_album_argument(task: &DoorTask, usual: Option<&str>) {
+    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return };
+    let label = match request {
+        Request::DeleteAlbum(delete) => &delete.album,
+        Request::QuitAlbum(quit) => &quit.album,
+        Request::Invite(invite) => &invite.album,
+        Request::InviteLink(invite) => &invite.album,
+        _ => return,
+    };
+
+    if label.as_deref() != usual {
+        set_album(label.clone());
+    }
+}
+
+/// After a command has renamed the album, the name that was typed no longer finds it.
+pub(super) fn follow_renaming(reply: &Reply) {
+    if let (Some(label), Some(name)) = (&mut of_line().album, reply.as_show().new_album_name()) {
+        name.clone_into(label);
+    }
+}
+
+impl Scope {
+    /// That of the line which is being carried out.
+    pub fn of_line() -> Self {
+        of_line().clone()
+    }
+
+    /// Adds the flags to each command in a text, which has the prompt's spelling. They follow the command's name, because nothing
+    /// marks where its arguments end and the sentence goes on.
+    pub fn apply(&self, text: &str) -> String {
+        if self.album.is_none() && self.home.is_none() {
+            return text.to_owned();
+        }
+
+        let mut out = String::new();
+        let mut copied = 0;
+        let mut commands = commands_in(text).peekable();
+
+        while let Some(CommandName { name, span }) = commands.next() {
+            let next_start = commands.peek().map_or(text.len(), |next| next.span.start);
+            let clause = text[span.end..next_start].split([';', '\n']).next().unwrap_or_default();
+            let is_for_user = !FOR_SOMEBODY_ELSE.iter().any(|words| text[..span.start].ends_with(words));
+
+            out.push_str(&text[copied..span.end]);
+            copied = span.end;
+
+            if let Some(home) = self.home.as_ref().filter(|_| is_for_user && name != "help") {
+                out.push_str(&flag("--home", home));
+            }
+            if let Some(album) = self.album.as_ref().filter(|album| lacks_album(&name, clause, album)) {
+                out.push_str(&flag("--album", album));
+            }
+        }
+
+        out + &text[copied..]
+    }
+}
+
+/// Whether a command needs `--album`. `clause` is the text after its name.
+fn lacks_album(command: &str, clause: &str, album: &str) -> bool {
+    let has_flag = clause.contains(" --album") || clause.contains(" --all-albums");
+    let has_argument = WITH_ALBUM_ARGUMENT.contains(&command) && clause.trim() == as_argument(album);
+
+    !WITHOUT_ALBUM.contains(&command) && !has_flag && !has_argument
+}
+
+fn flag(name: &str, value: &str) -> String {
+    // As a word of its own, such a value would count as another flag.
+    let separator = if value.starts_with('-') { '=' } else { ' ' };
+    format!(" {name}{separator}{}", quote_if_needed(value))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn in_album(album: &str, text: &str) -> String {
+        Scope { album: Some(album.into()), home: None }.apply(text)
+    }
+
+    #[test]
+    fn each_command_that_acts_on_an_album_names_it() {
+        assert_eq!(in_album("old", "/list, /undo"), "/list, /undo --album old");
+        assert_eq!(in_album("a b", "/restore -- -a.jpg"), "/restore --album 'a b' -- -a.jpg");
+        assert_eq!(in_album("-x", "(/held lists them)"), "(/held --album=-x lists them)");
+        assert_eq!(in_album("old", "/log --album new, /undo"), "/log --album new, /undo --album old");
+        assert_eq!(in_album("old", "/undo, /log --album new"), "/undo --album old, /log --album new");
+        assert_eq!(in_album("frees", "/quitAlbum frees it"), "/quitAlbum --album frees frees it");
+    }
+
+    #[test]
+    fn paths_and_named_albums_stay() {
+        for text in ["/trash/a.jpg and a/undo", "/quitAlbum old", "/vaults --all-albums", "/enterAlbum new"] {
+            assert_eq!(in_album("old", text), text);
+        }
+    }
+
+    #[test]
+    fn only_the_users_own_commands_name_the_home() {
+        let scope = Scope { album: None, home: Some("my home".into()) };
+
+        assert_eq!(scope.apply("/list"), "/list --home 'my home'");
+        assert_eq!(scope.apply("bob enters it with /enterAlbum trip"), "bob enters it with /enterAlbum trip");
+    }
+}

@@ -1,0 +1,97 @@
+//! Writes commands to an album, and remembers which of them no person has asked for.
+//!
+//! The ops do not tell: a photo that a phone has uploaded looks like one that was added at the prompt. But an `undo` without an id
+//! must take back only what a person did. It only looks at this device's commands, so a mark in the local database is enough.
+//! Commands of older programs have no mark.
+
+use crdt::id::{AlbumId, HeaderHash};
+use crdt::{Draft, Revision};
+use engine::{EditError, Written};
+
+use super::{Node, Snapshot};
+
+/// The database's space for the marks. A key is the id of an album and that of a command in it.
+pub(crate) const BACKGROUND_SPACE: &str = "background-commands";
+
+/// What has caused a command. It has no default, so that each new writer has to choose.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Origin {
+    /// The user has typed it, pressed a button for it, or has it in a script.
+    Person,
+    /// The program writes it by itself, or for a phone, a watched folder or a guest.
+    Background,
+}
+
+fn key_of(album: AlbumId, command: HeaderHash) -> Vec<u8> {
+    [album.0, command.0].concat()
+}
+
+impl Node {
+    /// Adds facts and removes others, as one command of this user.
+    #[doc(hidden)]
+    pub fn write_draft(
+        &mut self,
+        origin: Origin,
+        album: AlbumId,
+        draft: &Draft,
+    ) -> Result<Written, EditError> {
+        let now = self.now();
+        let written = self.engine.write(now, album, draft)?;
+
+        self.note_origin(origin, album, written.command);
+        Ok(written)
+    }
+
+    /// Takes a command back, or brings images back from the trash, as one command of this user.
+    #[doc(hidden)]
+    pub fn write_revision(
+        &mut self,
+        origin: Origin,
+        album: AlbumId,
+        revision: &Revision,
+    ) -> Result<Written, EditError> {
+        let now = self.now();
+        let written = self.engine.write_revision(now, album, revision)?;
+
+        self.note_origin(origin, album, written.command);
+        Ok(written)
+    }
+
+    /// The ops are queued for the disk later, by `carry_out`. So a crash cannot leave them there without their mark.
+    fn note_origin(&self, origin: Origin, album: AlbumId, command: HeaderHash) {
+        if let Some(mark) = origin.mark(album, command) {
+            self.write_later("note a background command", vec![mark]);
+        }
+    }
+}
+
+impl Origin {
+    /// What has to be stored for a command of this origin.
+    pub(super) fn mark(self, album: AlbumId, command: HeaderHash) -> Option<store::Write> {
+        match self {
+            Origin::Person => None,
+            Origin::Background => Some(store::Write::Put {
+                space: BACKGROUND_SPACE,
+                key: key_of(album, command),
+                value: vec![1],
+            }),
+        }
+    }
+}
+
+impl Snapshot {
+    /// A function that tells the origin of this device's commands in an album. Blocks, so call it off the loop.
+    #[doc(hidden)]
+    pub fn origins(&self, album: AlbumId) -> impl Fn(HeaderHash) -> Origin + '_ {
+        // The album has a command at once, while its mark may still be queued. An empty batch waits for the queue. If that
+        // fails, the command is not stored either.
+        let _ = self.db().commit_wait(Vec::new());
+
+        move |command| match self.db().get(BACKGROUND_SPACE, &key_of(album, command)) {
+            Ok(None) => Origin::Person,
+            // A damaged mark is still a mark.
+            Ok(Some(_)) | Err(_) => Origin::Background,
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Lets a bare `/undo` take back this prompt's last change, in whichever album that was.
+//!
+//! The node's `undo` looks at one album. After `/deleteAlbum old` in `trip` it would take back the last import into `trip`. So the
+//! prompt remembers the commands that its lines have written. It learns their ids by asking the node before and after each change.
+
+use commands::DoorTask;
+use commands::api::{LastChange, Request, Undo, UndoTarget};
+use commands::control::Control;
+
+/// The commands that this prompt has written and not taken back, the newest last.
+#[derive(Default)]
+pub struct RecentChanges(Vec<UndoTarget>);
+
+impl RecentChanges {
+    /// If the last change was not in the prompt's own album: the task that takes it back, and what to call its album. The change
+    /// is forgotten, so that one which cannot be undone does not stay in the way.
+    pub fn take_undo_elsewhere(&mut self, own_album_id: Option<&str>) -> Option<(DoorTask, String)> {
+        let change = self.0.pop_if(|change| Some(change.album_id.as_str()) != own_album_id)?;
+
+        let undo = Undo { album: Some(change.album_id), command: change.command };
+        Some((DoorTask::Ask(undo.into()), change.label))
+    }
+
+    /// Call this before a task runs. If the task may change an album, it returns the last change there, for [`Self::note`].
+    pub async fn look_before(&mut self, task: &DoorTask, control: &Control) -> Option<UndoTarget> {
+        match task {
+            // After these, nobody who types `/undo` means an earlier line of this prompt.
+            DoorTask::Browse(_)
+            | DoorTask::Join(_)
+            | DoorTask::Ask(Request::CreateAlbum(_) | Request::Join(_) | Request::Logout) => {
+                self.0.clear();
+                None
+            }
+            DoorTask::Ask(Request::Say(_) | Request::EnterAlbum(_)) => None,
+            DoorTask::Ask(request)
+            | DoorTask::CutOff { request, .. }
+            | DoorTask::Confirm { request, .. }
+            | DoorTask::AddVault { request, .. }
+                if request.changes() =>
+            {
+                last_change(request.album(), control).await
+            }
+            _ => None,
+        }
+    }
+
+    /// Notes what a task has written or taken back.
+    pub async fn note(&mut self, task: &DoorTask, before: UndoTarget, control: &Control) {
+        let Some(after) = last_change(Some(&before.album_id), control).await else { return };
+        let has_changed = after.command != before.command;
+
+        if let DoorTask::Ask(Request::Undo(undo)) = task {
+            let Some(digits) = undo.command.as_ref().or(before.command.as_ref()) else { return };
+            let digits = digits.to_lowercase();
+            let is_undone =
+                |change: &UndoTarget| change.command.as_ref().is_some_and(|id| id.starts_with(&digits));
+            self.0.retain(|change| !is_undone(change));
+
+            // An older command is the last one now. Only the undo of an undo puts a command into effect.
+            if is_undone(&before) {
+                return;
+            }
+        }
+
+        if has_changed && after.command.is_some() {
+            self.0.push(after);
+        }
+    }
+}
+
+/// `None` if there is no such album, or if an older node does not know the request.
+async fn last_change(album: Option<&str>, control: &Control) -> Option<UndoTarget> {
+    control.get(LastChange { album: album.map(str::to_owned) }).await.ok()
+}

@@ -1,0 +1,61 @@
+//! Replies that somebody who is new to the program has to understand.
+
+use crate::world::terminal::Person;
+use crate::world::{World, wait_for};
+
+#[test]
+fn a_refused_removal_names_who_can_help_and_how() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    world.sync(&["alice", "bob"]);
+
+    assert_eq!(
+        bob.run(&["remove-image", "a.bmp"], "").err,
+        "error: only alice or a curator can remove a.bmp: it is not yours\n\
+         hint: ask alice; alice can make you a curator with calotype set-role bob curator\n"
+    );
+
+    alice.ok(&["set-role", "bob", "curator"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["remove-image", "a.bmp"]);
+}
+
+#[test]
+fn turns_name_their_images_and_why_keeps_its_dots() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("a.bmp", 1);
+    world.image("b.bmp", 2);
+    alice.ok(&["add-image", "a.bmp", "b.bmp"]);
+
+    assert_eq!(alice.ok(&["turn", "a.bmp", "90"]), "trip: turned a.bmp to 90°\n");
+    assert_eq!(alice.ok(&["turn", "a.bmp", "b.bmp", "90"]), "trip: turned a.bmp and b.bmp\n");
+
+    let whole = alice.ok(&["why", "a.bmp"]);
+    let (narrow, _) = Person::start(&alice.command(&["--color", "never", "why", "a.bmp"]), 70, 40).last();
+    let words_of = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(narrow.lines().count() > whole.lines().count(), "{narrow}");
+    assert!(words_of(&narrow).contains(&words_of(&whole)), "{narrow}");
+}
+
+#[test]
+fn that_another_peer_takes_over_the_built_in_server_is_no_news() {
+    let world = World::new();
+    let mut peers = world.trip(&["bob", "alice"]);
+    let home = world.home("alice");
+    let mut alice = Person::sit(&world, "alice");
+    alice.line("");
+
+    // Bob's process came first, and so runs the server. Only a server can say that it knows nobody of a name.
+    peers.remove(0).end();
+    home.ok(&["create-album", "own"]);
+    wait_for("the next server", || (home.run(&["add-user", "nobody"], "").code == 4).then_some(()));
+
+    alice.types("/quit\r");
+    let (shown, _) = alice.last();
+    assert!(!shown.contains("central server"), "{shown}");
+}
