@@ -88,6 +88,11 @@ impl Shared {
         peer: Option<PublicKey>,
         detail: impl Into<String>,
     ) {
+        // Members go on dialling a peer that has gone offline, and that is no fault of theirs.
+        if kind == "blocked" && self.peers.blocks_all() {
+            return;
+        }
+
         let detail = detail.into();
         debug_assert!(REFUSED_KINDS.contains(&kind) || ORDINARY_KINDS.contains(&kind), "{kind}");
         tracing::debug!(kind, ?peer, detail, "refused");

@@ -23,16 +23,36 @@ impl Net {
     pub fn unblock(&self, peer: PublicKey) {
         self.shared.peers.unblock(&peer);
     }
+
+    /// Blocks every peer, or ends that. It does not change whom [`Net::block`] has blocked.
+    #[doc(hidden)]
+    pub fn block_all(&self, blocks_all: bool) {
+        let peers = &self.shared.peers;
+        peers.change_table(|table| {
+            table.blocks_all = blocks_all;
+
+            if blocks_all {
+                table.links.values().for_each(|link| link.close("offline"));
+            }
+            for dial in table.dials.values_mut() {
+                dial.revision = peers.new_number();
+            }
+        });
+    }
 }
 
 impl Peers {
+    pub(crate) fn blocks_all(&self) -> bool {
+        self.read_table(|table| table.blocks_all)
+    }
+
     /// Why no link with this peer is possible now, if so.
     pub(crate) fn refusal(&self, peer: &PublicKey) -> Option<Refusal> {
         if *peer == self.0.own_key {
             return Some(Refusal::Myself);
         }
         self.read_table(|table| {
-            if table.blocked.contains(peer) {
+            if table.is_blocked(peer) {
                 return Some(Refusal::Blocked);
             }
             table.banned.get(peer).filter(|until| **until > Instant::now()).map(|_| Refusal::Banned)
@@ -72,6 +92,10 @@ impl Peers {
 }
 
 impl Table {
+    pub(super) fn is_blocked(&self, peer: &PublicKey) -> bool {
+        self.blocks_all || self.blocked.contains(peer)
+    }
+
     fn forget_old_strikes(&mut self, now: Instant) {
         self.strikes.retain(|_, cuts| {
             cuts.retain(|cut| now.duration_since(*cut) < limits::STRIKES_WITHIN);

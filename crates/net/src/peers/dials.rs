@@ -85,7 +85,7 @@ impl Peers {
             // With a relayed link, we keep dialling for a direct one.
             let is_direct = |link: &LinkHandle| !link.details.route.relayed;
             if table.links.get(peer).is_some_and(is_direct)
-                || table.blocked.contains(peer)
+                || table.is_blocked(peer)
                 || dial.addresses.is_empty()
             {
                 return DialAdvice::Wait;
@@ -101,7 +101,7 @@ impl Peers {
     pub(crate) fn is_wanted_and_unlinked(&self, peer: &PublicKey) -> bool {
         let is_banned = |table: &Table| table.banned.get(peer).is_some_and(|until| *until > Instant::now());
         self.read_table(|table| {
-            let is_wanted = table.dials.contains_key(peer) && !table.blocked.contains(peer);
+            let is_wanted = table.dials.contains_key(peer) && !table.is_blocked(peer);
             is_wanted && !table.links.contains_key(peer) && !is_banned(table)
         })
     }

@@ -94,6 +94,10 @@ impl Peers {
         let peer = new.peer;
         let id = self.new_number();
         self.change_table(|table| {
+            // It may have been blocked since the look above, and nothing would close this link then.
+            if table.is_blocked(&peer) {
+                return Err(Refusal::Blocked);
+            }
             if !table.links.contains_key(&peer) && !table.find_room() {
                 return Err(Refusal::Full);
             }

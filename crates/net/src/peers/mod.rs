@@ -48,6 +48,8 @@ struct Table {
     ended_bytes_in: u64,
     ended_bytes_out: u64,
     blocked: BTreeSet<PublicKey>,
+    /// Whether all other peers are treated as blocked too.
+    blocks_all: bool,
     /// When links were cut because the peer broke a rule, the oldest first.
     strikes: BTreeMap<PublicKey, VecDeque<Instant>>,
     /// Until when each banned peer is refused.

@@ -35,6 +35,8 @@ struct Rules {
     revoked: BTreeSet<PublicKey>,
     /// Users whose devices may not connect, also those that they add later.
     blocked_users: BTreeSet<UserId>,
+    /// Whether nobody may connect, because the node is offline.
+    is_closed: bool,
     /// Certificates of the devices that could connect when the guard last asked about them.
     certificates: BTreeMap<PublicKey, Certificate>,
 }
@@ -70,6 +72,10 @@ impl Gate {
             true => blocked_users.insert(user),
             false => blocked_users.remove(&user),
         };
+    }
+
+    pub(crate) fn set_closed(&self, is_closed: bool) {
+        self.rules().is_closed = is_closed;
     }
 
     pub fn is_user_blocked(&self, user: &UserId) -> bool {
@@ -128,7 +134,7 @@ impl net::Policy for Gate {
     fn may_link(&self, device: &PublicKey, certificate: &Certificate) -> bool {
         let mut rules = self.rules();
         let is_revoked = rules.revoked.contains(device) || rules.access.is_revoked(certificate);
-        let is_blocked = rules.blocked_users.contains(&certificate.user());
+        let is_blocked = rules.is_closed || rules.blocked_users.contains(&certificate.user());
         let mut expected_albums =
             rules.expected.get(device).into_iter().flat_map(|expected| &expected.albums);
         // If an album has arrived meanwhile, it may say that the device's user was removed.

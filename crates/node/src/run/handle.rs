@@ -43,6 +43,7 @@ pub struct Handle {
     pub(crate) finding: Arc<Finding>,
     pub vaults: crate::vaults::Vaults,
     pub(crate) job_records: crate::jobs::JobRecords,
+    pub(crate) offline: crate::access::offline::OfflineSwitch,
     pub edit_turns: Arc<super::EditTurns>,
 }
 

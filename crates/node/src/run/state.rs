@@ -223,6 +223,7 @@ impl Node {
             finding: Arc::new(Finding::new(&home)),
             vaults: crate::vaults::Vaults::load(&db),
             job_records: crate::jobs::JobRecords::load(&db),
+            offline: crate::access::offline::OfflineSwitch::load(&db),
             edit_turns: Arc::default(),
         };
         let engine_config =

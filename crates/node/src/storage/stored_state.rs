@@ -20,6 +20,7 @@ impl Node {
         self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
         self.load_entered_albums()?;
         self.load_blocked()?;
+        self.follow_offline_switch();
         self.load_seen_op_counts()?;
         self.load_uninvited().map_err(explain_read_error)?;
         for (key, value) in self.read_space("verified")? {

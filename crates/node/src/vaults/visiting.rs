@@ -215,6 +215,8 @@ impl Vault {
     }
 
     pub(super) fn store(&self) -> Result<Store> {
+        self.handle.require_online()?;
+
         let State { settings, progress, .. } = &mut *self.state();
         if let Some(store) = &progress.store {
             return Ok(store.clone());
