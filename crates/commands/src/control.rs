@@ -20,6 +20,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio_util::sync::CancellationToken;
 
 use crate::api::{Answer, AtPlace, Code, Failure, Notice, Progress, Reply, Request, RequestLine, Result};
+use crate::extension::AddedFlags;
 use crate::ui::Ui;
 use node::{self, RunningNode, Sockets};
 
@@ -36,6 +37,10 @@ pub struct Control {
     home: PathBuf,
     /// The sockets of this process's own node, if it has one. They are made anew if their files have disappeared.
     own_sockets: Option<Sockets>,
+    /// Those of the command that is being carried out. They go along with each request that they concern.
+    added_flags: AddedFlags,
+    /// Whether replies may come with added keys.
+    reads_keys: bool,
 }
 
 impl Control {
@@ -46,11 +51,28 @@ impl Control {
     }
 
     pub fn for_home(home: &Path) -> Self {
-        Control { home: home.to_owned(), own_sockets: None }
+        Control {
+            home: home.to_owned(),
+            own_sockets: None,
+            added_flags: AddedFlags::default(),
+            reads_keys: false,
+        }
     }
 
     pub fn for_own_node(home: &Path, running: &RunningNode) -> Self {
         Control { own_sockets: Some(running.sockets()), ..Control::for_home(home) }
+    }
+
+    /// The same connection, for a command that was typed with these flags.
+    #[doc(hidden)]
+    pub fn with_flags(&self, added_flags: &AddedFlags) -> Self {
+        Control { added_flags: added_flags.clone(), ..self.clone() }
+    }
+
+    /// The same connection, for a caller that only prints the reply, or knows `Reply::Extended`.
+    #[doc(hidden)]
+    pub fn reading_keys(&self) -> Self {
+        Control { reads_keys: true, ..self.clone() }
     }
 
     pub async fn is_reachable(&self) -> bool {
@@ -93,6 +115,30 @@ impl Control {
 
     /// As `ask`. Once `stop` is cancelled, the node finishes early and answers with what was done by then.
     pub async fn ask_until<T: ReadReply>(
+        &self,
+        mut request: Request,
+        stop: &CancellationToken,
+        mut progress: impl FnMut(&Progress),
+    ) -> Result<T> {
+        let flags = self.added_flags.meant_for(&mut request);
+        let has_flags = !flags.is_empty();
+
+        if has_flags || self.reads_keys {
+            match Box::pin(self.exchange(request.clone().with_flags(flags), stop, &mut progress)).await {
+                // An older node has no keys to add, so it is asked without the envelope. A flag is never left out.
+                Err(failure) if was_not_understood(&failure) && !has_flags => {}
+                Err(failure) if was_not_understood(&failure) => {
+                    let message = "the calotype that runs here does not understand this request: it is too old for one of the flags";
+                    return Err(Failure { message: message.to_owned(), ..failure });
+                }
+                result => return result,
+            }
+        }
+
+        Box::pin(self.exchange(request, stop, &mut progress)).await
+    }
+
+    async fn exchange<T: ReadReply>(
         &self,
         request: Request,
         stop: &CancellationToken,

@@ -31,6 +31,8 @@ mod copying;
 mod dates;
 mod editing;
 pub mod edits;
+#[doc(hidden)]
+pub mod extension;
 mod find;
 mod history;
 pub mod host;
@@ -88,6 +90,7 @@ use people::{
     set_role, verify_user,
 };
 use purge::{empty_trash, expiry, purge_images, purges};
+use registry::extended;
 use sharing::published::answering::{list_answers, publish_for_answers};
 use sharing::published::{change_link, list_published, publish, view_link, web_space};
 use sharing::{
@@ -97,8 +100,8 @@ use sharing::{
 use sharing::{feeders, sent_files};
 pub use system::notices::start_notifier;
 use system::{
-    at_prompt, block, complete, config, doctor, health, household, net, notices, peers, prompt, shutdown,
-    status, sync, transfers, unblock, unsent, watch,
+    at_prompt, block, complete, config, doctor, health, household, net, notices, offline, online, peers,
+    prompt, shutdown, status, sync, transfers, unblock, unsent, watch,
 };
 pub use system::{central, completions, demo, fsck, man, service, up};
 use vaults::{add_library, add_vault, for_household, invite_link, list_vaults, remove_vault, trust_vault};
@@ -113,6 +116,8 @@ pub use door_task::{
     RecoveryWordsSource,
 };
 pub use parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
+#[doc(hidden)]
+pub use parse::{parse_line_with_flags, parse_shell_with_flags};
 pub use registry::{CommonCommand, start};
 
 /// A hint with the known name that is most like what was typed; `otherwise` if none is.

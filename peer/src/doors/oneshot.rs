@@ -55,10 +55,11 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             people = Box::pin(Gathering::for_task(&task, &invocation.settings)) => people,
             () = interrupt.pressed() => break (host, Gathering::default(), CANCELLED),
         };
+        let control = host.control.with_flags(&invocation.added_flags);
         let code = tokio::select! {
             // An answer that has arrived counts, even if the node has ended.
             biased;
-            result = run_until_interrupt(task.clone(), &host.control, ui, &mut interrupt) => match result {
+            result = run_until_interrupt(task.clone(), &control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
                 Some(result) => exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui),

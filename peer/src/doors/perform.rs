@@ -112,7 +112,7 @@ async fn run_door_task(
         DoorTask::Join(newcomer) => join::join_with_new_account(newcomer, control, ui, stop).await?,
         // These lists can be huge and never report a partial failure. So the node's JSON is printed without being parsed.
         DoorTask::Ask(request @ (Request::GetImages(_) | Request::GetMetadata(_))) if ui.json => {
-            ui.print_written_reply(ask(request, control, ui, stop).await?)?;
+            ui.print_written_reply(ask(request, &control.reading_keys(), ui, stop).await?)?;
         }
         DoorTask::Ask(Request::Purge(purge)) => confirm_and_purge(purge, control, ui, stop).await?,
         DoorTask::Ask(Request::Index(index)) => {
@@ -180,7 +180,7 @@ async fn run_door_task(
         DoorTask::Follow(export) => super::follow::run(export, control, ui, stop).await?,
         DoorTask::Repeat { every, line, request, json } => {
             let ui = Ui { json: json || ui.json, ..*ui };
-            repeat::run(every, &line, &request, control, &ui).await?;
+            repeat::run(every, &line, &request, &control.reading_keys(), &ui).await?;
         }
         DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
         DoorTask::ChangeSetting(change) => {
@@ -207,7 +207,7 @@ async fn ask_and_print(
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
     let makes_account = matches!(request, Request::Register { .. });
-    let reply = match ask_with_progress(request, control, ui, stop).await {
+    let reply = match ask_with_progress(request, &control.reading_keys(), ui, stop).await {
         // It was stopped before an account was made, so there is nothing to show.
         Err(failure) if makes_account && failure.reply.is_none() && stop.is_cancelled() => {
             return Ok(());

@@ -177,6 +177,8 @@ pub const CALLS: &[Call] = &[
     call("connections", &[], &["--end", "00000000"]),
     call("notices", &["off"], &["test"]),
     call("net", &[], &["all"]),
+    call("offline", &[], &["bob"]),
+    call("online", &[], &["bob"]),
     call("block", &["bob"], &["nobody"]),
     call("unblock", &["bob"], &["nobody"]),
     call("remove-user", &["bob"], &["nobody"]),

@@ -3,7 +3,8 @@
 mod apply_in_rows;
 mod background;
 mod bring;
-pub mod clips;
+pub mod by_rating;
+mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
 pub mod exfat;

@@ -8,11 +8,21 @@ use clap::{CommandFactory, FromArgMatches};
 
 use super::aliases::{self, with_aliases};
 use super::dashed_words;
+use crate::extension::AddedFlags;
 use crate::names::Spelling;
 use crate::{Cli, PromptLine, names};
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
+where
+    I: IntoIterator<Item = T>,
+    T: Into<std::ffi::OsString> + Clone,
+{
+    parse_shell_with_flags(words).map(|(parsed, _)| parsed)
+}
+
+/// As [`parse_shell`], with the flags for which the command's struct has no field.
+pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, AddedFlags), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -26,12 +36,21 @@ where
             with_aliases(shell_parser()).try_get_matches_from(&words)
         }
         result => result,
-    };
-    Cli::from_arg_matches(&matches?)
+    }?;
+    Ok((Cli::from_arg_matches(&matches)?, AddedFlags::read(&matches)?))
 }
 
 /// Parses the words of a line, the command's name (without its slash) first.
 pub fn parse_line<I, T>(words: I) -> Result<PromptLine, clap::Error>
+where
+    I: IntoIterator<Item = T>,
+    T: Into<std::ffi::OsString> + Clone,
+{
+    parse_line_with_flags(words).map(|(parsed, _)| parsed)
+}
+
+/// As [`parse_line`], with the flags for which the command's struct has no field.
+pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, AddedFlags), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -42,7 +61,8 @@ where
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
-    PromptLine::from_arg_matches(&parser.try_get_matches_from_mut(words)?)
+    let matches = parser.try_get_matches_from_mut(words)?;
+    Ok((PromptLine::from_arg_matches(&matches)?, AddedFlags::read(&matches)?))
 }
 
 /// The parser of the shell's command line.

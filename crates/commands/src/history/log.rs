@@ -142,7 +142,7 @@ impl Show for History {
     }
 }
 
-fn entry_text(entry: &LogEntry) -> String {
+pub(crate) fn entry_text(entry: &LogEntry) -> String {
     let effects = effects_text(&entry.did);
     let effects = match &entry.undoes {
         Some(id) if effects.is_empty() => {

@@ -195,9 +195,11 @@ macro_rules! commands {
         $($(impl TryFrom<Reply> for $Type {
             type Error = Failure;
 
+            #[allow(unreachable_patterns, reason = "the envelope is itself one of the replies")]
             fn try_from(reply: Reply) -> Result<Self> {
                 match reply {
                     Reply::$Reply(reply) => Ok(reply),
+                    other @ Reply::Extended(_) => other.without_keys().try_into(),
                     _ => Err(crate::control::unexpected_reply()),
                 }
             }
@@ -214,6 +216,10 @@ macro_rules! commands {
 
             /// The reply as one line of JSON.
             pub fn json(&self) -> String {
+                if let Self::Extended(extended) = self {
+                    return extended.keys.add_to_json(extended.reply.json());
+                }
+
                 match self {
                     $(Self::$Shared(reply) => json::to_line(reply),)*
                     $($(Self::$Reply(reply) => json::to_line(reply),)*)*
@@ -222,6 +228,10 @@ macro_rules! commands {
 
             /// The reply of a command of which only a part worked, as one line of JSON with the failure.
             pub fn json_with_failure(&self, failure: &Failure, spelling: Spelling) -> String {
+                if let Self::Extended(extended) = self {
+                    return extended.keys.add_to_json(extended.reply.json_with_failure(failure, spelling));
+                }
+
                 match self {
                     $(Self::$Shared(reply) => json::to_line_with_failure(reply, failure, spelling),)*
                     $($(Self::$Reply(reply) => json::to_line_with_failure(reply, failure, spelling),)*)*

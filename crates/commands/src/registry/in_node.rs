@@ -9,7 +9,7 @@ use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
 use super::{Reply, Request};
-use crate::api::{Failure, Result};
+use crate::api::{Code, Failure, Result};
 use crate::edits;
 use crate::images::short_names;
 
@@ -35,7 +35,19 @@ impl Request {
         node: Handle,
         progress_sender: ProgressSender,
     ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-        Box::pin(self.carry_out(node, progress_sender))
+        Box::pin(self.check_and_run(node, progress_sender))
+    }
+
+    /// The reply may have added keys.
+    async fn check_and_run(mut self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
+        // A revoked device was shut out of its account. Other members would refuse all that it writes.
+        if self.changes() && node.with(|node| node.is_revoked()).await? {
+            return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
+        }
+
+        short_names::complete_names(&mut self, &node).await?;
+        let result = self.run(&node, &progress_sender).await;
+        result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))
     }
 }
 
@@ -48,18 +60,26 @@ impl Requests for Request {
     }
 
     fn is_work(&self) -> bool {
-        self.pauses_background_work()
-    }
-
-    async fn carry_out(mut self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        // A revoked device was shut out of its account. Other members would refuse all that it writes.
-        if self.changes() && node.with(|node| node.is_revoked()).await? {
-            return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
+        match self {
+            Request::Extended(extended) => extended.request.pauses_background_work(),
+            request => request.pauses_background_work(),
         }
-
-        short_names::complete_names(&mut self, &node).await?;
-        self.run(&node, &progress_sender).await.map_err(with_privacy_hint)
     }
+
+    async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
+        let can_read_keys = matches!(self, Request::Extended(_));
+        let reply = self.carry_out_boxed(node, progress_sender).await?;
+
+        Ok(if can_read_keys { reply } else { reply.without_keys() })
+    }
+}
+
+/// Whatever could not be reached, other advice does not help while the node is offline.
+fn with_offline_hint(mut failure: Failure, node: &Handle) -> Failure {
+    if failure.code == Code::Unreachable && node.is_offline() && !failure.hint.contains("/online") {
+        failure.hint = format!("this peer is offline, so try /online first; {}", failure.hint);
+    }
+    failure
 }
 
 /// A node that runs as a service may be kept from files that the user's terminal can read, whichever command names them.

@@ -39,6 +39,7 @@
 
 #[macro_use]
 mod enums;
+pub(crate) mod extended;
 mod in_node;
 
 pub use in_node::start;
@@ -208,6 +209,8 @@ commands! {
     doctor: plain Doctor says Doctor answers Diagnosis(Diagnosis);
     net: plain Net asks Net answers Net(Traffic);
     sync: in_album Sync asks Sync answers Synced(SyncReport);
+    offline: plain Offline says Offline;
+    online: plain Online asks Online answers Online(OnlineReport);
     block: plain Block asks Block;
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
@@ -240,6 +243,7 @@ commands! {
     central: asks TrustCentral answers Trusted(TrustedCentral);
     prompt: says Prompt answers Prompt(PromptFacts);
     last_change: asks LastChange answers UndoTarget(UndoTarget);
+    extended: asks Extended answers Extended(ExtendedReply);
     at_prompt: asks AtPrompt;
     shutdown: says Shutdown;
     apply: answers Applied(ApplyReport);

@@ -15,6 +15,8 @@ pub(crate) mod household;
 pub mod man;
 pub(crate) mod net;
 pub(crate) mod notices;
+pub(crate) mod offline;
+pub(crate) mod online;
 pub(crate) mod peers;
 pub(crate) mod prompt;
 pub mod service;

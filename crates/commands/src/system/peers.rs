@@ -82,7 +82,7 @@ impl Command for Peers {
             sleep(POLL_INTERVAL).await;
         }
         let peers = node.with(|node| peer_entries(node)).await?;
-        Ok(Reply::Peers(PeerList { peers }))
+        Ok(super::offline::with_offline_key(Reply::Peers(PeerList { peers }), node))
     }
 }
 

@@ -59,7 +59,8 @@ impl Prompt {
                 central_name: Some(node.config.central.name().to_owned()),
             }
         };
-        Ok(Reply::Prompt(node.with(read_facts).await?))
+        let facts = node.with(read_facts).await?;
+        Ok(super::offline::with_offline_key(Reply::Prompt(facts), node))
     }
 }
 

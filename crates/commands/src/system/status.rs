@@ -283,7 +283,8 @@ impl Status {
                 links: crate::list::known_albums(node).into_iter().flat_map(|album| album.links).collect(),
             }
         };
-        Ok(Reply::Status(node.with(read_state).await?))
+        let state = node.with(read_state).await?;
+        Ok(super::offline::with_offline_key(Reply::Status(state), node))
     }
 }
 

@@ -127,6 +127,11 @@ impl Command for Sync {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let quiet = self.quiet;
+        if quiet && node.is_offline() {
+            return reply_done("nothing syncs while this peer is offline");
+        }
+        node.require_online()?;
+
         let (mut report, failure) = match Box::pin(self.wait(node, progress_sender)).await {
             Ok(Reply::Synced(report)) => (report, None),
             Err(failure) => match Reply::from_failure(&failure) {

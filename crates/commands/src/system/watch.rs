@@ -33,7 +33,7 @@ impl Arguments {
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
-        let parsed = crate::parse_line(&words)
+        let (parsed, added_flags) = crate::parse_line_with_flags(&words)
             .map_err(|error| crate::usage::failure(&error, names::Spelling::Slash))?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
         let flags = crate::GlobalFlags {
@@ -57,6 +57,7 @@ impl Arguments {
             let message = format!("/{} cannot be repeated: it may change something", clean(&name));
             return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
         };
+        let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
         Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
     }
 }

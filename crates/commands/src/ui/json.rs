@@ -108,6 +108,7 @@ impl ReadReply for WrittenReply {
         // and we print             {"schema":1,KEYS}
         // `keys` is all from KEYS to the line end.
         let keys = line.strip_prefix(r#"{"reply":{"#).and_then(|rest| rest.split_once('{'));
+        let keys = keys.filter(|(name, _)| *name != r#""extended":"#);
         let Some(keys_len) = keys.filter(|(_, keys)| keys.ends_with("}}}\n")).map(|(_, keys)| keys.len())
         else {
             // Any other line is parsed in the usual way.

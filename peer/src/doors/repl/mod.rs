@@ -27,6 +27,7 @@ use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
 use commands::api::{Code, Failure, PromptFacts, Reply, Request, Result, Seen};
 use commands::control::suspended_failure;
+use commands::extension::AddedFlags;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::ui::{Ui, render_reply, screen_columns};
@@ -93,10 +94,13 @@ struct Prompt<'a> {
     suspended_node: Option<u32>,
     /// What the node has said last. The prompt goes on showing it while the node is suspended.
     last_facts: PromptFacts,
+    is_offline: bool,
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
-    /// The request for the next page of the last list, for `/more`, and the `--album` that was typed with that list.
-    next_page: Option<(Request, Option<String>)>,
+    /// The request for the next page of the last list, for `/more`, and the `--album` and the added flags of that list.
+    next_page: Option<(Request, Option<String>, AddedFlags)>,
+    /// Those of the line that is being carried out.
+    added_flags: AddedFlags,
     /// The user and the album for which missed changes were shown last.
     user_and_album: Option<(String, String)>,
 }
@@ -127,8 +131,10 @@ impl<'a> Prompt<'a> {
             start: Instant::now(),
             suspended_node: None,
             last_facts: PromptFacts::default(),
+            is_offline: false,
             is_node_lost: false,
             next_page: None,
+            added_flags: AddedFlags::default(),
             user_and_album: None,
         };
         prompt.greet().await;
@@ -280,7 +286,9 @@ impl<'a> Prompt<'a> {
             return Some(self.last_facts.clone());
         }
 
-        self.last_facts = self.album.read_facts(&self.host.control).await?;
+        let (facts, keys) = self.album.read_facts(&self.host.control).await?;
+        self.last_facts = facts;
+        self.is_offline = keys.offline;
         Some(self.last_facts.clone())
     }
 
@@ -291,7 +299,7 @@ impl<'a> Prompt<'a> {
         }
         self.news.set_user(facts.user.clone());
         self.news.set_album(facts.album.clone());
-        format_prompt(&facts, screen_columns().unwrap_or(80))
+        format_prompt(&facts, self.is_offline, screen_columns().unwrap_or(80))
     }
 
     /// Checks the state while a line is being typed. Changes the prompt if needed, and starts a node if the old one has ended.

@@ -6,6 +6,7 @@
 
 use commands::api::{AtPrompt, Code, PromptFacts, PromptRequest, Request};
 use commands::control::Control;
+use commands::extension::AddedKeys;
 use commands::{DoorTask, GlobalFlags};
 use node::view::NO_ALBUM;
 
@@ -38,18 +39,22 @@ impl OwnAlbum {
     }
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.
-    pub async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
+    pub async fn read_facts(&mut self, control: &Control) -> Option<(PromptFacts, AddedKeys)> {
         let request = AtPrompt { album: self.label(), request: PromptRequest::Prompt };
-        match control.get::<PromptFacts>(request).await {
-            Ok(facts) => {
+        match control.reading_keys().ask_at_once(request.into()).await {
+            Ok(reply) => {
+                let keys = reply.added_keys();
+                let facts = PromptFacts::try_from(reply).ok()?;
+
                 let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
                 self.label = facts.user.is_some().then_some(album);
-                Some(facts)
+                Some((facts, keys))
             }
             // An older node does not know the request.
             Err(failure) if failure.code == Code::Usage => {
                 self.label = None;
-                control.get(Request::Prompt).await.ok()
+                let facts = control.get(Request::Prompt).await.ok()?;
+                Some((facts, AddedKeys::default()))
             }
             Err(_) => None,
         }

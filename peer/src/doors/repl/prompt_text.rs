@@ -7,9 +7,9 @@ use commands::api::PromptFacts;
 use commands::ui::shorten;
 
 /// The prompt for a terminal that is `columns` wide. It is shortened until a third of the columns is left for typing.
-pub fn format_prompt(facts: &PromptFacts, columns: usize) -> String {
+pub fn format_prompt(facts: &PromptFacts, is_offline: bool, columns: usize) -> String {
     let Some(user) = &facts.user else { return "calotype > ".to_owned() };
-    let state = format_state(facts);
+    let state = if is_offline { "offline".to_owned() } else { format_state(facts) };
     let with_names_of = |name_columns_max| {
         let user = shorten(user, name_columns_max);
         match &facts.album {
@@ -81,7 +81,7 @@ mod tests {
                 central: central.into(),
                 central_name: None,
             };
-            assert_eq!(format_prompt(&now, columns), expect);
+            assert_eq!(format_prompt(&now, false, columns), expect);
         };
         let check = |user, album, peers, fetching, central, expect| {
             at(80, user, album, peers, fetching, central, expect);

@@ -12,6 +12,7 @@ use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request};
 use commands::control;
+use commands::extension::AddedFlags;
 use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
 
@@ -88,7 +89,7 @@ impl Script<'_> {
         let first_line = self.line_number;
         for (index, entry) in entries.into_iter().enumerate() {
             self.line_number = first_line + index;
-            let code = self.run_with_node(DoorTask::Ask(entry.into()), ui).await;
+            let code = self.run_with_node(DoorTask::Ask(entry.into()), &AddedFlags::default(), ui).await;
             if code != 0 {
                 return code;
             }
@@ -112,7 +113,7 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
     let meaning = read_line(invocation, line, *ui);
     offers::set_album(scope.album);
 
-    let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui) = meaning.ok()? else {
+    let LineMeaning::Task(DoorTask::Ask(Request::AddClassic(entry)), line_ui, _) = meaning.ok()? else {
         return None;
     };
     (line_ui.json == ui.json && entry.album.as_deref() == album).then_some(entry)

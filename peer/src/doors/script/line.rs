@@ -5,6 +5,7 @@ use crate::doors::Invocation;
 use crate::doors::password::{self, NoPassword};
 use commands::api::{AddClassic, Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
+use commands::extension::AddedFlags;
 use commands::names::Spelling;
 use commands::ui::Ui;
 use commands::ui::help::{self, HelpPages};
@@ -18,7 +19,7 @@ pub enum LineMeaning {
     Quit,
     Help(String),
     /// A command to carry out, and how to print its answer: the line may have its own `--json`.
-    Task(DoorTask, Ui),
+    Task(DoorTask, Ui, AddedFlags),
 }
 
 pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMeaning> {
@@ -29,7 +30,7 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         TypedLine::Empty => return Ok(LineMeaning::Nothing),
         TypedLine::Chat(text) => {
             let say = Say::new(invocation.flags.album.clone(), text);
-            return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui));
+            return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui, AddedFlags::default()));
         }
         // A command whose slash was forgotten is not sent as chat.
         TypedLine::BareCommand(bare) => return Err(bare.failure()),
@@ -40,9 +41,13 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         && !words.iter().any(|word| word.starts_with('-'))
         && let Some(entry) = AddClassic::of_words(&words[1..], invocation.flags.album.clone())?
     {
-        return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), Ui { json: invocation.flags.json, ..ui }));
+        return Ok(LineMeaning::Task(
+            DoorTask::Ask(entry.into()),
+            Ui { json: invocation.flags.json, ..ui },
+            AddedFlags::default(),
+        ));
     }
-    let line = match commands::parse_line(&words) {
+    let (line, added_flags) = match commands::parse_line_with_flags(&words) {
         Ok(line) => line,
         // clap reports `--help` as an error.
         Err(error) if commands::usage::is_answer(&error) => {
@@ -62,14 +67,14 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         )),
         PromptCommand::Help(arguments) => help::answer(&arguments.topic, &ui).map(LineMeaning::Help),
         PromptCommand::Central(command) => {
-            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui))
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui, added_flags))
         }
         PromptCommand::Gallery(command) => {
-            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui))
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui, added_flags))
         }
         PromptCommand::Common(command) => {
             let task = command.into_task(&invocation.context(&flags))?;
-            Ok(LineMeaning::Task(with_password(task)?, ui))
+            Ok(LineMeaning::Task(with_password(task)?, ui, added_flags))
         }
     }
 }

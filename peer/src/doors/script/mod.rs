@@ -19,6 +19,7 @@ use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request}
 use super::perform::run_until_interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
 use commands::api::{Request, Result};
+use commands::extension::AddedFlags;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
 use commands::ui::{Ui, offers};
@@ -81,7 +82,7 @@ impl<'a> Script<'a> {
                     let _ = ui.print_text(&text);
                     continue;
                 }
-                Ok(LineMeaning::Task(task, line_ui)) => self.run_task(task, &line_ui).await,
+                Ok(LineMeaning::Task(task, line_ui, flags)) => self.run_task(task, &flags, &line_ui).await,
                 Err(failure) => report_failure(ui, &failure),
             };
             if code == 0 {
@@ -99,7 +100,7 @@ impl<'a> Script<'a> {
     }
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.
-    async fn run_task(&mut self, task: DoorTask, ui: &Ui) -> u8 {
+    async fn run_task(&mut self, task: DoorTask, flags: &AddedFlags, ui: &Ui) -> u8 {
         offers::note_album_argument(&task, self.invocation.flags.album.as_deref());
 
         if let Some(sync) = sync_request(&task) {
@@ -118,11 +119,11 @@ impl<'a> Script<'a> {
             DoorTask::Ask(Request::AddClassic(entry)) if self.may_group_entries() => {
                 self.run_groups(entry, ui).await
             }
-            task => self.run_with_node(task, ui).await,
+            task => self.run_with_node(task, flags, ui).await,
         }
     }
 
-    async fn run_with_node(&mut self, task: DoorTask, ui: &Ui) -> u8 {
+    async fn run_with_node(&mut self, task: DoorTask, flags: &AddedFlags, ui: &Ui) -> u8 {
         let settings = &self.invocation.settings;
         if let Some(stand_in) = self.host.take_if(|host| !host.suits(&task, settings)) {
             stand_in.close().await;
@@ -137,10 +138,11 @@ impl<'a> Script<'a> {
                     Err(failure) => return report_failure(ui, &failure),
                 },
             };
+            let control = host.control.with_flags(flags);
             let result = tokio::select! {
                 // An answer that has arrived counts, even if the node has ended.
                 biased;
-                result = run_until_interrupt(task.clone(), &host.control, ui, &mut self.interrupt) => result,
+                result = run_until_interrupt(task.clone(), &control, ui, &mut self.interrupt) => result,
                 ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
             };
             match result {

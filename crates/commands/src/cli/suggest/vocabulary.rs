@@ -38,6 +38,11 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("bin deleted", &["trash"]),
     ("revert", &["undo"]),
     ("history redo activity", &["log"]),
+    // The CRDT.
+    ("clock clocks vectorclock vectorclocks vclock vector versionvector lamport", &["get-or-set"]),
+    ("crdt orset dot dots tombstones", &["get-or-set", "why NAME"]),
+    ("partition netsplit disconnect isolate unplug pause gooffline", &["offline"]),
+    ("reconnect heal resume unpause goonline", &["online"]),
     // Albums.
     ("albums album", &["list", "create-album", "enter-album"]),
     ("cd use switch enter", &["enter-album"]),
@@ -47,7 +52,7 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     // Other people.
     ("share", &["invite", "guest-link", "publish"]),
     ("television cast chromecast airplay dlna", &["tv"]),
-    ("who users friends online", &["members"]),
+    ("who users friends", &["members"]),
     ("uninvite unshare kick ban", &["remove-user", "invite --cancel NUMBER"]),
     ("promote demote admin op permissions rights", &["set-role USER ROLE"]),
     ("msg message tell", &["say"]),

@@ -331,7 +331,7 @@ impl FilterChoice {
     }
 }
 
-fn sum_ratings(album: &Album, view: &ImageView) -> RatingView {
+pub(super) fn sum_ratings(album: &Album, view: &ImageView) -> RatingView {
     let mut sum = RatingView::default();
     for (_, stars) in album.ratings(&view.image.hash) {
         sum.stars += u64::from(stars);

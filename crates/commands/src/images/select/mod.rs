@@ -5,24 +5,27 @@
 //! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
 
 mod across;
+mod by_rating;
 mod find;
 mod page;
 mod stacks;
 
 use std::sync::Arc;
 
+use clap::builder::ArgPredicate;
 use crdt::FactId;
 use node::pattern::Pattern;
 
 pub use self::find::{SelectedImages, name_matches, users_named};
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 use crate::dates::typed::{TakenChoice, parse_taken};
+use crate::extension::rating;
 use crate::prelude::*;
 use crate::when;
 
 /// Flags that select images. Without any of them all images are meant, the oldest first.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(next_help_heading = "Which images")]
+#[command(next_help_heading = "Which images", arg = rating::flag())]
 #[serde(default)]
 pub struct SelectFlags {
     /// Order them; without it the oldest come first, in a search the best
@@ -32,7 +35,8 @@ pub struct SelectFlags {
     #[arg(long, short)]
     pub reverse: bool,
     /// Only those with an average rating of at least this, 0 to 5
-    #[arg(long, value_name = "STARS", value_parser = parse_rating, allow_negative_numbers = true)]
+    #[arg(long, value_name = "STARS", value_parser = rating::parse_min_rating, allow_negative_numbers = true)]
+    #[arg(default_value_if(rating::FLAG, ArgPredicate::IsPresent, rating::IMPOSSIBLE_STARS))]
     pub min_rating: Option<f64>,
     /// Only those that this member added
     #[arg(long, value_name = "MEMBER")]
@@ -85,7 +89,7 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_computer: bool,
-    /// Selects only these entries, each by the hash of its file and its id in the album. The gallery's requests set it,
+    /// Selects only these entries, each by the hash of its file and its id in the album. The gallery and `--rating` set it,
     /// within the node. It never travels over the socket: a node that did not know the field would take all images.
     #[arg(skip)]
     #[serde(skip)]
@@ -160,13 +164,6 @@ impl SelectFlags {
                 twins: self.twins,
                 ..Self::default()
             }
-    }
-}
-
-fn parse_rating(text: &str) -> Result<f64, String> {
-    match text.parse::<f64>() {
-        Ok(stars) if (0.0..=5.0).contains(&stars) => Ok(stars),
-        _ => Err("a rating is a number from 0 to 5, such as 4 or 4.5".to_owned()),
     }
 }
 

@@ -56,6 +56,9 @@ pub(super) async fn update(
             Care::Resend => site.accept_loss(),
         }
         if let Some(wanted) = Wanted::read(node, &link, progress_sender).await? {
+            // A link that has to end is deleted even then, since people rely on that.
+            node.require_online()?;
+
             let begun = BTreeSet::new();
             let mut update =
                 Update { node, files, link: link.clone(), site: &mut site, wanted, begun, progress_sender };
@@ -244,6 +247,8 @@ impl Update<'_> {
         let Some(wanted) = Wanted::read(self.node, &self.link, self.progress_sender).await? else {
             return Ok(UploadEvent::LinkIsOver);
         };
+        self.node.require_online()?;
+
         self.wanted = wanted;
         pool.queues = self.jobs().await?;
 

@@ -96,10 +96,32 @@ impl Command for Doctor {
         }
         facts.films = check_films(node).await?;
 
+        // While this peer is offline, that is why no member answers.
+        if node.is_offline() {
+            facts.members.clear();
+        }
+
         let mut diagnosis = diagnose(&facts);
+        if node.is_offline() {
+            add_offline(&mut diagnosis);
+        }
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
         Ok(Reply::Diagnosis(diagnosis))
     }
+}
+
+fn add_offline(diagnosis: &mut Diagnosis) {
+    let finding = Finding {
+        check: "sync".to_owned(),
+        kind: "offline".to_owned(),
+        about: None,
+        what: "this peer is offline".to_owned(),
+        why: "the command offline has stopped all syncing".to_owned(),
+        next: "/online".to_owned(),
+    };
+
+    diagnosis.healthy = false;
+    diagnosis.findings.insert(0, finding);
 }
 
 /// Adds a finding for the background jobs that need attention, or one line if none does.

@@ -68,6 +68,7 @@ impl HelpPages {
             image has to match both.";
         let examples = [
             "/getImages --min-rating 4 --taken 2024-07",
+            "/removeImage --rating ..2",
             "/rateImage 'IMG*' 3 --by bob",
             "/export ~/best --sort rating --limit 20",
         ];

@@ -19,6 +19,7 @@ mod look;
 mod meet;
 mod notes;
 mod notices;
+mod offline;
 mod people;
 mod purge;
 mod sharing;
@@ -641,6 +642,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(household::replies());
     all.extend(look::replies());
     all.extend(stage::replies());
+    all.extend(offline::replies());
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());

@@ -162,6 +162,8 @@ pub(in crate::sharing::published) async fn take_in(
 }
 
 async fn visit(node: &Handle, files: &LinkFiles, link: &Link, doubts: bool) -> Result<Option<Visited>> {
+    node.require_online()?;
+
     let recipient = AlbumOfLink::new(node, files, link).await?;
     let ledger = read_ledger(files).await?;
 

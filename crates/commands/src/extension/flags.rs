@@ -1,0 +1,85 @@
+//! The flags that commands got after their structs were released, and the envelope in which they reach the node.
+
+use clap::ArgMatches;
+use clap::error::ErrorKind;
+use serde::{Deserialize, Serialize};
+
+use super::rating::{self, RatingChoice};
+use crate::api::Request;
+
+/// The added flags of one typed command. A flag that was not given is not sent, so that only a node which would have to obey it
+/// refuses it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct AddedFlags {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) rating: Option<RatingChoice>,
+}
+
+impl AddedFlags {
+    /// Reads them from a parsed line.
+    pub(crate) fn read(line: &ArgMatches) -> Result<Self, clap::Error> {
+        let Some((command, matches)) = line.subcommand() else { return Ok(Self::default()) };
+
+        // clap gives an error for a command that does not have the flag.
+        let rating = matches.try_get_one::<RatingChoice>(rating::FLAG).ok().flatten().copied();
+
+        // A link stores its selection, and an older program that opens the home would publish it without the flag.
+        if rating.is_some() && matches!(command, "publish" | "published") {
+            let why = "a published link cannot follow --rating; choose its photos by --min-rating or --tag";
+            return Err(clap::Error::raw(ErrorKind::ValueValidation, why));
+        }
+
+        Ok(Self { rating })
+    }
+
+    /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
+    pub(crate) fn meant_for(&self, request: &mut Request) -> Self {
+        let mut flags = Self::default();
+
+        if request.selection().is_some_and(|(_, select)| rating::is_awaited(select.min_rating)) {
+            flags.rating = self.rating;
+        }
+
+        flags
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// A request with its added flags. Whoever sends it can also read an [`super::ExtendedReply`].
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ExtendedRequest {
+    pub(crate) flags: AddedFlags,
+    pub(crate) request: Box<Request>,
+}
+
+impl Request {
+    /// This request in an envelope, unless it is one already.
+    pub(crate) fn with_flags(self, flags: AddedFlags) -> Request {
+        match self {
+            Request::Extended(_) => self,
+            request => Request::Extended(ExtendedRequest { flags, request: Box::new(request) }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flag_of_a_later_release_is_refused() {
+        let known = r#"{"extended":{"flags":{"rating":"none"},"request":"status"}}"#;
+        let request: Request = serde_json::from_str(known).unwrap();
+        assert_eq!(serde_json::to_string(&request).unwrap(), known);
+
+        let error = serde_json::from_str::<Request>(&known.replace("rating", "mood")).unwrap_err();
+        assert!(error.to_string().contains("unknown field `mood`"), "{error}");
+    }
+}

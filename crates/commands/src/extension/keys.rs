@@ -1,0 +1,104 @@
+//! The JSON keys that replies got after their structs were released, and the envelope in which they reach a door.
+
+use serde::{Deserialize, Serialize};
+use terminal::Paint;
+
+use crate::api::{Failure, Reply};
+use crate::command::Show;
+use crate::ui::{Page, json};
+
+/// The added keys of one reply. `--json` prints those that are set after the reply's own.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AddedKeys {
+    /// Of `status`, `peers` and the prompt: whether `offline` has cut all syncing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
+}
+
+impl AddedKeys {
+    /// Changes the page of the reply, so that people read what these keys say.
+    fn amend(&self, page: &mut Page) {
+        if self.offline {
+            page.out.insert_str(0, "OFFLINE: this peer syncs with nobody\n");
+            page.next = Some("/online".to_owned());
+        }
+    }
+
+    /// Adds these keys to a line with one JSON object.
+    pub(crate) fn add_to_json(&self, line: String) -> String {
+        // The line of the keys is `{"schema":1,KEYS}`, and has no comma if none is set.
+        let own_line = json::to_line(self);
+
+        match (line.strip_suffix("}\n"), own_line.split_once(',')) {
+            (Some(beginning), Some((_, keys))) => format!("{beginning},{keys}"),
+            _ => line,
+        }
+    }
+}
+
+/// A reply with its added keys.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ExtendedReply {
+    pub(crate) keys: AddedKeys,
+    pub(crate) reply: Box<Reply>,
+}
+
+impl Reply {
+    /// This reply with added keys. It stays as it is if none of them is set.
+    pub(crate) fn with_keys(self, keys: AddedKeys) -> Reply {
+        if keys == AddedKeys::default() {
+            return self;
+        }
+
+        Reply::Extended(ExtendedReply { keys, reply: Box::new(self) })
+    }
+
+    /// The added keys that this reply has.
+    #[doc(hidden)]
+    pub fn added_keys(&self) -> AddedKeys {
+        match self {
+            Reply::Extended(extended) => extended.keys.clone(),
+            _ => AddedKeys::default(),
+        }
+    }
+
+    /// The reply as it was released.
+    #[doc(hidden)]
+    pub fn without_keys(self) -> Reply {
+        match self {
+            Reply::Extended(extended) => extended.reply.without_keys(),
+            reply => reply,
+        }
+    }
+}
+
+impl Show for ExtendedReply {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.reply.as_show().page(paint, columns);
+        self.keys.amend(&mut page);
+        page
+    }
+
+    fn details(&self) -> Option<String> {
+        self.reply.as_show().details()
+    }
+
+    fn shortfall(&self) -> Option<Failure> {
+        self.reply.as_show().shortfall()
+    }
+
+    fn warning(&self) -> Option<String> {
+        self.reply.as_show().warning()
+    }
+
+    fn names_commands(&self) -> bool {
+        self.reply.as_show().names_commands()
+    }
+
+    fn undo_id(&self) -> Option<&str> {
+        self.reply.as_show().undo_id()
+    }
+}

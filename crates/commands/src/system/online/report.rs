@@ -1,0 +1,202 @@
+//! The reply of `online`: for each album the changes that came and went, in the words of `log`.
+
+use crdt::history;
+use engine::Standing;
+use node::vaults::{VaultState, VaultStatus};
+
+use crate::history::effects::LogEntry;
+use crate::history::history_reader::HistoryReader;
+use crate::history::log::entry_text;
+use crate::prelude::*;
+use crate::system::offline::Marks;
+
+/// Most commands that are listed for one album and direction.
+const LISTED_MAX: usize = 5;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OnlineReport {
+    pub was_offline: bool,
+    /// The albums in which something was done on either side.
+    pub albums: Vec<AlbumExchange>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AlbumExchange {
+    pub album: String,
+    /// The members and vaults that are known to have all of the album's changes. Files may still be on their way.
+    pub synced_with: Vec<String>,
+    pub came: ChangeList,
+    pub went: ChangeList,
+    /// What was done here, if nobody is known to have it yet.
+    pub waiting: ChangeList,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChangeList {
+    pub count: u64,
+    /// The last few, the oldest first.
+    pub entries: Vec<LogEntry>,
+    pub chat_lines: u64,
+}
+
+impl ChangeList {
+    /// The commands for which `is_meant` holds, and the chat lines in the ops after the first `op_count`.
+    fn read(
+        node: &Snapshot,
+        album: &Album,
+        op_count: u64,
+        is_meant: impl Fn(&history::Command) -> bool,
+    ) -> Self {
+        let mut list = ChangeList::default();
+        if album.received() <= op_count {
+            return list;
+        }
+
+        let mut reader = HistoryReader::new(node, album);
+        reader.is_brief = true;
+        for command in album.history().filter(is_meant) {
+            list.count += 1;
+            if list.entries.len() < LISTED_MAX {
+                list.entries.insert(0, reader.entry(&command));
+            }
+        }
+        reader.fill_rated_names(&mut list.entries);
+
+        let chat =
+            album.live_after(op_count).filter(|(_, element)| matches!(element.fact, Fact::Chat { .. }));
+        list.chat_lines = chat.count() as u64;
+        list
+    }
+
+    fn is_empty(&self) -> bool {
+        self.count == 0 && self.chat_lines == 0
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+
+        let unlisted = self.count.saturating_sub(self.entries.len() as u64);
+        if unlisted > 0 {
+            lines.push(human::count(unlisted, "earlier change", "earlier changes"));
+        }
+        lines.extend(self.entries.iter().map(entry_text));
+        if self.chat_lines > 0 {
+            lines.push(human::count(self.chat_lines, "chat line", "chat lines"));
+        }
+        lines
+    }
+}
+
+/// The albums just before this peer goes online.
+pub(super) struct BeforeSync(BTreeMap<AlbumId, AlbumBefore>);
+
+#[derive(Default)]
+struct AlbumBefore {
+    op_count: u64,
+    commands: BTreeSet<CommandId>,
+    done_offline: ChangeList,
+}
+
+impl BeforeSync {
+    pub fn read(node: &Snapshot, marks: &Marks) -> Self {
+        let read_album = |album: &Album| {
+            let mark = marks.get(&album.id().hex()).copied().unwrap_or_default();
+            let was_done_offline = |command: &history::Command| {
+                Some(command.device) == node.device() && command.lamport > mark.lamport
+            };
+
+            let before = AlbumBefore {
+                op_count: album.received(),
+                commands: album.history().map(|command| command.id).collect(),
+                done_offline: ChangeList::read(node, album, mark.op_count, was_done_offline),
+            };
+            (album.id(), before)
+        };
+        Self(node.engine.albums().map(read_album).collect())
+    }
+
+    pub fn albums(&self) -> BTreeSet<AlbumId> {
+        self.0.keys().copied().collect()
+    }
+
+    /// What has come and gone since.
+    pub fn compare(
+        mut self,
+        node: &Snapshot,
+        vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>,
+    ) -> Vec<AlbumExchange> {
+        let mut exchanges = Vec::new();
+
+        for album in node.engine.albums() {
+            let before = self.0.remove(&album.id()).unwrap_or_default();
+            let has_come = |command: &history::Command| {
+                Some(command.device) != node.device() && !before.commands.contains(&command.id)
+            };
+            let came = ChangeList::read(node, album, before.op_count, has_come);
+            if came.is_empty() && before.done_offline.is_empty() {
+                continue;
+            }
+
+            let mut synced_with = members_in_sync(node, album);
+            let own_vaults = vaults.get(&album.id()).into_iter().flatten();
+            let current_vaults = own_vaults.filter(|vault| vault.state == VaultState::Ok);
+            synced_with.extend(current_vaults.map(|vault| format!("vault {}", vault.name)));
+
+            let (went, waiting) = if synced_with.is_empty() {
+                (ChangeList::default(), before.done_offline)
+            } else {
+                (before.done_offline, ChangeList::default())
+            };
+            exchanges.push(AlbumExchange {
+                album: album.name().to_owned(),
+                synced_with,
+                came,
+                went,
+                waiting,
+            });
+        }
+
+        exchanges.sort_by(|one, other| one.album.cmp(&other.album));
+        exchanges
+    }
+}
+
+fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
+    let standings = node.engine.standing(&album.id());
+    let in_sync = node.engine.linked().filter(|(device, _)| standings.contains(&(*device, Standing::Equal)));
+
+    let names: BTreeSet<String> = in_sync.map(|(_, user)| node.name_of(&user)).collect();
+    names.into_iter().collect()
+}
+
+impl Show for OnlineReport {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        if !self.was_offline {
+            return page_with_next("this peer is online already".to_owned(), "/peers shows who else is");
+        }
+        if self.albums.is_empty() {
+            return "online again; nothing has come or gone so far\n".to_owned().into();
+        }
+
+        let mut out = "online again\n".to_owned();
+        for exchange in &self.albums {
+            let album = shorten(&exchange.album, IMAGE_NAME_COLUMNS);
+            let state = match &exchange.synced_with[..] {
+                [] => "not merged with anybody yet".to_owned(),
+                names => format!("merged with {}", human::list_names(names, 3)),
+            };
+            out.push_str(&format!("{album}: {state}\n"));
+
+            let lists = [("came", &exchange.came), ("went", &exchange.went), ("waits", &exchange.waiting)];
+            for (label, list) in lists {
+                for line in list.lines() {
+                    out.push_str(&format!("  {}  {}\n", paint.dim(label), clean(&line)));
+                }
+            }
+        }
+        out.into()
+    }
+}
