@@ -44,11 +44,16 @@ impl Arguments {
     }
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+// `Args` is for other programs, which parse this request directly.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct Chat {
+    #[arg(skip)]
     pub album: Option<String>,
+    /// Show at most N lines
+    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
     /// Milliseconds since 1970.
+    #[arg(long, value_name = "WHEN", value_parser = when::parse_since, help = "Only lines since then")]
     #[serde(default)]
     pub since: Option<u64>,
 }

@@ -49,11 +49,17 @@ impl Arguments {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+// `Args` is for other programs, which parse this request directly.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 pub struct RemoveVault {
+    #[arg(skip)]
     pub album: Option<String>,
+    /// The vault's name
     pub name: String,
+    /// Also delete its files
+    #[arg(long)]
     pub delete: bool,
+    #[arg(skip)]
     #[serde(default)]
     pub all_albums: bool,
 }

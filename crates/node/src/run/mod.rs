@@ -13,6 +13,7 @@ mod beat;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
+mod forwarded;
 mod handle;
 mod large_edit;
 mod links;

@@ -11,6 +11,7 @@ mod links;
 mod models;
 mod parts;
 mod pictures;
+mod requests;
 mod shares;
 mod vaults;
 
