@@ -6,7 +6,7 @@ use axum::body::Body;
 use axum::extract::State;
 use serde::Deserialize;
 
-use super::away::AwayRequest;
+use super::away::only_at_home;
 use super::changes::read_json;
 use super::in_album::InAlbum;
 use super::progress::{Reporter, answer_with_progress};
@@ -54,8 +54,8 @@ impl SentCommand {
         reporter: &Reporter,
     ) -> Result<Reply> {
         let SentCommand { command, fields, images, uploads } = self;
-        if browser.is_away {
-            AwayRequest::Command(&command).require_allowed()?;
+        if browser.is_away && !PageCommand::works_away(&command) {
+            return Err(only_at_home());
         }
         // Dropping them deletes them, so they are held until the node has answered.
         let files = uploads.map(|numbers| gallery.uploads.take(&numbers)).transpose()?;

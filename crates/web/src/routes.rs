@@ -9,6 +9,8 @@ use axum::extract::{Request as HttpRequest, State};
 use axum::middleware::from_fn_with_state;
 use axum::routing::{get, post};
 
+use super::away::Works::{Anywhere, AtHome};
+use super::away::{PageRoutes, only_at_home};
 use super::page_files::page_file;
 use super::responses::{Answer, json_response};
 use super::{
@@ -19,52 +21,67 @@ use commands::api::{Code, Failure};
 
 /// All routes, behind the guard.
 pub fn router(gallery: &Arc<Gallery>) -> Router {
+    let routes: Router = table(gallery).all().fallback(send_page_file).with_state(gallery.clone());
+
     // A router of its own, so that the address can be changed before a route is chosen.
-    Router::new().fallback_service(table(gallery)).layer(from_fn_with_state(gallery.clone(), pairing::admit))
+    Router::new().fallback_service(routes).layer(from_fn_with_state(gallery.clone(), pairing::admit))
 }
 
-/// All routes, without a gate.
-pub fn table(gallery: &Arc<Gallery>) -> Router {
+/// The routes that work away from home, without a gate.
+pub fn away_from_home(gallery: &Arc<Gallery>) -> Router {
+    table(gallery).only_away().fallback(send_page_file_away).with_state(gallery.clone())
+}
+
+fn table(gallery: &Gallery) -> PageRoutes {
     let path_prefix = gallery.guard.path_prefix();
     let path = |name: &str| format!("{path_prefix}{name}");
-    Router::new()
-        .route(&path("api/images"), get(queries::list_images))
-        .route(&path("api/home"), get(queries::show_home))
-        .route(&path("api/months"), get(timeline::count_months))
-        .route(&path("api/tiles"), get(timeline::list_tiles))
-        .route(&path("api/position/{hash}"), get(timeline::find_position))
-        .route(&path("api/command"), post(command::handle_command))
-        .route(&path("api/image/{hash}"), get(queries::show_image))
-        .route(&path("api/members"), get(queries::list_members))
-        .route(&path("api/status"), get(queries::show_status))
-        .route(&path("api/events"), get(news::stream_news))
-        .route(&path("api/me"), get(queries::show_standing))
-        .route(&path("api/stage"), get(queries::show_stage))
-        .route(&path("api/trash"), get(queries::list_trash))
-        .route(&path("api/filters"), get(queries::list_filters))
-        .route(&path("api/act"), post(changes::handle_change))
-        .route(&path("api/upload"), post(uploads::upload))
-        .route(&path("api/download"), post(downloads::prepare))
-        .route(&path("download/{number}"), get(downloads::fetch))
-        .route(&path("original/{hash}"), get(downloads::send_original))
-        .route(&path("film/{hash}"), get(films::send_film))
-        .route(&path("small/{hash}"), get(picture_routes::send_small_picture))
-        .route(&path("large/{hash}"), get(picture_routes::send_large_picture))
-        .route(&path("filtered/{hash}"), get(picture_routes::send_filtered_picture))
-        .route(&path("made/{hash}/{first}"), get(picture_routes::send_stage_rows))
+    PageRoutes::default()
+        .route(&path("api/images"), Anywhere, get(queries::list_images))
+        .route(&path("api/home"), Anywhere, get(queries::show_home))
+        .route(&path("api/months"), Anywhere, get(timeline::count_months))
+        .route(&path("api/tiles"), Anywhere, get(timeline::list_tiles))
+        .route(&path("api/position/{hash}"), Anywhere, get(timeline::find_position))
+        .route(&path("api/command"), Anywhere, post(command::handle_command))
+        .route(&path("api/image/{hash}"), Anywhere, get(queries::show_image))
+        .route(&path("api/members"), Anywhere, get(queries::list_members))
+        .route(&path("api/status"), Anywhere, get(queries::show_status))
+        .route(&path("api/events"), Anywhere, get(news::stream_news))
+        .route(&path("api/me"), Anywhere, get(queries::show_standing))
+        .route(&path("api/stage"), Anywhere, get(queries::show_stage))
+        .route(&path("api/trash"), Anywhere, get(queries::list_trash))
+        .route(&path("api/filters"), Anywhere, get(queries::list_filters))
+        .route(&path("api/act"), AtHome, post(changes::handle_change))
+        .route(&path("api/upload"), Anywhere, post(uploads::upload))
+        .route(&path("api/download"), Anywhere, post(downloads::prepare))
+        .route(&path("download/{number}"), Anywhere, get(downloads::fetch))
+        .route(&path("original/{hash}"), Anywhere, get(downloads::send_original))
+        .route(&path("film/{hash}"), Anywhere, get(films::send_film))
+        .route(&path("small/{hash}"), Anywhere, get(picture_routes::send_small_picture))
+        .route(&path("large/{hash}"), Anywhere, get(picture_routes::send_large_picture))
+        .route(&path("filtered/{hash}"), AtHome, get(picture_routes::send_filtered_picture))
+        .route(&path("made/{hash}/{first}"), AtHome, get(picture_routes::send_stage_rows))
         .nest(&path_prefix, uploads::routes())
-        .nest(&path_prefix, computer::routes())
-        .nest(&path_prefix, crate::people_at_home::routes())
-        .nest(&path_prefix, pairing::routes())
-        .fallback(send_page_file)
-        .with_state(gallery.clone())
+        .nest_at_home(&path_prefix, computer::routes())
+        .nest_at_home(&path_prefix, crate::people_at_home::routes())
+        .nest_at_home(&path_prefix, pairing::routes())
 }
 
 async fn send_page_file(State(gallery): GalleryState, request: HttpRequest) -> Answer {
-    let path = request.uri().path().strip_prefix(&gallery.guard.path_prefix());
-    let path = path.filter(|_| request.method().is_safe());
-    path.and_then(|path| page_file(if path.is_empty() { "index.html" } else { path })).unwrap_or_else(|| {
+    find_page_file(&gallery, &request).unwrap_or_else(|| {
         let why = "there is no such page";
         json_response(Err(Failure::new(Code::NotFound, why, "the gallery begins at its own address")))
     })
+}
+
+async fn send_page_file_away(State(gallery): GalleryState, request: HttpRequest) -> Answer {
+    find_page_file(&gallery, &request).unwrap_or_else(|| json_response(Err(only_at_home())))
+}
+
+fn find_page_file(gallery: &Gallery, request: &HttpRequest) -> Option<Answer> {
+    if !request.method().is_safe() {
+        return None;
+    }
+
+    let path = request.uri().path().strip_prefix(&gallery.guard.path_prefix())?;
+    page_file(if path.is_empty() { "index.html" } else { path })
 }

@@ -19,7 +19,7 @@ use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
 use serde_json::json;
 
-pub use self::rights::AwayRequest;
+pub use self::rights::{PageRoutes, Works, only_at_home};
 use crate::entrances::{Connection, Records, refuse_guesser};
 use crate::guard::{self, Guard, Site, text_response};
 use crate::guests::machine_of;
@@ -27,7 +27,7 @@ use crate::in_album::{self, InAlbum};
 use crate::limits::AWAY_TICKET_LIFE;
 use crate::node_connection::NodeConnection;
 use crate::pairing::note_visit;
-use crate::responses::{Answer, json_response, or_failure, response, set_header};
+use crate::responses::{Answer, or_failure, response, set_header};
 use crate::{Gallery, GalleryState, routes};
 use commands::api::{Access, Code, Failure, Result};
 use commands::sharing::{Audience, AwayPass, Browser, PAIRING_LIFE, Proxy, Record, new_secret, secret_hash};
@@ -48,8 +48,9 @@ pub fn beside(others: Router, node: &NodeConnection, records: &Arc<Records>) -> 
     secrets.word = new_secret();
 
     let gallery = Gallery::new(node.settings(), Audience::User, node, records, &secrets);
-    let page =
-        Router::new().fallback_service(routes::table(&gallery)).layer(from_fn_with_state(gallery, admit));
+    let page = Router::new()
+        .fallback_service(routes::away_from_home(&gallery))
+        .layer(from_fn_with_state(gallery, admit));
 
     Router::new().fallback_service(others).layer(from_fn_with_state(page, divert))
 }
@@ -160,11 +161,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
         request.extensions_mut().insert(InAlbum(album.clone()));
     }
     in_album::take_from_address(&mut request, PREFIX);
-    let route = request.uri().path().strip_prefix(PREFIX).unwrap_or_default();
-    let is_page = route.is_empty();
-    if let Err(failure) = AwayRequest::Route(route).require_allowed() {
-        return Ok(json_response(Err(failure)));
-    }
+    let is_page = request.uri().path() == PREFIX;
 
     connection.set_visitor(Some(&browser.id));
     note_visit(guard, &browser, None).await;

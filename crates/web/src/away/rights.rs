@@ -1,58 +1,56 @@
-//! What a paired browser may do through the proxy: see, add and comment. All that is not listed here is refused, also routes and
-//! commands that are added later. The node checks besides that a request needs no more than `Access::Visitor`.
+//! What a paired browser may do through the proxy: see, add and comment. Each route says whether it works there ([`Works`]), and so
+//! does each command of the page. The node checks besides that a request needs no more than `Access::Visitor`.
 
-use commands::api::{Code, Failure, Result};
+use std::sync::Arc;
 
-/// Routes without a parameter.
-const ROUTES: [&str; 18] = [
-    "api/home", "api/me", "api/images", "api/months", "api/tiles", "api/members", "api/status", "api/events",
-    "api/stage", "api/trash", "api/filters", "api/download", "api/command", "api/upload",
-    "api/uploads/check", "api/uploads/send", "api/uploads/add", "api/uploads/drop",
-];
-/// Routes that end with a hash or a number.
-const ROUTE_BEGINNINGS: [&str; 7] =
-    ["api/image/", "api/position/", "small/", "large/", "film/", "original/", "download/"];
-/// Commands that look. Some have a form that changes something, which needs more than `Access::Visitor`.
-const SEEING: [&str; 19] = [
-    "list", "info", "tags", "people", "people-in", "find", "tiles", "map-places", "map-window", "duplicates",
-    "chat", "log", "held", "notices", "storage", "holders", "health", "purges", "vaults",
-];
-const ADDING: [&str; 2] = ["add", "copy-image"];
-const COMMENTING: [&str; 4] = ["comment", "comments", "rate", "say"];
+use axum::Router;
+use axum::routing::MethodRouter;
 
-/// What a browser asks for away from home.
-#[derive(Debug, Clone, Copy)]
-pub enum AwayRequest<'a> {
-    /// An address, without the page's prefix and the album.
-    Route(&'a str),
-    /// A command of `api/command`.
-    Command(&'a str),
+use crate::Gallery;
+use commands::api::{Code, Failure};
+
+/// Where a paired browser may use a route.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Works {
+    AtHome,
+    Anywhere,
 }
 
-impl AwayRequest<'_> {
-    /// Errors: `denied`.
-    pub fn require_allowed(self) -> Result<()> {
-        if self.is_allowed() {
-            return Ok(());
+/// Routes of the user's page. The proxy gets a router of its own, which lacks those that work only at home.
+#[derive(Default)]
+pub struct PageRoutes {
+    all: Router<Arc<Gallery>>,
+    away: Router<Arc<Gallery>>,
+}
+
+impl PageRoutes {
+    pub fn route(mut self, path: &str, works: Works, handler: MethodRouter<Arc<Gallery>>) -> Self {
+        if works == Works::Anywhere {
+            self.away = self.away.route(path, handler.clone());
         }
-        Err(Failure::new(
-            Code::Denied,
-            "away from home a phone only sees, adds and comments",
-            "do it at home",
-        ))
+        self.all = self.all.route(path, handler);
+        self
     }
 
-    fn is_allowed(self) -> bool {
-        match self {
-            AwayRequest::Route(route) => {
-                route.is_empty()
-                    || ROUTES.contains(&route)
-                    || ROUTE_BEGINNINGS.iter().any(|beginning| route.starts_with(beginning))
-                    || page::file(route).is_some()
-            }
-            AwayRequest::Command(command) => {
-                SEEING.contains(&command) || ADDING.contains(&command) || COMMENTING.contains(&command)
-            }
-        }
+    pub fn nest(self, prefix: &str, inner: Self) -> Self {
+        Self { all: self.all.nest(prefix, inner.all), away: self.away.nest(prefix, inner.away) }
     }
+
+    /// Adds a group of routes of which none works away from home.
+    pub fn nest_at_home(self, prefix: &str, inner: Router<Arc<Gallery>>) -> Self {
+        Self { all: self.all.nest(prefix, inner), away: self.away }
+    }
+
+    pub fn all(self) -> Router<Arc<Gallery>> {
+        self.all
+    }
+
+    pub fn only_away(self) -> Router<Arc<Gallery>> {
+        self.away
+    }
+}
+
+/// The answer to a route or a command that does not work away from home.
+pub fn only_at_home() -> Failure {
+    Failure::new(Code::Denied, "away from home a phone only sees, adds and comments", "do it at home")
 }

@@ -36,7 +36,9 @@ pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/large/{hash}", get(picture_routes::send_large_picture))
         .route("/film/{hash}", get(films::send_film).layer(from_fn(with_copy_unless_given)))
         .route("/original/{hash}", get(downloads::send_original).layer(from_fn(only_if_given)))
-        .merge(uploads::routes().route_layer(from_fn_with_state(gallery.clone(), only_within_allowance)))
+        .merge(
+            uploads::routes().all().route_layer(from_fn_with_state(gallery.clone(), only_within_allowance)),
+        )
         .fallback(send_page_file)
 }
 

@@ -12,11 +12,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::Uri;
 use axum::routing::post;
-use axum::{Extension, Router};
 use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -24,6 +24,8 @@ use tokio_util::sync::CancellationToken;
 use super::fingerprint::{SAMPLED_BYTES_MIN, fingerprint};
 use super::inbox::Inbox;
 use super::{busy_failure, check_name, write_failure};
+use crate::away::PageRoutes;
+use crate::away::Works::Anywhere;
 use crate::changes::read_json;
 use crate::in_album::InAlbum;
 use crate::limits::{
@@ -45,12 +47,12 @@ use terminal::human;
 const SPARE_BYTES: u64 = 64 << 20;
 
 /// All that a page needs to add files to the album of the request. It allows nothing else.
-pub fn routes() -> Router<Arc<Gallery>> {
-    Router::new()
-        .route("/api/uploads/check", post(check))
-        .route("/api/uploads/send", post(send))
-        .route("/api/uploads/add", post(add))
-        .route("/api/uploads/drop", post(give_up))
+pub fn routes() -> PageRoutes {
+    PageRoutes::default()
+        .route("/api/uploads/check", Anywhere, post(check))
+        .route("/api/uploads/send", Anywhere, post(send))
+        .route("/api/uploads/add", Anywhere, post(add))
+        .route("/api/uploads/drop", Anywhere, post(give_up))
 }
 
 /// A file on the sender's device.

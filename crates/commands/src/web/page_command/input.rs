@@ -66,6 +66,10 @@ impl<'a> Input<'a> {
         Self { sender, ..self }
     }
 
+    pub fn sender(&self) -> Access {
+        self.sender
+    }
+
     /// In a household the computer's folders are not a person's own: the other people's homes are among them. Neither is the
     /// place of the vault for all albums, whose secret a further vault in it would keep.
     fn allowed(&self, address: Address) -> Result<Address> {
