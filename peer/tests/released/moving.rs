@@ -1,6 +1,6 @@
-//! Lets the home `fay` work in another folder than the one in which it was recorded.
+//! Lets homes work in another folder than the one in which they were recorded.
 //!
-//! That home has a vault, a published link and a phone. It stores the folders of the first two as whole paths, and for the phone a
+//! A home stores the folders of its vaults and its published links as whole paths, and for a phone a
 //! port and the inode of its ledger. None of these holds on the computer that runs the test. Only these values are replaced, and not
 //! by today's libraries: everything around them stays as the release wrote it.
 
@@ -15,30 +15,38 @@ use serde_json::{Value, json};
 
 use crate::released::{phone, read};
 
-const HOME: &str = "fay";
+const HOMES_WITH_PLACES: [&str; 3] = ["fay", "gus", "gus/household/mia"];
+const HOME_WITH_PHONE: &str = "fay";
 /// Stands in a recording for the folder of all homes.
 const HERE: &str = "{here}";
 
 /// Takes the path of `machine` out of the homes that were copied from there.
 pub fn move_out(homes: &Path, machine: &Path) {
-    let home = homes.join(HOME);
-    if home.exists() {
+    for home in homes_with_places(homes) {
         replace_in_places(&home, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
     }
 }
 
 /// Makes recorded homes at home in the folder to which they were copied.
 pub fn move_in(machine: &Path) {
-    let home = machine.join(HOME);
+    for home in homes_with_places(machine) {
+        replace_in_places(&home, HERE, machine.canonicalize().unwrap().to_str().unwrap());
+    }
+
+    let home = machine.join(HOME_WITH_PHONE);
     if !home.exists() {
         return;
     }
 
-    replace_in_places(&home, HERE, machine.canonicalize().unwrap().to_str().unwrap());
     choose_free_port(&home.join("gallery/record.json"), &machine.join(phone::ACCOUNT));
     for connection in entries(&home.join("gallery/connections")) {
         adopt_ledger(&connection.join("ledger"));
     }
+}
+
+/// Older recordings lack some of them.
+fn homes_with_places(folder: &Path) -> Vec<PathBuf> {
+    HOMES_WITH_PLACES.iter().map(|name| folder.join(name)).filter(|home| home.exists()).collect()
 }
 
 fn entries(folder: &Path) -> Vec<PathBuf> {

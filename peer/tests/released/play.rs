@@ -15,6 +15,7 @@
 //! phone remembers {fay.dav} USER PASSWORD      a phone keeps the account of a connection
 //! phone asks PUT c.bmp                         it sends this request about that file
 //! guest inspects web                           which published links that folder has, and whether they have changed
+//! gus collects mailbox                         only while recording: publishes a link there, which a visitor answers
 //! ```
 //! `NAME=value` words in front set the environment; `'…'` is one word. `{here}` is the folder of all homes.
 
@@ -96,6 +97,7 @@ impl Player<'_> {
             }
             "remembers" => return phone::remember(self.stage, &typed),
             "asks" => phone::ask(self.stage, &typed),
+            "collects" => return web_space::collect_answers(self.stage, home, &typed),
             "inspects" => web_space::inspect(self.stage, &typed),
             "types" => {
                 let run = run(self.command(home, &[], false), &format!("{typed}\n"));

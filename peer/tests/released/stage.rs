@@ -13,8 +13,10 @@ const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 11] =
-    ["alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone"];
+const KEPT: [&str; 14] = [
+    "alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone",
+    "gus", "library", "mailbox",
+];
 /// The beginning of 2100, in milliseconds since 1970.
 const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
 
@@ -75,6 +77,7 @@ impl Stage {
         prolong_links(&homes.join("alice/gallery/record.json"));
         moving::move_out(homes, self.dir.path());
         web_space::leave_out_page(&homes.join("web"));
+        web_space::leave_out_page(&homes.join("mailbox"));
     }
 
     /// The program, for the home of that name.

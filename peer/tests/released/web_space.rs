@@ -2,8 +2,28 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
+use crate::released::recorded;
 use crate::released::stage::Stage;
+
+const LEAVE_ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/publish/leave_answers.py");
+
+/// Has the release publish a link and get answers to it. That needs nginx, so it is done only for a recording; today's program
+/// needs no web server to take them in.
+pub fn collect_answers(stage: &Stage, home: &str, folder: &str) {
+    if recorded().is_none() {
+        return;
+    }
+
+    let program = stage.command(home);
+    let variables = program.get_envs().filter_map(|(name, value)| Some((name, value?)));
+
+    let mut script = Command::new("python3");
+    script.arg(LEAVE_ANSWERS).arg(program.get_program()).arg(folder);
+    script.env_clear().envs(variables).current_dir(stage.path(""));
+    assert!(script.status().unwrap().success());
+}
 
 /// Deletes the page's scripts and styles, which would be the largest part of a recording. `published --update` sends them again.
 pub fn leave_out_page(folder: &Path) {
