@@ -5,7 +5,7 @@
 #   scripts/bench/bench_build.sh [COMMIT]     the release, by default the newest
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-commit="${1:-2a58455d}"
+commit="${1:-$(cat scripts/lib/newest_release.txt)}"
 dir="$(mktemp -d)"
 trap 'rm -rf "$dir"' EXIT
 mkdir "$dir/tree"

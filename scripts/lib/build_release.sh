@@ -4,7 +4,7 @@
 set -euo pipefail
 [[ ${1:-} || ! ${CALOTYPE_RELEASED:-} ]] || exec realpath -e "$CALOTYPE_RELEASED"
 cd "$(dirname "$0")/../.."
-commit="${1:-2a58455d}"
+commit="${1:-$(cat scripts/lib/newest_release.txt)}"
 tree="${CARGO_TARGET_DIR:-target}/released/$commit"
 if [ ! -e "$tree/Cargo.toml" ]; then
   mkdir -p "$tree"
