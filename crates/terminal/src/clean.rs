@@ -6,6 +6,9 @@ use std::borrow::Cow;
 use platform::names::Style;
 use unicode_width::UnicodeWidthChar;
 
+const JOINER: char = '\u{200d}';
+const NON_JOINER: char = '\u{200c}';
+
 /// Whether a character is not shown, but changes how others are: controls, bidirectional marks and overrides, line
 /// separators, tags, and invisible joiners, which make two names look alike. U+FE0F does not count, as it gives
 /// emoji their colours.
@@ -22,7 +25,7 @@ pub const TEXT_MAX: usize = 500;
 pub const CELL_MAX: usize = 250;
 
 /// The text without control and invisible characters ([`is_control_or_invisible`]). Line ends and tabs become spaces. A
-/// text longer than [`TEXT_MAX`] is cut.
+/// text longer than [`TEXT_MAX`] is cut. A joiner stays where it is part of an emoji, or of a word's spelling.
 pub fn clean(text: &str) -> Cow<'_, str> {
     match text.char_indices().nth(TEXT_MAX) {
         Some((end, _)) => Cow::Owned(format!("{}…", clean_uncut(&text[..end]))),
@@ -36,14 +39,39 @@ pub fn clean_uncut(text: &str) -> Cow<'_, str> {
         return Cow::Borrowed(text);
     }
     let is_line_end_or_tab = |c: char| matches!(c, '\n' | '\r' | '\t' | '\u{2028}' | '\u{2029}');
-    let with_spaces = text.chars().map(|c| if is_line_end_or_tab(c) { ' ' } else { c });
-    Cow::Owned(with_spaces.filter(|c| !is_control_or_invisible(*c)).collect())
+    let mut characters = text.chars().map(|c| if is_line_end_or_tab(c) { ' ' } else { c }).peekable();
+
+    let mut cleaned = String::with_capacity(text.len());
+    while let Some(character) = characters.next() {
+        let before = cleaned.chars().next_back();
+        let after = characters.peek().copied();
+        if !is_control_or_invisible(character) || is_needed_joiner(before, character, after) {
+            cleaned.push(character);
+        }
+    }
+    Cow::Owned(cleaned)
 }
 
-/// Whether `typed` is `name` as a person may have copied it from a list. Lists show names cleaned, which removes even
-/// the joiners within emoji and Persian words, and end long names with `…`.
+/// Whether a character is a joiner without which its neighbours would read differently. A woman and a rocket make an astronaut,
+/// and Persian and the scripts of South Asia spell with both joiners.
+fn is_needed_joiner(before: Option<char>, character: char, after: Option<char>) -> bool {
+    let is_in_emoji = |c: char| matches!(c, '\u{2190}'..='\u{2bff}' | '\u{fe0f}' | '\u{1f000}'..='\u{1faff}');
+    // The blocks from Arabic to Sinhala, that of Myanmar, and those of Khmer and Mongolian.
+    let is_of_joining_script =
+        |c: char| matches!(c, '\u{600}'..='\u{dff}' | '\u{1000}'..='\u{109f}' | '\u{1780}'..='\u{18af}');
+
+    match character {
+        JOINER if before.is_some_and(is_in_emoji) => after.is_some_and(is_in_emoji),
+        JOINER | NON_JOINER => before.is_some_and(is_of_joining_script),
+        _ => false,
+    }
+}
+
+/// Whether `typed` is `name` as a person may have copied it from a list. Lists show names cleaned, and end long names with `…`.
+/// Joiners do not count, as they may get lost in copying.
 pub fn reads_as(name: &str, typed: &str) -> bool {
-    let (name, typed) = (clean_uncut(name), clean_uncut(typed));
+    let name = clean_uncut(name).replace([JOINER, NON_JOINER], "");
+    let typed = clean_uncut(typed).replace([JOINER, NON_JOINER], "");
     match typed.strip_suffix('…') {
         Some(beginning) if !beginning.is_empty() => name.starts_with(beginning),
         _ => name == typed,
@@ -65,6 +93,7 @@ pub fn shorten(text: &str, columns: usize) -> String {
             {
                 out_width -= width(last);
             }
+            out.truncate(out.trim_end_matches(JOINER).len());
             out.push('…');
             return out;
         }
@@ -138,6 +167,24 @@ mod tests {
         check("nul\0del\u{7f}", "nuldel");
         check("tag\u{e0041}", "tag");
         check("sep\u{2028}ar", "sep ar");
+    }
+
+    #[test]
+    fn joiners_stay_only_where_they_join() {
+        for text in [
+            "we 👨\u{200d}👩\u{200d}👧",
+            "👩🏽\u{200d}🚀",
+            "❤\u{fe0f}\u{200d}🔥",
+            "می\u{200c}خواهم",
+            "ශ්\u{200d}රී",
+        ] {
+            assert_eq!(clean(text), text);
+            assert!(reads_as(text, &text.replace([JOINER, NON_JOINER], "")));
+        }
+
+        assert_eq!(clean("\u{200d}al\u{200d}ic\u{200c}e 👩\u{200d}"), "alice 👩");
+        assert_eq!(clean("می\u{200c}\u{200c}\u{200d}"), "می\u{200c}");
+        assert_eq!(shorten("👩\u{200d}🚀", 3), "👩…");
     }
 
     #[test]
