@@ -13,12 +13,13 @@ pub(super) const PHOTOS: &str = "照片|相片|图片|圖片";
 /// These are also parts of other words, so they are cut out only beside a word that is understood.
 pub(super) const PARTICLES: &str = "的|在|和|拍|拍摄|拍攝";
 
-const WORDS: [(&str, &str); 16] = [
+const WORDS: [(&str, &str); 17] = [
     ("视频|視頻|影片|录像|錄影", "video"),
     ("自拍|自拍照", "selfie"),
     ("全景|全景图|全景圖|全景照", "panorama"),
     ("截图|截圖|截屏|屏幕截图|螢幕截圖", "screenshot"),
     ("收藏", "favourites"),
+    ("未评分|未評分", "unrated"),
     ("今天", "today"),
     ("昨天", "yesterday"),
     ("前天", "2 days ago"),

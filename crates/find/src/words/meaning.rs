@@ -22,6 +22,8 @@ const QUALITIES: [(&str, Quality); 6] = [
     ),
 ];
 const STARS: &str = "star|stars|stern|sterne|sternen|estrella|estrellas|etoile|etoiles|estrela|estrelas|★|⭐";
+const UNRATED: &str =
+    "unrated|unbewertet|unbewertete|sin valorar|non note|non notee|non notes|non notees|sem avaliacao";
 const NUMBERS: [(&str, u8); 5] = [
     ("1|one", 1),
     ("2|two|zwei|dos|deux|duas", 2),
@@ -47,11 +49,16 @@ pub enum Quality {
     Screenshot,
 }
 
+/// What every picture has that somebody has rated.
+pub(super) const RATED: Quality = Quality::Stars(0);
+
 pub(super) enum Meaning {
     Date(Date),
     Period(Period),
     Span(Span),
     Quality(Quality),
+    /// It lacks the quality [`RATED`].
+    Unrated,
 }
 
 impl Meaning {
@@ -69,15 +76,25 @@ impl Meaning {
 
         quality
             .map(Self::Quality)
+            .or_else(|| is_among(words, UNRATED).then_some(Self::Unrated))
             .or_else(|| Date::read(folded, typed_count == 1).map(Self::Date))
             .or_else(|| Period::read(folded, today).map(Self::Period))
             .or_else(|| Span::read(folded, typed_count, today).map(Self::Span))
     }
 
+    /// What has to be known of a picture to tell whether it is meant.
+    pub(super) fn quality(&self) -> Option<Quality> {
+        match self {
+            Self::Quality(quality) => Some(*quality),
+            Self::Unrated => Some(RATED),
+            Self::Date(_) | Self::Period(_) | Self::Span(_) => None,
+        }
+    }
+
     pub(super) fn field(&self) -> Field {
         match self {
             Self::Date(_) | Self::Period(_) | Self::Span(_) => Field::Date,
-            Self::Quality(Quality::Stars(_)) => Field::Stars,
+            Self::Quality(Quality::Stars(_)) | Self::Unrated => Field::Stars,
             Self::Quality(_) => Field::Kind,
         }
     }
@@ -87,7 +104,7 @@ impl Meaning {
         match self {
             Self::Date(_) => is_plain_word_too(folded),
             Self::Period(period) => period.is_of_every_year(),
-            Self::Span(_) => false,
+            Self::Span(_) | Self::Unrated => false,
             // Not every file tells that it is a selfie or a screenshot, and a panorama is also a view.
             Self::Quality(quality) => !matches!(quality, Quality::Film | Quality::Stars(_)),
         }
@@ -109,6 +126,7 @@ impl Meaning {
             Self::Quality(Quality::Raw) => "RAW files".to_owned(),
             Self::Quality(Quality::Stars(5)) => "rated 5".to_owned(),
             Self::Quality(Quality::Stars(stars)) => format!("rated {stars} or better"),
+            Self::Unrated => "rated by nobody".to_owned(),
         }
     }
 }

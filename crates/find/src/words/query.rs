@@ -140,8 +140,7 @@ impl Query {
 
     /// What [`super::Catalog::search_with`] will ask about.
     pub fn qualities(&self) -> BTreeSet<Quality> {
-        let quality =
-            |words| if let Meaning::Quality(quality) = self.meaning(words)? { Some(quality) } else { None };
+        let quality = |words| self.meaning(words)?.quality();
         self.runs(quality).into_iter().map(|(_, quality)| quality).collect()
     }
 

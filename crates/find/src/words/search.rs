@@ -15,7 +15,7 @@ use super::clauses::{Clause, Term, clauses};
 use super::dates::Date;
 use super::field::Fit;
 use super::forms::{other_forms, plurals};
-use super::meaning::{Meaning, Quality};
+use super::meaning::{Meaning, Quality, RATED};
 use super::query::Word;
 use super::{Catalog, Field, Fields, Query};
 
@@ -409,6 +409,7 @@ impl Catalog {
                 Meaning::Period(period) => period.has(day, self.southern[picture]),
                 Meaning::Span(span) => span.has(day),
                 Meaning::Quality(quality) => has(picture as u32, *quality),
+                Meaning::Unrated => !has(picture as u32, RATED),
             };
             if is_meant {
                 score.note(meaning.field(), Fit::Whole);

@@ -117,6 +117,13 @@ fn files_with(quality: Quality, node: &Snapshot, album: &Album) -> Vec<BlobHash>
             })
         }
         Quality::Raw => images_where(&stacks::is_raw),
+        // `unrated` finds all other files. The RAW or a version of a rated photo must not bring that photo back among them.
+        Quality::Stars(0) => {
+            let stacks = stacks::current(node, album);
+            let is_rated = |file: &BlobHash| album.rating(file).and_then(|it| it.mean()).is_some();
+            let has_rated_top = |file: &BlobHash| stacks.top_above(file).is_some_and(|top| is_rated(&top));
+            album.files().filter(|file| is_rated(file) || has_rated_top(file)).collect()
+        }
         Quality::Stars(stars) => {
             let has_stars =
                 |file: &BlobHash| album.rating(file).and_then(|it| it.mean()) >= Some(stars.into());
