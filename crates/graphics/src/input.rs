@@ -48,6 +48,9 @@ enum State {
     Start,
     /// After an escape character.
     Escape,
+    /// After an escape character and a pause. It has counted as the key, but on a slow connection the rest of a sequence may
+    /// still follow.
+    LoneEscape,
     /// Within a sequence that ends with a letter or the like, as those of arrows do.
     Control,
     /// Within a string, which ends with `ESC \` or BEL.
@@ -74,8 +77,8 @@ impl Parser {
             (State::Text, BEL) | (State::TextEscape, _) => return Some(Input::Answer(self.take_text())),
             (State::Escape, ESC) => return self.key(Key::Escape),
             (_, ESC) => self.begin(State::Escape, None),
-            (State::Escape, b'[' | b'O') => self.begin(State::Control, Some(byte)),
-            (State::Escape, b'P' | b'_' | b']') => self.begin(State::Text, Some(byte)),
+            (State::Escape | State::LoneEscape, b'[' | b'O') => self.begin(State::Control, Some(byte)),
+            (State::Escape | State::LoneEscape, b'P' | b'_' | b']') => self.begin(State::Text, Some(byte)),
             // Alt with a key, or Escape and the next key in quick succession. To be safe, only the harmless one counts.
             (State::Escape, _) => {
                 self.state = State::Start;
@@ -102,11 +105,11 @@ impl Parser {
     /// Says that no byte has come for a moment. Only that tells the Escape key from the start of a sequence.
     pub fn pause(&mut self) -> Option<Input> {
         if self.state == State::Escape {
-            self.state = State::Start;
+            self.state = State::LoneEscape;
             return self.key(Key::Escape);
         }
         // Alt-P, for example, looks like the start of a string that would never end.
-        if self.bytes.len() == 1 {
+        if self.state == State::Text && self.bytes.len() == 1 {
             self.begin(State::Start, None);
         }
         None
@@ -227,6 +230,32 @@ mod tests {
             Input::Key(Key::Char('q')),
         ];
         assert_eq!(inputs, expected);
+    }
+
+    #[test]
+    fn a_pause_within_a_key_makes_no_other_keys_of_its_rest() {
+        for (text, key) in [("\x1b[5~", Key::PageUp), ("\x1bOA", Key::Up), ("写", Key::Char('写'))] {
+            for pause_position in 1..text.len() {
+                let mut parser = Parser::default();
+                let (start, rest) = text.as_bytes().split_at(pause_position);
+                assert!(start.iter().all(|byte| parser.push(*byte).is_none()));
+                parser.pause();
+                assert_eq!(parser.pause(), None);
+
+                let inputs: Vec<Input> = rest.iter().filter_map(|byte| parser.push(*byte)).collect();
+                assert_eq!(inputs, [Input::Key(key)], "{text:?} {pause_position}");
+            }
+        }
+    }
+
+    #[test]
+    fn the_key_after_a_lone_escape_counts() {
+        let mut parser = Parser::default();
+        for _ in 0..2 {
+            assert_eq!(parser.push(ESC), None);
+            assert_eq!(parser.pause(), Some(Input::Key(Key::Escape)));
+        }
+        assert_eq!(parser.push(b'5'), Some(Input::Key(Key::Char('5'))));
     }
 
     #[test]
