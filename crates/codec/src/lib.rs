@@ -72,6 +72,8 @@ pub use location::{Stripped, strip_location, without_location};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;
 pub use preview::{PREVIEW_SIDE_MAX, preview, preview_with_profile, preview_within};
+#[doc(hidden)]
+pub use profile::shortened as shortened_profile;
 pub use raw::{BareRaw, JpegXlPreview, is_raw_shown_otherwise, probe_bare_raw};
 pub use row_encoder::RowEncoder;
 pub use selftest::{GOLDEN_FILES, GoldenFile, Inexact, SelfTest};

@@ -25,7 +25,7 @@ const WHITE: &[u8] = b"XYZ \0\0\0\0\0\0\xf6\xd6\0\x01\0\0\0\0\xd3\x2d";
 
 /// The short form of a profile for red, green and blue. `None` if the profile does not describe its colours by primaries and curves;
 /// those of printers have tables instead.
-pub(crate) fn shortened(icc: &[u8]) -> Option<Vec<u8>> {
+pub fn shortened(icc: &[u8]) -> Option<Vec<u8>> {
     // The header says from which colours to which the profile converts.
     if icc.get(16..24)? != b"RGB XYZ " {
         return None;

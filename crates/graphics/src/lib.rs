@@ -11,6 +11,7 @@
 //! | `answers`, `ask` | the questions to a terminal, and what its answers mean |
 //! | `method` | chooses between the ways of drawing |
 //! | `kitty`, `iterm2`, `sixel`, `characters` | these ways; `palette` finds the colours for sixel |
+//! | `srgb` | applies colour profiles |
 //! | `tmux` | gets pictures past tmux |
 //! | `pixels`, `sprite`, `inline` | scaling, placing, and drawing between lines |
 
@@ -28,11 +29,14 @@ mod palette;
 mod pixels;
 mod sixel;
 mod sprite;
+mod srgb;
 mod tmux;
 
 pub use ask::{TypedAhead, ask, take_typed_input, take_typed_text};
 pub use inline::{InlineRoom, draw_inline, write_drawing};
-pub use method::{Display, Method};
+pub use method::{Coarseness, Display, Method};
 pub use pixels::Pixels;
 pub use sprite::{Cells, Fit, Sprite, move_to};
+#[doc(hidden)]
+pub use srgb::to_srgb;
 pub use tmux::{SETTLE_TIME, write_around_tmux};

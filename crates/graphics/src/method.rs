@@ -33,6 +33,16 @@ pub enum Method {
     Shades,
 }
 
+/// Why pictures are drawn with characters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Coarseness {
+    /// The terminal knows no better way.
+    Terminal,
+    /// tmux does not let us reach the terminal around it.
+    Tmux,
+}
+
 /// How to draw in a certain terminal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Display {
@@ -86,6 +96,16 @@ impl Display {
             is_in_tmux: answers.is_behind_tmux || answers.is_tmux(),
             tmux_origin: pane.map(|pane| pane.origin),
         }
+    }
+
+    /// `None` if the terminal shows real pixels, or the user has chosen half blocks.
+    #[doc(hidden)]
+    pub fn coarseness(&self) -> Option<Coarseness> {
+        if self.method.has_real_pixels() || chosen_method(&|name| std::env::var_os(name)).is_some() {
+            return None;
+        }
+        let has_tmux_answered = last_answers().is_some_and(|answers| answers.is_tmux());
+        Some(if has_tmux_answered { Coarseness::Tmux } else { Coarseness::Terminal })
     }
 
     /// How many pixels of a picture one character shows, across and down.

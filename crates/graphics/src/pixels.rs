@@ -46,6 +46,12 @@ impl Pixels {
         &self.0
     }
 
+    /// The picture converted from the colour profile `icc`, if it has one.
+    #[doc(hidden)]
+    pub fn into_srgb(self, icc: Option<&[u8]>) -> Pixels {
+        Pixels(crate::srgb::to_srgb(self.0, icc))
+    }
+
     /// The picture made as large as fits into a frame.
     pub fn scaled_within(&self, width: usize, height: usize) -> Pixels {
         let (width, height) = self.fit_within(width, height);
@@ -64,7 +70,8 @@ impl Pixels {
     }
 
     /// A part of the picture. What reaches beyond its right or lower edge is left out.
-    pub(crate) fn crop(&self, left: usize, top: usize, width: usize, height: usize) -> Pixels {
+    #[doc(hidden)]
+    pub fn crop(&self, left: usize, top: usize, width: usize, height: usize) -> Pixels {
         let width = width.min(self.width() - left);
         let height = height.min(self.height() - top);
 

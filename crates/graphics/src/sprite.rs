@@ -67,14 +67,25 @@ pub fn move_to(column: usize, row: usize) -> String {
 impl Display {
     /// Scales and encodes a picture for a frame.
     pub fn sprite(&self, picture: &Pixels, frame: Cells, fit: Fit) -> Result<Sprite, EncodeError> {
+        self.encode(&self.scale(picture, frame, fit))
+    }
+
+    /// Scales a picture for a frame.
+    #[doc(hidden)]
+    pub fn scale(&self, picture: &Pixels, frame: Cells, fit: Fit) -> Pixels {
         let (cell_width, cell_height) = self.cell_pixels();
         let width = frame.columns.max(1) * cell_width;
         let height = frame.rows.max(1) * cell_height;
-        let scaled = match fit {
+        match fit {
             Fit::Whole => picture.scaled_within(width, height),
             Fit::Fill => picture.scaled_to_fill(width, height),
-        };
+        }
+    }
 
+    /// Encodes a picture in the size that it has.
+    #[doc(hidden)]
+    pub fn encode(&self, scaled: &Pixels) -> Result<Sprite, EncodeError> {
+        let (cell_width, cell_height) = self.cell_pixels();
         let id = kitty::new_id();
         let cells = Cells {
             columns: scaled.width().div_ceil(cell_width),
@@ -85,16 +96,16 @@ impl Display {
         let mut upload = String::new();
         let parts = match self.method {
             Method::Kitty => {
-                for piece in kitty::upload(id, &scaled)?.chunks(KITTY_CHUNKS_IN_PIECE) {
+                for piece in kitty::upload(id, scaled)?.chunks(KITTY_CHUNKS_IN_PIECE) {
                     upload.push_str(&self.to_outer_terminal(piece.concat()));
                 }
                 // If the size of a character was only guessed, the pixels would not fit the cells.
                 single_part(kitty::place(id, self.known_cell_pixels.is_none().then_some(cells)))
             }
-            Method::Iterm2 => single_part(iterm2::encode(&scaled, cells, PIECE_BYTES_MAX)?),
-            Method::Sixel => self.sixel_parts(&scaled),
+            Method::Iterm2 => single_part(iterm2::encode(scaled, cells, PIECE_BYTES_MAX)?),
+            Method::Sixel => self.sixel_parts(scaled),
             Method::TrueColor | Method::Colors | Method::Shades => {
-                let lines = character_lines(&scaled, self.method).into_iter().enumerate();
+                let lines = character_lines(scaled, self.method).into_iter().enumerate();
                 lines.map(|(row, text)| Part { column: 0, row, text }).collect()
             }
         };

@@ -58,6 +58,8 @@ fn compare_decoded(
     let entry_a = &shown.image;
     let entry_b = shown.source.as_ref().unwrap_or(entry_a);
     let (info_a, info_b) = (picture_info(&a, entry_a), picture_info(&b, entry_b));
+    let icc_a = a.metadata.icc.as_deref();
+    let icc_b = b.metadata.icc.as_deref();
     let SameSize { a, b, scaled } = to_same_size(&entry_a.name, a.raster, &entry_b.name, b.raster)?;
     let comparison = codec::compare(&a, &b)
         .map_err(|error| Failure::new(Code::Internal, error.to_string(), "please report this"))?;
@@ -89,8 +91,8 @@ fn compare_decoded(
     if ui.json {
         return Ok((report, None));
     }
-    let as_seen = |raster| for_display(commands::turned(raster, entry_a.turn)?.as_ref());
-    let pictures = [as_seen(&a)?, as_seen(&b)?, as_seen(&difference)?];
+    let as_seen = |raster, icc| for_display(commands::turned(raster, entry_a.turn)?.as_ref(), icc);
+    let pictures = [as_seen(&a, icc_a)?, as_seen(&b, icc_b)?, as_seen(&difference, None)?];
     // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands/src/editing/compare.rs`).
     let lines_below = 22;
     Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))

@@ -93,16 +93,19 @@ fn filter_for_preview(
     if ui.json {
         return Ok((report, None));
     }
-    let mut pictures = vec![for_display(&raster)?];
+    let icc = source.metadata.icc.as_deref();
+    let mut pictures = vec![for_display(&raster, icc)?];
     if options.beside {
-        pictures.push(for_display(turned(&source.raster, shown.image.turn)?.as_ref())?);
+        pictures.push(for_display(turned(&source.raster, shown.image.turn)?.as_ref(), icc)?);
     }
     // The drawing leaves room below it for the report, which is one line, and for a line that names the next command.
     let lines_below = 2;
     Ok((report, Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
 }
 
-/// A picture as it is drawn: 8 bits each for red, green and blue, and white behind transparency.
-pub fn for_display(raster: &Raster) -> Result<Raster> {
-    codec::shown(raster).map_err(|error| error.failure())
+/// A picture as it is drawn: 8 bits each for the red, green and blue of sRGB, and white behind transparency. `icc` is its colour
+/// profile.
+pub fn for_display(raster: &Raster, icc: Option<&[u8]>) -> Result<Raster> {
+    let shown = codec::shown(raster).map_err(|error| error.failure())?;
+    Ok(graphics::to_srgb(shown, icc))
 }

@@ -47,7 +47,7 @@ pub(super) fn send_picture(
     let error_frame = |error: CodecError| wire::encode_frame::<PictureSummary>(&Err(error.into()));
     if question == Question::Preview {
         return match codec::decode_small(&file, &limits.codec) {
-            // This preview is drawn in a terminal, which knows no colour profiles.
+            // This preview is for the search index, which reads no colour profiles.
             Ok(raster) => send_preview(&raster, None, PictureSummary::default(), memory, stdout),
             Err(error) => stdout.write_all(&error_frame(error)),
         };

@@ -4,6 +4,7 @@
 use std::fmt::Display;
 use std::path::PathBuf;
 
+use codec::Decoded;
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{DecodeError, Decoder, Series};
 use filters::Raster;
@@ -43,10 +44,20 @@ async fn read_file(picture: &PictureFile, decoder: &Decoder) -> Result<Vec<u8>> 
 /// Decodes the file of a picture as it is, without turning it. `series` has decoders that stay for many small files.
 /// Errors: as [`decode_file`].
 pub async fn decode_in_series(picture: &PictureFile, decoder: &Decoder, series: &Series) -> Result<Raster> {
+    Ok(decode_with_metadata(picture, decoder, series).await?.raster)
+}
+
+/// As [`decode_in_series`], with the colour profile and the other metadata.
+#[doc(hidden)]
+pub async fn decode_with_metadata(
+    picture: &PictureFile,
+    decoder: &Decoder,
+    series: &Series,
+) -> Result<Decoded> {
     let bytes = read_file(picture, decoder).await?;
     let decoded =
         series.decode(&bytes).await.map_err(|error| drawing_failure(picture, error.code(), &error))?;
-    Ok(decoded.decoded.raster)
+    Ok(decoded.decoded)
 }
 
 /// Reads the pixels of a picture. Unless all its detail is wanted, a file that is the picture itself is made a preview first.
@@ -66,16 +77,22 @@ pub(super) async fn read_pixels(
             result => decoded = Some(result.map_err(decode_failure)?),
         }
     }
-    let raster = match decoded {
-        Some(decoded) => decoded.decoded.raster,
+    let Decoded { raster, metadata, .. } = match decoded {
+        Some(decoded) => decoded.decoded,
         None => {
-            bytes = decoder.preview(&bytes).await.map_err(decode_failure)?;
-            decoder.decode(&bytes).await.map_err(decode_failure)?.decoded.raster
+            // Unlike that of `Decoder::preview`, this preview has the picture's colour profile.
+            let checked = decoder.check_with_preview(&bytes).await.map_err(decode_failure)?;
+            bytes = checked.preview.unwrap_or(bytes);
+            decoder.decode(&bytes).await.map_err(decode_failure)?.decoded
         }
     };
 
     let turn = picture.turn;
-    let pixels = run_blocking(move || turned_pixels(raster, turn)).await??;
+    let prepare = move || -> Result<Option<Pixels>> {
+        let pixels = turned_pixels(raster, turn)?;
+        Ok(pixels.map(|pixels| pixels.into_srgb(metadata.icc.as_deref())))
+    };
+    let pixels = run_blocking(prepare).await??;
     pixels.ok_or_else(|| drawing_failure(picture, Code::Internal, &"its pixels have an unknown form"))
 }
 
