@@ -4,14 +4,15 @@
 //! That caller repeats these steps:
 //! 1. It tells the [`Browser`] what has happened: a key, a page of photos from the node, the end of a command, news.
 //! 2. It has [`Browser::frame`] lay out the screen, and writes what [`Screen::update`] finds changed.
-//! 3. It starts the work that is wanted: a [`PageRequest`], an [`Action`], and the [`Pictures`] that are missing.
+//! 3. It starts the work that is wanted: a [`PageRequest`], an [`Action`], a close-up, and the [`Pictures`] that are missing.
 //!
-//! Nothing here grows with the album. The browser has only the photos around the cursor, and the pictures of about one screen.
+//! Only the selection grows with the album. The browser has only the photos around the cursor, and the pictures of about one screen.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod actions;
 mod browser;
+mod close_up;
 mod filter_choices;
 mod layout;
 mod list;
@@ -23,6 +24,8 @@ mod view;
 
 pub use actions::{Action, Outcome, Target};
 pub use browser::{Browser, Control, Detail};
+#[doc(hidden)]
+pub use close_up::{CloseUpPicture, CloseUpRequest};
 pub use list::{Page, PageRequest, Scope};
 pub use photo::{Kind, Photo, Stars};
 pub use pictures::{NoPicture, PictureWish, Pictures, Source};

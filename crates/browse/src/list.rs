@@ -1,4 +1,7 @@
 //! The list of photos, of which only the part around the cursor is known. The cursor stays on its photo when the list changes.
+//!
+//! That holds even if the photo leaves the list, because somebody removes it or it stops matching. It is then *departed*: it keeps
+//! its place until the cursor moves. Otherwise a key that was meant for it would hit its neighbour.
 
 use crate::actions::Target;
 use crate::photo::Photo;
@@ -43,6 +46,14 @@ pub struct Page {
     pub photos: Vec<Photo>,
 }
 
+impl Page {
+    /// The position in the whole list of the file with this hash.
+    fn position_of(&self, hash: &str) -> Option<usize> {
+        let index = self.photos.iter().position(|photo| photo.hash == hash)?;
+        Some(self.offset + index)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct List {
     pub scope: Scope,
@@ -57,6 +68,8 @@ pub(crate) struct List {
     anchor: Option<(String, usize)>,
     /// The hash of a photo to which the cursor goes with the next page.
     destination: Option<String>,
+    /// Whether the photo under the cursor is departed. The page has it and counts it all the same.
+    has_departed: bool,
 }
 
 impl List {
@@ -87,8 +100,25 @@ impl List {
         self.has_page() && self.destination.is_none() && (self.total() == 0 || self.current().is_some())
     }
 
+    /// Whether the known part has the file with this hash.
+    pub(crate) fn knows(&self, hash: &str) -> bool {
+        self.page.as_ref().is_some_and(|page| page.position_of(hash).is_some())
+    }
+
+    /// The photo under the cursor, if the node's list no longer has it.
+    pub(crate) fn departed(&self) -> Option<&Photo> {
+        self.current().filter(|_| self.has_departed)
+    }
+
     pub(crate) fn move_to(&mut self, position: usize) {
-        self.cursor = position.min(self.total().saturating_sub(1));
+        let position = position.min(self.total().saturating_sub(1));
+        let left_behind = self.departed().filter(|_| position != self.cursor).map(Photo::target);
+        self.cursor = position;
+
+        if let Some(target) = left_behind {
+            self.has_departed = false;
+            self.remove(&[target]);
+        }
     }
 
     pub(crate) fn mark_stale(&mut self) {
@@ -117,22 +147,47 @@ impl List {
         PageRequest { serial, scope: self.scope.clone(), around, position: self.cursor, reach }
     }
 
-    pub(crate) fn take_page(&mut self, page: Page) {
-        let position_of = |hash: &str| {
-            let index = page.photos.iter().position(|photo| photo.hash == hash)?;
-            Some(page.offset + index)
-        };
+    /// Returns `false` if the page is of no use, and another one has to be asked for.
+    pub(crate) fn take_page(&mut self, mut page: Page) -> bool {
+        let destination = self.destination.take();
+        let anchor = self.anchor.take();
 
-        let at_destination = self.destination.take().and_then(|hash| position_of(&hash));
-        let at_same_photo = self.current().and_then(|photo| position_of(&photo.hash));
+        let at_destination = destination.as_ref().and_then(|hash| page.position_of(hash));
+        let at_same_photo = self.current().and_then(|photo| page.position_of(&photo.hash));
+        let found = at_destination.or(at_same_photo);
+
+        if let Some(photo) = self.current().filter(|_| found.is_none()).cloned() {
+            // Only a page that was asked for around this photo proves that the list lacks it.
+            let asked_around = destination.or(anchor.map(|(hash, _)| hash));
+            if asked_around.as_ref() != Some(&photo.hash) {
+                self.is_stale = true;
+                return false;
+            }
+
+            self.cursor = self.place_among_neighbours(&page);
+            page.photos.insert(self.cursor - page.offset, photo);
+            page.total += 1;
+            self.page = Some(page);
+            self.has_departed = true;
+            return true;
+        }
+
         // The cursor may have left the page meanwhile. It then keeps its distance to the photo that was asked for.
-        let at_same_distance = self.anchor.take().and_then(|(hash, former_position)| {
-            Some((self.cursor + position_of(&hash)?).saturating_sub(former_position))
+        let at_same_distance = anchor.and_then(|(hash, former_position)| {
+            Some((self.cursor + page.position_of(&hash)?).saturating_sub(former_position))
         });
 
-        let cursor = at_destination.or(at_same_photo).or(at_same_distance).unwrap_or(self.cursor);
         self.page = Some(page);
-        self.move_to(cursor);
+        self.has_departed = false;
+        self.move_to(found.or(at_same_distance).unwrap_or(self.cursor));
+        true
+    }
+
+    /// Where the photo under the cursor belongs in a new page that lacks it: before the first of its followers that is left.
+    fn place_among_neighbours(&self, page: &Page) -> usize {
+        let mut followers = (self.cursor + 1..self.total()).map_while(|position| self.photo(position));
+        let before_follower = followers.find_map(|photo| page.position_of(&photo.hash));
+        before_follower.unwrap_or(self.cursor).clamp(page.offset, page.offset + page.photos.len())
     }
 
     /// Shows a rating before the node has confirmed it.
@@ -145,6 +200,8 @@ impl List {
 
     /// Takes photos out before the node has confirmed it, so that the next key acts on the next photo.
     pub(crate) fn remove(&mut self, targets: &[Target]) {
+        self.has_departed = self.departed().is_some_and(|photo| !is_among(photo, targets));
+
         let Some(page) = &mut self.page else { return };
         let before_cursor = page.photos.iter().take(self.cursor.saturating_sub(page.offset));
         let removed_before_cursor = before_cursor.filter(|photo| is_among(photo, targets)).count();
@@ -152,7 +209,7 @@ impl List {
         let former_count = page.photos.len();
         page.photos.retain(|photo| !is_among(photo, targets));
         page.total = page.total.saturating_sub(former_count - page.photos.len());
-        self.move_to(self.cursor - removed_before_cursor);
+        self.cursor = (self.cursor - removed_before_cursor).min(page.total.saturating_sub(1));
     }
 }
 

@@ -96,6 +96,10 @@ impl Screen {
         }
         for (place, text) in frame.texts.iter().filter(|(place, text)| self.texts.get(place) != Some(text)) {
             out.push_str(&move_to(place.column, place.row));
+            // Some terminals draw joined emoji narrower than their parts, which would leave the end of the former text.
+            if text.contains('\u{200d}') {
+                out.push_str(&format!("\x1b[{}X", place.width));
+            }
             out.push_str(text);
         }
 

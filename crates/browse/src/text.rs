@@ -118,6 +118,27 @@ pub(crate) fn width_of(text: &str) -> usize {
     text.chars().map(|character| character.width().unwrap_or(0)).sum()
 }
 
+/// Cuts the middle out of a name that is too wide. The names of neighbours mostly differ near their ends, so these get more room.
+pub(crate) fn shorten_name(name: &str, columns: usize) -> String {
+    let name = clean_uncut(name);
+    if width_of(&name) <= columns {
+        return name.into_owned();
+    }
+
+    let end_columns = columns * 2 / 3;
+    let mut end = "";
+    for (offset, character) in name.char_indices().rev() {
+        if width_of(&name[offset..]) > end_columns {
+            break;
+        }
+        // An accent stays with its letter.
+        if character.width() != Some(0) {
+            end = &name[offset..];
+        }
+    }
+    shorten(&name, columns - width_of(end)) + end
+}
+
 /// Breaks a text into lines at its spaces, and within a word that is longer than a line.
 pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut lines = Vec::new();
@@ -156,6 +177,17 @@ mod tests {
         assert_eq!(render("a\x1b[2J\u{9b}b\n", 8), "a[2Jb   ");
         assert_eq!(render("写真写真", 6), "写真… ");
         assert_eq!(render("anything", 0), "");
+    }
+
+    #[test]
+    fn long_names_lose_their_middle() {
+        assert_eq!(
+            shorten_name("WhatsApp Image 2024-07-14 at 18.30.12.jpeg", 24),
+            "WhatsAp…at 18.30.12.jpeg"
+        );
+        assert_eq!(shorten_name("IMG_0012.jpg", 12), "IMG_0012.jpg");
+        assert_eq!(shorten_name("写真写真写真.jpg", 11), "写真…真.jpg");
+        assert_eq!(shorten_name("cafe\u{301}.jpg", 6), "c….jpg");
     }
 
     #[test]

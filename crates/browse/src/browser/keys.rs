@@ -34,7 +34,7 @@ impl Browser {
     /// Keys may come faster than pages. They wait then, so that each acts on the photo that the person would have seen.
     pub(super) fn run_waiting_input(&mut self) {
         self.scroll_to_cursor();
-        while self.list.is_settled() && !self.actions.has_undo() && !self.is_leaving {
+        while self.knows_what_keys_mean() && !self.is_leaving {
             match self.waiting_input.pop_front() {
                 Some(Input::Key(key)) => self.press(key),
                 // Pasted text is only ever text. As keys, its letters would rate and remove.
@@ -45,7 +45,15 @@ impl Browser {
         }
     }
 
+    fn knows_what_keys_mean(&self) -> bool {
+        self.list.is_settled()
+            && !self.actions.has_undo()
+            && self.pending_selection.is_none()
+            && !self.is_removal_unconfirmed()
+    }
+
     fn press(&mut self, key: Key) {
+        self.shown_coarseness = None;
         self.message = None;
         if is_too_small(self.window) {
             self.is_leaving = key == Key::Char('q');
@@ -57,6 +65,12 @@ impl Browser {
             Mode::Help => self.mode = Mode::Photos,
             Mode::Filters(position) => self.press_on_filters(key, position),
             Mode::Search(_) | Mode::Chat(_) => self.press_while_typing(key),
+            Mode::ConfirmRemoval => {
+                self.mode = Mode::Photos;
+                if matches!(key, Key::Char('y' | 'Y')) {
+                    self.remove();
+                }
+            }
         }
     }
 
@@ -65,14 +79,22 @@ impl Browser {
             Key::Char('q') | Key::Ctrl('d') => self.is_leaving = !self.step_back(),
             Key::Escape => self.escape(),
             Key::Enter if self.view == View::Single => self.view = View::Grid,
-            Key::Enter if self.list.current().is_some() => self.view = View::Single,
+            Key::Enter if self.list.current().is_some() => {
+                self.view = View::Single;
+                self.shown_coarseness = self.coarseness_to_repeat.take();
+            }
+            Key::Char('z') => self.toggle_close_up(),
 
             Key::Char(digit @ '0'..='5') => self.rate(digit as u8 - b'0'),
+            Key::Char('x') | Key::Delete if self.acts_on_selection() && self.has_selected_all => {
+                self.mode = Mode::ConfirmRemoval;
+            }
             Key::Char('x') | Key::Delete => self.remove(),
             Key::Char('u') => self.actions.push(Action::Undo),
             Key::Char('r') => self.turn(1),
             Key::Char('R') => self.turn(3),
             Key::Char(' ') => self.toggle_selection(),
+            Key::Char('a') | Key::Ctrl('a') => self.select_all(),
             Key::Char('o') => self.open_in_viewer(),
             Key::Char('f') => self.try_filters(),
             Key::Char('v') => self.open_stack(),
@@ -83,11 +105,12 @@ impl Browser {
             Key::Char('i') => self.shows_details = !self.shows_details,
             Key::Char('+' | '=') => self.zoom_by(1),
             Key::Char('-') => self.zoom_by(-1),
+            _ if self.shows_close_up() => self.move_in_close_up(key),
             _ => self.move_cursor(key),
         }
     }
 
-    fn move_cursor(&mut self, key: Key) {
+    pub(super) fn move_cursor(&mut self, key: Key) {
         let grid = self.grid();
         let cursor = self.list.cursor;
         let row_step = if self.view == View::Grid { grid.columns } else { 1 };
@@ -113,13 +136,15 @@ impl Browser {
         self.list.move_to(position);
     }
 
-    /// From one picture to the grid, and from a search or a stack to the list before. Returns `false` if there is no way back.
+    /// From a close-up to its picture, from there to the grid, and from a search or a stack to the list before. Returns `false` if
+    /// there is no way back.
     fn step_back(&mut self) -> bool {
-        if self.view == View::Single {
-            self.view = View::Grid;
-            return true;
-        }
-        self.return_to_former_list()
+        self.view = match self.view {
+            View::CloseUp => View::Single,
+            View::Single => View::Grid,
+            View::Grid => return self.return_to_former_list(),
+        };
+        true
     }
 
     /// Escape never ends the browser: people press it once too often.
@@ -140,11 +165,17 @@ impl Browser {
     }
 
     /// The selected photos, or else the one under the cursor. A single picture hides the selection, so there keys mean that picture.
-    fn targets(&self) -> Vec<Target> {
+    fn targets(&mut self) -> Vec<Target> {
         if self.acts_on_selection() {
-            return self.selection.iter().cloned().collect();
+            return self.without_removed(self.selection.iter().cloned().collect());
         }
-        self.list.current().map(Photo::target).into_iter().collect()
+        self.current_target().into_iter().collect()
+    }
+
+    /// The photo under the cursor, unless it was removed.
+    fn current_target(&mut self) -> Option<Target> {
+        let target = self.list.current()?.target();
+        self.without_removed(vec![target]).pop()
     }
 
     pub(crate) fn acts_on_selection(&self) -> bool {
@@ -172,10 +203,18 @@ impl Browser {
         if targets.is_empty() {
             return;
         }
+
+        if self.acts_on_selection() {
+            self.selection.clear();
+        }
         for target in &targets {
             self.selection.remove(target);
         }
+
         self.list.remove(&targets);
+        for (list, _) in &mut self.former_lists {
+            list.remove(&targets);
+        }
         self.drop_awaited_page();
         self.actions.push(Action::Remove(targets));
     }
@@ -189,6 +228,9 @@ impl Browser {
 
     fn toggle_selection(&mut self) {
         let Some(target) = self.list.current().map(Photo::target) else { return };
+        if self.selection.is_empty() {
+            self.has_selected_all = false;
+        }
         if !self.selection.remove(&target) {
             self.selection.insert(target);
         }
@@ -196,8 +238,8 @@ impl Browser {
     }
 
     fn open_in_viewer(&mut self) {
-        if let Some(photo) = self.list.current() {
-            self.actions.push(Action::Open(photo.target()));
+        if let Some(target) = self.current_target() {
+            self.actions.push(Action::Open(target));
         }
     }
 
@@ -213,6 +255,9 @@ impl Browser {
     }
 
     fn try_filters(&mut self) {
+        if self.current_target().is_none() {
+            return;
+        }
         match self.list.current().map(|photo| photo.kind) {
             Some(Kind::Picture) => self.mode = Mode::Filters(0),
             Some(Kind::Film | Kind::NoFile) => self.complain("filters are for photos, and this is none"),
@@ -253,7 +298,13 @@ impl Browser {
         match std::mem::replace(&mut self.mode, Mode::Photos) {
             _ if key == Key::Escape => {}
             Mode::Search(words) => self.search(words.trim()),
-            Mode::Chat(text) if !text.trim().is_empty() => self.actions.push(Action::Say(text)),
+            Mode::Chat(text) => {
+                // People go on typing, and as keys their next line would rate and remove.
+                self.mode = Mode::Chat(String::new());
+                if !text.trim().is_empty() {
+                    self.actions.push(Action::Say(text));
+                }
+            }
             _ => {}
         }
     }
@@ -277,7 +328,7 @@ impl Browser {
         }
     }
 
-    fn complain(&mut self, why: &str) {
+    pub(super) fn complain(&mut self, why: &str) {
         self.message = Some(Message { text: why.to_owned(), is_error: true });
     }
 }

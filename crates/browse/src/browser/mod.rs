@@ -1,15 +1,20 @@
 //! The state of the browser, and what changes it besides keys: pages from the node, the ends of commands, and news.
 
 mod keys;
+mod removals;
+mod select_all;
 #[cfg(test)]
 mod tests;
+mod zoom;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use graphics::input::Input;
-use graphics::{Cells, Display};
+use graphics::{Cells, Coarseness, Display};
 
+use self::select_all::PendingSelection;
 use crate::actions::{Action, ActionQueue, Outcome, Target};
+use crate::close_up::CloseUp;
 use crate::layout::{self, Area, Grid};
 use crate::list::{List, Page, PageRequest, Scope};
 
@@ -44,6 +49,7 @@ pub struct Detail {
 pub(crate) enum View {
     Grid,
     Single,
+    CloseUp,
 }
 
 /// What the keys go to.
@@ -56,6 +62,8 @@ pub(crate) enum Mode {
     /// These words are being typed.
     Search(String),
     Chat(String),
+    /// The person is asked whether to remove the selected photos.
+    ConfirmRemoval,
 }
 
 /// The answer to the last key. It stays until the next one.
@@ -74,6 +82,7 @@ pub struct Browser {
     pub(crate) mode: Mode,
     /// See [`Grid::new`].
     zoom: isize,
+    pub(crate) close_up: CloseUp,
 
     pub(crate) list: List,
     /// The lists to which Escape leads back from a search or a stack, and how they were shown.
@@ -83,6 +92,12 @@ pub struct Browser {
     awaits_page: bool,
 
     pub(crate) selection: BTreeSet<Target>,
+    pub(crate) pending_selection: Option<PendingSelection>,
+    /// Whether the selection began with all photos, so that the person may not have seen each.
+    has_selected_all: bool,
+    /// By the hash of a photo, who has removed it.
+    removers: BTreeMap<String, String>,
+
     pub(crate) actions: ActionQueue,
     /// Keys that wait until it is known which photo they mean.
     waiting_input: VecDeque<Input>,
@@ -100,6 +115,11 @@ pub struct Browser {
     /// The oldest first.
     pub(crate) news: VecDeque<String>,
     pub(crate) news_seconds_left: u32,
+
+    /// Why the pictures are coarse, while the screen says what helps: until the next key.
+    pub(crate) shown_coarseness: Option<Coarseness>,
+    /// The same until the first single picture is opened, below which it is said once more.
+    coarseness_to_repeat: Option<Coarseness>,
 }
 
 impl Browser {
@@ -112,11 +132,15 @@ impl Browser {
             view: View::Grid,
             mode: Mode::Photos,
             zoom: 0,
+            close_up: CloseUp::default(),
             list: List::new(Scope::All),
             former_lists: Vec::new(),
             page_serial: 0,
             awaits_page: false,
             selection: BTreeSet::new(),
+            pending_selection: None,
+            has_selected_all: false,
+            removers: BTreeMap::new(),
             actions: ActionQueue::default(),
             waiting_input: VecDeque::new(),
             control: None,
@@ -127,6 +151,8 @@ impl Browser {
             message: None,
             news: VecDeque::new(),
             news_seconds_left: 0,
+            shown_coarseness: None,
+            coarseness_to_repeat: None,
         }
     }
 
@@ -151,6 +177,13 @@ impl Browser {
         self.scroll_to_cursor();
     }
 
+    /// Has the screen say how to see the photos sharp.
+    #[doc(hidden)]
+    pub fn explain_coarseness(&mut self, coarseness: Coarseness) {
+        self.shown_coarseness = Some(coarseness);
+        self.coarseness_to_repeat = Some(coarseness);
+    }
+
     /// What the caller has to do with the terminal now.
     pub fn take_control(&mut self) -> Option<Control> {
         let has_finished = self.is_leaving && self.actions.is_empty();
@@ -161,13 +194,17 @@ impl Browser {
     pub fn take_page_request(&mut self) -> Option<PageRequest> {
         let grid = self.grid();
         let margin = grid.tile_count() + grid.columns;
-        if self.awaits_page || self.actions.is_list_ahead() || !self.list.needs_page(margin) {
+        let needs_page = self.pending_selection.is_some() || self.list.needs_page(margin);
+        if self.awaits_page || self.actions.is_list_ahead() || !needs_page {
             return None;
         }
 
         self.page_serial += 1;
         self.awaits_page = true;
-        Some(self.list.request(self.page_serial, 2 * margin))
+        Some(match &self.pending_selection {
+            Some(pending) => pending.request(self.page_serial, self.list.scope.clone()),
+            None => self.list.request(self.page_serial, 2 * margin),
+        })
     }
 
     /// Takes the answer to the request with this serial number.
@@ -177,7 +214,12 @@ impl Browser {
         }
         self.awaits_page = false;
         self.album.clone_from(&page.album);
-        self.list.take_page(page);
+
+        if let Some(pending) = self.pending_selection.take() {
+            self.select_page(pending, &page);
+        } else if self.list.take_page(page) {
+            self.forget_past_removals();
+        }
         self.run_waiting_input();
     }
 
@@ -186,6 +228,7 @@ impl Browser {
         if !self.is_awaited(serial) {
             return true;
         }
+        self.pending_selection = None;
         let can_go_on = self.return_to_former_list();
         // These keys were meant for the list that has failed.
         self.waiting_input.clear();
@@ -250,6 +293,7 @@ impl Browser {
     pub fn album_changed(&mut self) {
         self.list.mark_stale();
         self.details_asked_for = None;
+        self.close_up.forget_failure();
     }
 
     /// Shows a line of chat, or of what another member has done.

@@ -5,6 +5,7 @@ use graphics::input::{Input, Parser};
 use graphics::{Method, Pixels};
 
 use super::*;
+use crate::close_up::CloseUpPicture;
 use crate::photo::Photo;
 use crate::pictures::Pictures;
 use crate::screen::{Frame, Screen};
@@ -88,6 +89,31 @@ impl Sitting {
         Page { album: "trip".into(), total: all.len(), offset, photos: photos.collect() }
     }
 
+    fn bob_removes(&mut self, number: usize) {
+        let hash = photo(number).hash;
+        self.album.retain(|photo| photo.hash != hash);
+        self.browser.photo_removed(&hash, "bob");
+        self.browser.album_changed();
+        self.answer();
+    }
+
+    fn shows(&self, text: &str) -> bool {
+        self.browser.frame(&Pictures::default()).texts.values().any(|line| line.contains(text))
+    }
+
+    /// Makes the wanted close-up of a photo of 201 × 100 pixels. Returns the column and the row at which it begins.
+    fn close_up_corner(&mut self) -> Option<[u8; 2]> {
+        let request = self.browser.take_close_up_request()?;
+        let samples = (0..100).flat_map(|y| (0..201).flat_map(move |x| [x, y, 0])).collect();
+        let raster = Raster::new(201, 100, Channels::Rgb, Samples::U8(samples)).unwrap();
+        let part = request.cut_out(&Pixels::from_raster(raster).unwrap());
+
+        let sprite = request.display.encode(&part).unwrap().into();
+        self.browser.close_up_arrived(request, Ok(CloseUpPicture { sprite, photo_size: [201, 100] }));
+        let Samples::U8(samples) = &part.raster().samples else { unreachable!() };
+        Some([samples[0], samples[1]])
+    }
+
     fn current(&self) -> &str {
         &self.browser.list.current().unwrap().name
     }
@@ -154,6 +180,7 @@ fn the_cursor_stays_on_its_photo_while_others_change_the_album() {
     assert_eq!((sitting.current(), sitting.browser.list.cursor), ("4.jpg", 1004));
 
     sitting.album.clear();
+    sitting.browser.photo_removed("h4", "bob");
     sitting.browser.album_changed();
     sitting.types("");
     sitting.types("5x rfvo\rjG");
@@ -220,7 +247,7 @@ fn in_any_window_nothing_overlaps_or_leaves_it_and_foreign_text_stays_text() {
 
     let sizes = [(1, 1), (5, 30), (23, 7), (24, 8), (25, 9), (41, 13), (80, 24), (300, 9), (30, 70)];
     for (columns, rows) in sizes {
-        for keys in ["", " j", "i", "\ri", "f", "?", "cabc", "/x\r", "---", "+G"] {
+        for keys in ["", " j", "i", "\ri", "f", "?", "cabc", "/x\r", "---", "+G", "z", "zi", "ax"] {
             let mut sitting = Sitting::with(40);
             for photo in &mut sitting.album {
                 photo.name = HOSTILE.repeat(9);
@@ -255,5 +282,139 @@ fn in_any_window_nothing_overlaps_or_leaves_it_and_foreign_text_stays_text() {
                 assert!(!without_styles.contains(terminal::clean::is_control_or_invisible), "{text:?}");
             }
         }
+    }
+}
+
+#[test]
+fn the_chat_stays_open_until_escape() {
+    let mut sitting = Sitting::with(9);
+    sitting.types("chi bob\r\rnext 3 are great\r\x1b");
+    sitting.types("4");
+
+    let said = |text: &str| Action::Say(text.into());
+    assert_eq!(sitting.actions, [said("hi bob"), said("next 3 are great"), Action::Rate(targets(&[0]), 4)]);
+}
+
+#[test]
+fn a_photo_that_another_member_removes_stays_until_the_cursor_moves() {
+    for (view, key, next) in
+        [("", "l", "5.jpg"), ("", "j", "7.jpg"), ("\r", "h", "3.jpg"), ("", "G", "99.jpg")]
+    {
+        let mut sitting = Sitting::with(100);
+        sitting.types(&format!("jl{view}"));
+        sitting.bob_removes(4);
+        sitting.bob_removes(0);
+        assert!(sitting.shows("removed by bob"));
+
+        sitting.types("x3rx");
+        assert_eq!(sitting.actions, []);
+        assert!(sitting.shows("bob has already removed 4.jpg"));
+
+        sitting.types(key);
+        assert_eq!((sitting.current(), sitting.browser.list.total()), (next, 98));
+        assert!(!sitting.shows("removed by bob"));
+    }
+}
+
+#[test]
+fn a_removed_photo_that_comes_back_takes_keys_again() {
+    let mut sitting = Sitting::with(1);
+    sitting.bob_removes(0);
+    sitting.album.push(photo(0));
+    sitting.browser.album_changed();
+    sitting.answer();
+
+    sitting.types("2");
+    assert_eq!(sitting.actions, [Action::Rate(targets(&[0]), 2)]);
+    assert_eq!(sitting.browser.list.total(), 1);
+}
+
+#[test]
+fn a_photo_that_stops_matching_while_the_cursor_comes_still_gets_its_key() {
+    let mut sitting = Sitting::with(9);
+    sitting.album.remove(1);
+    sitting.browser.album_changed();
+    let request = sitting.browser.take_page_request().unwrap();
+    sitting.types_without_answer("l");
+    sitting.browser.page_arrived(request.serial, sitting.page(&request));
+    sitting.answer();
+    assert!(sitting.shows("no longer in this list"));
+
+    sitting.types("34");
+    assert_eq!(sitting.actions, [Action::Rate(targets(&[1]), 3), Action::Rate(targets(&[2]), 4)]);
+}
+
+#[test]
+fn removed_photos_of_a_selection_are_passed_over() {
+    let mut sitting = Sitting::with(9);
+    sitting.types(" ");
+    sitting.bob_removes(0);
+    sitting.types("x");
+    assert_eq!(sitting.actions, []);
+
+    sitting.types(" x");
+    assert_eq!(sitting.actions, [Action::Remove(targets(&[1]))]);
+    assert!(sitting.browser.selection.is_empty());
+}
+
+#[test]
+fn select_all_reaches_the_whole_list_up_to_its_limit() {
+    let mut sitting = Sitting::with(select_all::SELECTED_MAX);
+    sitting.types("a3");
+    assert_eq!(sitting.actions[0].targets().len(), select_all::SELECTED_MAX);
+
+    let mut sitting = Sitting::with(select_all::SELECTED_MAX + 1);
+    sitting.types("a3");
+    assert_eq!(sitting.actions, []);
+    assert!(sitting.shows("at most 10,000 photos"));
+}
+
+#[test]
+fn removing_all_hits_asks_first_and_spares_later_ones() {
+    let mut sitting = Sitting::with(30);
+    sitting.types("/7\ra x");
+    assert!(sitting.shows("Remove 2 photos for all members?"));
+    sitting.types("x");
+    assert_eq!(sitting.actions, []);
+
+    sitting.album.push(photo(37));
+    sitting.browser.album_changed();
+    sitting.answer();
+    sitting.types("xy");
+    assert_eq!(sitting.actions, [Action::Remove(targets(&[17, 27]))]);
+}
+
+#[test]
+fn a_close_up_stops_at_the_edges_and_keeps_its_spot_on_the_next_photo() {
+    // The window has room for 80 × 42 pixels.
+    let mut sitting = Sitting::with(3);
+    let steps = [
+        ("z", Some([60, 29])),
+        ("lk", Some([100, 8])),
+        ("llllkkkk", Some([121, 0])),
+        ("l", None),
+        ("h", Some([81, 0])),
+        ("n", Some([81, 0])),
+        ("q", None),
+        ("z", Some([60, 29])),
+    ];
+    for (keys, corner) in steps {
+        sitting.types(keys);
+        assert_eq!(sitting.close_up_corner(), corner, "{keys}");
+    }
+    assert_eq!(sitting.current(), "1.jpg");
+    assert!(sitting.shows("100 % ←↓↑→"));
+
+    sitting.types("n");
+    assert!(sitting.frame(&mut Pictures::default()).sprites.is_empty(), "no other photo stands in");
+}
+
+#[test]
+fn coarse_pictures_are_explained_at_the_start_and_below_the_first_one() {
+    let mut sitting = Sitting::with(3);
+    sitting.browser.explain_coarseness(Coarseness::Tmux);
+    for (keys, is_shown) in [("", true), ("l", false), ("\r", true), ("\r\r", false)] {
+        sitting.types(keys);
+        assert_eq!(sitting.shows("allow-passthrough on` in tmux"), is_shown, "{keys:?}");
     }
 }

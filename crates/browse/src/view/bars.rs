@@ -1,5 +1,6 @@
 //! The heading, and the two rows below the photos: one for news or the present photo, one for keys or the answer to the last.
 
+use graphics::Coarseness;
 use terminal::human;
 
 use crate::actions::Action;
@@ -8,7 +9,7 @@ use crate::filter_choices::filter_choices;
 use crate::list::Scope;
 use crate::photo::{Kind, Photo, Stars};
 use crate::screen::Frame;
-use crate::text::{Line, Style, width_of};
+use crate::text::{Line, Style, shorten_name, width_of};
 
 const SEPARATOR: &str = " · ";
 
@@ -18,16 +19,24 @@ type Hint = (&'static str, &'static str);
 pub(super) fn draw(browser: &Browser, frame: &mut Frame) {
     // A column stays free at each side, as beside the tiles.
     let width = browser.window.columns - 2;
-    frame.put_text(1, 0, width, heading(browser).beside(position(browser), width));
+    let position = position(browser);
+    let heading = heading(browser, width.saturating_sub(position.width()));
+    frame.put_text(1, 0, width, heading.beside(position, width));
     frame.put_text(1, browser.window.rows - 2, width, about_line(browser));
     frame.put_text(1, browser.window.rows - 1, width, key_line(browser, width));
 }
 
-fn heading(browser: &Browser) -> Line {
+fn heading(browser: &Browser, width: usize) -> Line {
     if let Some(photo) = browser.list.current().filter(|_| browser.shows_one_picture()) {
         let is_selected = browser.selection.contains(&photo.target());
         let mark = if is_selected { "✓ " } else { "" };
-        return Line::of(Style::Selected, mark).with(Style::Bold, &photo.name);
+        let mut line = Line::of(Style::Selected, mark);
+        if let Some(text) = browser.departure_text() {
+            line.push(Style::Error, &format!("{text}: "));
+        }
+
+        let name = shorten_name(&photo.name, width.saturating_sub(line.width()));
+        return line.with(Style::Bold, &name);
     }
 
     let line = Line::of(Style::Accent, &browser.album);
@@ -44,6 +53,9 @@ fn position(browser: &Browser) -> Line {
     let mut line = Line::default();
     if let Some(photo) = list.current().filter(|_| browser.shows_one_picture()) {
         line = stars_line(photo.stars);
+    }
+    if let Some(sides) = browser.wanted_close_up().and_then(|wanted| browser.close_up.open_sides(&wanted)) {
+        line.push(Style::Accent, &format!("  100 % {sides}"));
     }
     if !browser.selection.is_empty() {
         line.push(Style::Selected, &format!("  {} selected", browser.selection.len()));
@@ -68,7 +80,22 @@ fn stars_line(stars: Stars) -> Line {
     line
 }
 
+/// How to see the photos sharp. It fits into 80 columns.
+fn coarseness_advice(coarseness: Coarseness) -> &'static str {
+    match coarseness {
+        Coarseness::Tmux => "For sharp photos: o, /gallery, or `set -g allow-passthrough on` in tmux",
+        _ => "Photos are coarse in this terminal; o or /gallery shows them sharp",
+    }
+}
+
 fn about_line(browser: &Browser) -> Line {
+    if let Some(coarseness) = browser.shown_coarseness
+        && browser.news_seconds_left == 0
+        && browser.list.total() > 0
+    {
+        return Line::of(Style::News, coarseness_advice(coarseness));
+    }
+
     match (&browser.mode, browser.news.back()) {
         (Mode::Filters(position), _) => {
             let choice = &filter_choices()[*position];
@@ -115,13 +142,21 @@ fn key_line(browser: &Browser, width: usize) -> Line {
     if browser.is_leaving {
         return Line::of(Style::Plain, "Finishing your last changes… Ctrl-C does not wait");
     }
+    if browser.mode == Mode::ConfirmRemoval {
+        let photos = human::count(browser.selection.len() as u64, "photo", "photos");
+        let question = Line::of(Style::Error, &format!("Remove {photos} for all members?  "));
+        return question.with(Style::Accent, "y").with(Style::Dim, " removes, any other key does not");
+    }
+    if browser.pending_selection.is_some() {
+        return Line::of(Style::Plain, "Selecting all…");
+    }
     if let Some(message) = &browser.message {
         return Line::of(if message.is_error { Style::Error } else { Style::Plain }, &message.text);
     }
 
     match (&browser.mode, browser.actions.running()) {
         (Mode::Search(words), _) => typed_line("Search: ", words, "words, a place, a date or a name", width),
-        (Mode::Chat(text), _) => typed_line("Say to all: ", text, "Enter sends it, Esc does not", width),
+        (Mode::Chat(text), _) => typed_line("Say to all: ", text, "Enter sends, Esc closes the chat", width),
         (Mode::Help, _) => Line::of(Style::Dim, "Any key goes back"),
         (Mode::Filters(_), _) => {
             hint_line(&[("↑↓", "try")], &[("Enter", "keep as a version"), ("Esc", "back")], width)
@@ -130,7 +165,7 @@ fn key_line(browser: &Browser, width: usize) -> Line {
             Line::of(Style::Plain, &format!("Making the version with {recipe}…"))
         }
         (_, Some(Action::Open(target))) => Line::of(Style::Plain, &format!("Opening {}…", target.name)),
-        (Mode::Photos, _) => photo_hints(browser, width),
+        (Mode::Photos | Mode::ConfirmRemoval, _) => photo_hints(browser, width),
     }
 }
 
@@ -143,14 +178,18 @@ fn photo_hints(browser: &Browser, width: usize) -> Line {
             ("0-5", "rate all"),
             ("x", "remove all"),
             ("Esc", "select none"),
+            ("a", "select all"),
             ("r", "turn all"),
         ]
+    } else if browser.shows_close_up() {
+        &[("←↓↑→", "look around"), ("n p", "next, previous"), ("0-5", "rate"), ("x", "remove"), ("u", "undo")]
     } else if browser.shows_one_picture() {
         &[
             ("←→", "move"),
             ("0-5", "rate"),
             ("x", "remove"),
             ("u", "undo"),
+            ("z", "100 %"),
             ("f", "filter"),
             ("i", "details"),
             ("r", "turn"),
@@ -163,6 +202,7 @@ fn photo_hints(browser: &Browser, width: usize) -> Line {
             ("u", "undo"),
             ("/", "search"),
             ("Space", "select"),
+            ("a", "all"),
             ("f", "filter"),
             ("i", "details"),
             ("c", "chat"),

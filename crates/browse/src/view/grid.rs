@@ -8,7 +8,7 @@ use crate::layout::{Area, Grid};
 use crate::photo::{Kind, Photo};
 use crate::pictures::Pictures;
 use crate::screen::Frame;
-use crate::text::{Line, Style, width_of};
+use crate::text::{Line, Style, shorten_name, width_of};
 
 /// From this width of a tile on, stars are drawn one by one.
 const WIDE_TILE_COLUMNS: usize = 20;
@@ -36,8 +36,7 @@ pub(super) fn draw(browser: &Browser, pictures: &Pictures, frame: &mut Frame) {
         }
         want(frame, photo, wish);
 
-        let is_selected = browser.selection.contains(&photo.target());
-        draw_border(frame, area, photo, position == list.cursor, is_selected);
+        draw_border(browser, frame, area, photo, position == list.cursor);
     }
 
     // Once the screen is complete, the rows that scrolling would show next are made ready.
@@ -81,7 +80,8 @@ fn draw_days(browser: &Browser, grid: &Grid, first: usize, row_start: usize, fra
 }
 
 /// The name and the stars below a picture, and bars at its sides if it is under the cursor or selected.
-fn draw_border(frame: &mut Frame, area: Area, photo: &Photo, is_cursor: bool, is_selected: bool) {
+fn draw_border(browser: &Browser, frame: &mut Frame, area: Area, photo: &Photo, is_cursor: bool) {
+    let is_selected = browser.selection.contains(&photo.target());
     let width = area.cells.columns;
     let name_row = area.row + area.cells.rows;
 
@@ -92,11 +92,19 @@ fn draw_border(frame: &mut Frame, area: Area, photo: &Photo, is_cursor: bool, is
     if photo.kind == Kind::Film {
         name.push(Style::Plain, "► ");
     }
-    name.push(if is_selected { Style::Selected } else { Style::Dim }, &photo.name);
+    let marks = marks(photo, width);
+    let name_columns = width.saturating_sub(name.width() + marks.width());
+    name.push(
+        if is_selected { Style::Selected } else { Style::Dim },
+        &shorten_name(&photo.name, name_columns),
+    );
 
-    let mut line = name.beside(marks(photo, width), width);
+    let mut line = name.beside(marks, width);
     if is_cursor {
-        line = line.all_in(Style::Cursor);
+        line = match browser.departure_text() {
+            Some(text) => Line::of(Style::Error, &text),
+            None => line.all_in(Style::Cursor),
+        };
     }
     frame.put_text(area.column, name_row, width, line);
 

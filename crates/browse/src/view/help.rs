@@ -7,13 +7,15 @@ use crate::screen::Frame;
 use crate::text::{Line, Style};
 
 /// Each key, what it does, and the command that it runs. The most needed come first, as a low window cuts the list.
-const KEYS: [(&str, &str, &str); 17] = [
+const KEYS: [(&str, &str, &str); 20] = [
     ("←↓↑→ hjkl", "move", ""),
     ("Enter", "one picture, and back to the grid", "/show"),
     ("0 to 5", "rate, and go to the next", "/rateImage"),
     ("x", "remove, to the trash", "/removeImage"),
     ("u", "undo", "/undo"),
     ("Space", "select, to rate or remove several", ""),
+    ("a", "select all", ""),
+    ("z", "zoom to 100 %; arrows move around", ""),
     ("/", "search by words, place or date", "/search"),
     ("f", "try filters; Enter keeps one", "/filter"),
     ("i", "details and versions", "/info"),
@@ -21,8 +23,9 @@ const KEYS: [(&str, &str, &str); 17] = [
     ("v", "look at the versions", ""),
     ("r  R", "turn right, or left", "/turn"),
     ("o", "open in the system's viewer", "/open"),
-    ("c", "chat", "/say"),
+    ("c", "chat, until Esc", "/say"),
     ("PgUp PgDn", "a screen up or down", ""),
+    ("n  p", "at 100 %: next or previous photo", ""),
     ("g  G", "to the first, or the last", ""),
     ("+  -", "larger or smaller tiles", ""),
 ];

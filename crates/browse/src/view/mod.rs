@@ -48,7 +48,7 @@ impl Browser {
     }
 
     fn shows_one_picture(&self) -> bool {
-        self.view == View::Single || self.tries_filters()
+        self.view != View::Grid || self.tries_filters()
     }
 
     fn remark_without_photos(&self) -> &'static str {

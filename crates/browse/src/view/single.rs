@@ -1,4 +1,4 @@
-//! One picture, as large as the window allows.
+//! One picture, as large as the window allows, or a close-up of it.
 
 use graphics::Fit;
 
@@ -12,6 +12,15 @@ use crate::screen::Frame;
 pub(super) fn draw(browser: &Browser, pictures: &Pictures, area: Area, frame: &mut Frame) {
     let list = &browser.list;
     let Some(photo) = list.current() else { return put_remark(frame, area, "·") };
+    if let Some(wanted) = browser.wanted_close_up() {
+        return match browser.close_up.picture(&wanted) {
+            Some(Ok(picture)) => frame.put_sprite(area, &picture.sprite),
+            Some(Err(why)) => put_remark(frame, area, why),
+            None if photo.is_here => put_remark(frame, area, "·"),
+            None => put_remark(frame, area, "Fetching the original…"),
+        };
+    }
+
     let wish = browser.wish(photo, area.cells, Fit::Whole);
     let preview = PictureWish { source: Source::Preview, ..wish.clone() };
 

@@ -19,8 +19,8 @@ const REACH_MAX: usize = 500;
 /// Look through the photos; single keys rate, remove or filter
 ///
 /// Fills the terminal with a grid by day, the newest first. Arrows or hjkl move, Enter shows one picture, 0 to 5 rate it
-/// and go on, x removes, u undoes, Space selects several, / searches, f tries filters, i shows details, ? lists all keys,
-/// and q goes back. What other members add, rate and say appears at once.
+/// and go on, x removes, u undoes, Space selects several and a all, z zooms to 100 %, / searches, f tries filters, i shows
+/// details, ? lists all keys, and q goes back. What other members add, rate and say appears at once.
 ///
 /// Without names, patterns or flags it shows the whole album.
 #[derive(Debug, Default, Args)]

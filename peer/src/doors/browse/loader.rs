@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use browse::{NoPicture, PictureWish, Pictures, Source};
-use commands::api::{Code, Failure, PictureOf, Result, ShownImage};
+use browse::{CloseUpPicture, CloseUpRequest, NoPicture, PictureWish, Pictures, Source};
+use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage};
 use commands::host::run_blocking;
-use commands::ui::picture::{decode_in_series, turned_pixels};
+use commands::ui::picture::{decode_with_metadata, turned_pixels};
 use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Series};
 use filters::{Raster, Recipe};
@@ -39,7 +39,24 @@ struct Tools {
     /// A thread cannot be stopped with its task. These permits keep threads from piling up while a key is held down.
     threads: Arc<Semaphore>,
     /// The hash and the pixels of the picture on which filters are tried.
-    filter_source: Mutex<Option<(String, Arc<Raster>)>>,
+    filter_source: Mutex<Option<(String, Arc<DecodedFile>)>>,
+    close_up_source: Mutex<Option<Arc<CloseUpSource>>>,
+}
+
+#[derive(Clone)]
+struct DecodedFile {
+    raster: Raster,
+    /// Its colour profile. It is applied last, to the few pixels that are shown.
+    icc: Option<Vec<u8>>,
+}
+
+/// The original in which the person looks around.
+struct CloseUpSource {
+    hash: String,
+    turn: u16,
+    /// They are turned already.
+    pixels: Pixels,
+    icc: Option<Vec<u8>>,
 }
 
 impl Loader {
@@ -47,7 +64,14 @@ impl Loader {
         let decoder = Decoder::own();
         let series = decoder.series();
         let threads = Arc::new(Semaphore::new(PREVIEWS_AT_ONCE));
-        let tools = Arc::new(Tools { album, decoder, series, threads, filter_source: Mutex::default() });
+        let tools = Arc::new(Tools {
+            album,
+            decoder,
+            series,
+            threads,
+            filter_source: Mutex::default(),
+            close_up_source: Mutex::default(),
+        });
         Loader { tools, tasks: JoinSet::new(), running: HashMap::new() }
     }
 
@@ -87,6 +111,17 @@ impl Loader {
         self.running.insert(key, task);
     }
 
+    /// The work that makes a close-up. Its original stays in memory for the next one.
+    pub fn close_up(&self, request: CloseUpRequest) -> impl Future<Output = Result<CloseUpPicture>> + use<> {
+        let tools = self.tools.clone();
+        async move { tools.make_close_up(request).await }
+    }
+
+    /// Frees the original of the last close-up.
+    pub fn end_close_up(&self) {
+        *self.tools.close_up_source() = None;
+    }
+
     pub fn is_idle(&self) -> bool {
         self.running.is_empty()
     }
@@ -114,57 +149,119 @@ impl Loader {
 }
 
 impl Tools {
-    fn filter_source(&self) -> MutexGuard<'_, Option<(String, Arc<Raster>)>> {
+    fn filter_source(&self) -> MutexGuard<'_, Option<(String, Arc<DecodedFile>)>> {
         self.filter_source.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn make(&self, wish: &PictureWish, display: Display) -> Result<Sprite> {
-        let raster = self.raster(wish).await?;
+    fn close_up_source(&self) -> MutexGuard<'_, Option<Arc<CloseUpSource>>> {
+        self.close_up_source.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 
+    async fn on_thread<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         let permit = self.threads.clone().acquire_owned().await;
+        let work_with_permit = move || {
+            let _permit = permit;
+            work()
+        };
+        run_blocking(work_with_permit).await?
+    }
+
+    async fn make(&self, wish: &PictureWish, display: Display) -> Result<Sprite> {
+        let file = self.decoded_file(wish).await?;
+
         let stop = CancellationToken::new();
         let _stop_with_task = stop.clone().drop_guard();
         let wish = wish.clone();
         let encode = move || {
-            let _permit = permit;
+            let icc = file.icc.clone();
             let raster = match &wish.recipe {
-                Some(recipe) => filtered(&raster, recipe, &stop)?,
-                None => Arc::unwrap_or_clone(raster),
+                Some(recipe) => filtered(&file.raster, recipe, &stop)?,
+                None => Arc::unwrap_or_clone(file).raster,
             };
-            let pixels: Pixels = turned_pixels(raster, wish.turn)?
-                .ok_or_else(|| Failure::new(Code::Damaged, "it has no pixels", ""))?;
-            display.sprite(&pixels, wish.frame, wish.fit).map_err(|error| error.failure())
+            let scaled = display.scale(&turned(raster, wish.turn)?, wish.frame, wish.fit);
+            display.encode(&scaled.into_srgb(icc.as_deref())).map_err(|error| error.failure())
         };
-        run_blocking(encode).await?
+        self.on_thread(encode).await
     }
 
-    async fn raster(&self, wish: &PictureWish) -> Result<Arc<Raster>> {
+    async fn make_close_up(&self, request: CloseUpRequest) -> Result<CloseUpPicture> {
+        let kept = self.close_up_source().take();
+        let source = match kept.filter(|kept| kept.hash == request.hash && kept.turn == request.turn) {
+            Some(source) => source,
+            None => Arc::new(self.read_original(&request.hash, request.turn).await?),
+        };
+        *self.close_up_source() = Some(source.clone());
+
+        let encode = move || {
+            let part = request.cut_out(&source.pixels).into_srgb(source.icc.as_deref());
+            let sprite = request.display.encode(&part).map_err(|error| error.failure())?;
+
+            let whole = source.pixels.raster();
+            Ok(CloseUpPicture {
+                sprite: Arc::new(sprite),
+                photo_size: [whole.width as usize, whole.height as usize],
+            })
+        };
+        self.on_thread(encode).await
+    }
+
+    /// A preview never stands in here: a sharp photo would look blurred, and be removed for it.
+    async fn read_original(&self, hash: &str, turn: u16) -> Result<CloseUpSource> {
+        let file = self.locate(hash, true).await?;
+        if file.preview {
+            let why = "the original is not on this computer yet, and a preview does not show how sharp it is";
+            return Err(Failure::new(Code::NotFound, why, ""));
+        }
+
+        let DecodedFile { raster, icc } = self.decode_file(&file).await?;
+        let pixels = self.on_thread(move || turned(raster, turn)).await?;
+        Ok(CloseUpSource { hash: hash.to_owned(), turn, pixels, icc })
+    }
+
+    async fn decoded_file(&self, wish: &PictureWish) -> Result<Arc<DecodedFile>> {
         let kept = self.filter_source().clone().filter(|(hash, _)| *hash == wish.hash);
-        if let Some((_, raster)) = kept.filter(|_| wish.recipe.is_some()) {
-            return Ok(raster);
+        if let Some((_, file)) = kept.filter(|_| wish.recipe.is_some()) {
+            return Ok(file);
         }
 
         let whole = wish.source != Source::Preview;
-        let raster = match self.decode(&wish.hash, whole).await {
+        let file = match self.decode(&wish.hash, whole).await {
             // A RAW file, for example, still has its preview.
             Err(failure) if whole && wish.recipe.is_none() && is_undecodable(&failure) => {
                 self.decode(&wish.hash, false).await?
             }
-            raster => raster?,
+            file => file?,
         };
 
-        let raster = Arc::new(raster);
+        let file = Arc::new(file);
         if wish.recipe.is_some() {
-            *self.filter_source() = Some((wish.hash.clone(), raster.clone()));
+            *self.filter_source() = Some((wish.hash.clone(), file.clone()));
         }
-        Ok(raster)
+        Ok(file)
     }
 
-    async fn decode(&self, hash: &str, whole: bool) -> Result<Raster> {
+    async fn decode(&self, hash: &str, whole: bool) -> Result<DecodedFile> {
+        let file = self.locate(hash, whole).await?;
+        self.decode_file(&file).await
+    }
+
+    async fn locate(&self, hash: &str, whole: bool) -> Result<PictureFile> {
         let request = PictureOf { album: self.album.label(), hash: hash.to_owned(), whole, recipe: None };
         let shown: ShownImage = self.album.control.get(request).await?;
-        decode_in_series(&shown.image, &self.decoder, &self.series).await
+        Ok(shown.image)
     }
+
+    async fn decode_file(&self, file: &PictureFile) -> Result<DecodedFile> {
+        let decoded = decode_with_metadata(file, &self.decoder, &self.series).await?;
+        Ok(DecodedFile { raster: decoded.raster, icc: decoded.metadata.icc })
+    }
+}
+
+fn turned(raster: Raster, degrees: u16) -> Result<Pixels> {
+    turned_pixels(raster, degrees)?.ok_or_else(|| Failure::new(Code::Damaged, "it has no pixels", ""))
 }
 
 fn filtered(raster: &Raster, recipe: &str, stop: &CancellationToken) -> Result<Raster> {

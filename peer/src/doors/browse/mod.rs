@@ -18,7 +18,8 @@ mod requests;
 use std::time::{Duration, Instant};
 
 use browse::{
-    Action, Browser, Control as TerminalControl, Detail, Outcome, Page, PictureWish, Pictures, Screen,
+    Action, Browser, CloseUpPicture, CloseUpRequest, Control as TerminalControl, Detail, Outcome, Page,
+    PictureWish, Pictures, Screen,
 };
 use commands::api::{Code, ContactSheet, Failure, News, Notice, Result, SheetPage};
 use commands::control::{Control, NewsStream};
@@ -57,6 +58,7 @@ enum Event {
     Page(u64, Result<Page>),
     /// With the hash of their photo.
     Details(String, Vec<Detail>),
+    CloseUp(CloseUpRequest, Result<CloseUpPicture>),
     ActionEnded(Outcome),
     News(Vec<Notice>),
     NodeEnded,
@@ -100,6 +102,7 @@ pub async fn run(
         page_task: None,
         details_task: None,
         action_task: None,
+        close_up_task: None,
     };
 
     while session.run_on_terminal().await? == TerminalControl::Suspend {
@@ -169,6 +172,7 @@ struct Session {
     page_task: Option<AbortOnDropHandle<()>>,
     details_task: Option<AbortOnDropHandle<()>>,
     action_task: Option<AbortOnDropHandle<()>>,
+    close_up_task: Option<AbortOnDropHandle<()>>,
 }
 
 impl Session {
@@ -180,6 +184,9 @@ impl Session {
         seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
         let mut terminal = self.open_terminal()?;
+        if let Some(coarseness) = self.display.coarseness() {
+            self.browser.explain_coarseness(coarseness);
+        }
         graphics::take_typed_input().into_iter().for_each(|input| self.browser.input(input));
 
         let mut last_frame_time = Instant::now();
@@ -214,7 +221,10 @@ impl Session {
                     Some(input) => self.browser.input(input),
                     None => return Ok(TerminalControl::Quit),
                 },
-                Some(event) = self.events.recv() => self.take_event(event)?,
+                Some(event) = self.events.recv() => {
+                    has_freed_memory |= matches!(event, Event::CloseUp(..));
+                    self.take_event(event)?;
+                }
                 (wish, picture) = self.loader.next() => {
                     self.pictures.insert(wish, picture);
                     self.loader.work_on(&self.wanted, &self.pictures, self.display);
@@ -312,6 +322,14 @@ impl Session {
                 async move { Event::Details(target.hash.clone(), album.read_details(&target).await) };
             self.details_task = Some(self.spawn(read_details));
         }
+
+        if let Some(request) = self.browser.take_close_up_request() {
+            let picture = self.loader.close_up(request.clone());
+            self.close_up_task = Some(self.spawn(async move { Event::CloseUp(request, picture.await) }));
+        } else if !self.browser.shows_close_up() {
+            self.close_up_task = None;
+            self.loader.end_close_up();
+        }
     }
 
     fn spawn(&self, work: impl Future<Output = Event> + Send + 'static) -> AbortOnDropHandle<()> {
@@ -330,6 +348,9 @@ impl Session {
                 }
             }
             Event::Details(hash, details) => self.browser.details_arrived(hash, details),
+            Event::CloseUp(request, picture) => {
+                self.browser.close_up_arrived(request, picture.map_err(|failure| failure.message));
+            }
             Event::ActionEnded(outcome) => self.browser.action_ended(outcome),
             Event::News(notices) => self.take_news(notices),
             Event::NodeEnded => {
@@ -348,6 +369,14 @@ impl Session {
         });
         if notices.iter().any(|notice| !matches!(notice.news, News::Chat { .. })) {
             self.browser.album_changed();
+        }
+
+        for notice in &notices {
+            match &notice.news {
+                News::ImageRemoved { hash, by, .. } => self.browser.photo_removed(hash, by),
+                News::ImageAdded { hash, .. } => self.browser.photo_added(hash),
+                _ => {}
+            }
         }
 
         // That a file has arrived is told by its picture.

@@ -124,7 +124,7 @@ impl BrowsedAlbum {
         let request = |names| self.action_request(action, names);
         let reply = match self.ask_about(action.targets(), &request).await {
             Ok(reply) => reply,
-            Err(failure) => return failed(&failure),
+            Err(failure) => return failed(&name_missing_photo(failure, action)),
         };
 
         let page = render_reply(&reply, Paint::Plain, None);
@@ -219,6 +219,19 @@ pub fn failure_text(failure: &Failure) -> String {
     match failure.hint.as_str() {
         "" => failure.message.clone(),
         hint => format!("{}; {hint}", failure.message),
+    }
+}
+
+/// A key may be quicker than the news of a removal. The node then misses a hash, which the person has never seen.
+fn name_missing_photo(failure: Failure, action: &Action) -> Failure {
+    let missing = action.targets().iter().find(|target| failure.message.contains(&target.hash));
+    match missing {
+        Some(target) if failure.code == Code::NotFound => Failure::new(
+            Code::NotFound,
+            format!("{} is no longer in the album", target.name),
+            "nothing was changed",
+        ),
+        _ => failure,
     }
 }
 

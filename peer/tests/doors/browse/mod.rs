@@ -84,6 +84,7 @@ fn a_photo_is_found_filtered_and_looked_at_from_the_prompt() {
     let mut alice = Person::sit(&world, "alice");
     alice.line("");
     types_and_sees(&mut alice, "/show\r", "1 of 3");
+    sees(&mut alice, "o or /gallery shows them sharp");
     types_and_sees(&mut alice, "/nowhere\r", "Nothing found");
     types_and_sees(&mut alice, "/harbour\r", "1 of 1");
 
@@ -119,9 +120,10 @@ fn what_others_do_appears_at_once_and_stays_text() {
     assert!(!String::from_utf8_lossy(&alice.bytes).contains('\u{202e}'));
 
     types_and_sees(&mut alice, "clogin will hunter2secret\r", "was not sent");
-    alice.types("cit is\r");
+    alice.types("it is\r");
     wait_for("alice's line", || bob.ok(&["chat"]).contains("alice: it is").then_some(()));
     assert!(!bob.ok(&["chat"]).contains("hunter2"));
+    types_and_sees(&mut alice, "\x1b", "q quit");
 
     // The name of the first photo is a pattern for both.
     world.image("b.bmp", 2);
@@ -191,4 +193,64 @@ fn undo_leaves_what_was_done_in_another_window() {
     assert_eq!(alice.ends(), 0);
     assert!(world.home("alice").names().contains(&"new.bmp".to_owned()));
     assert_eq!(image(&world, "0.bmp")["rating"]["mine"], Value::Null);
+}
+
+#[test]
+fn two_members_who_remove_one_photo_keep_its_neighbour() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    add_photos(&world, 3);
+    world.home("alice").ok(&["set-role", "bob", "curator"]);
+    world.sync(&["alice", "bob"]);
+
+    let mut alice = browse(&world, "alice", &[]);
+    sees(&mut alice, "1 of 3");
+    world.home("bob").ok(&["remove-image", "0.bmp"]);
+    sees(&mut alice, "removed by bob");
+
+    types_and_sees(&mut alice, "x", "bob has already removed 0.bmp");
+    types_and_sees(&mut alice, "l", "1 of 2");
+    assert_eq!(world.home("alice").names(), ["1.bmp", "2.bmp"]);
+}
+
+#[test]
+fn the_unrated_photos_are_found_and_removed_together() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let home = world.home("alice");
+    add_photos(&world, 4);
+    home.ok(&["rate-image", "0.bmp", "0"]);
+    home.ok(&["filter", "0.bmp", "invert"]);
+
+    for words in ["unrated", "unbewertet", "sin valorar", "non notées", "sem avaliação", "未评分"] {
+        let found = home.ok(&["search", words]);
+        assert!(found.contains("1.bmp") && !found.contains("0.bmp"), "{words}: {found}");
+    }
+
+    let mut alice = browse(&world, "alice", &[]);
+    sees(&mut alice, "1 of 4");
+    types_and_sees(&mut alice, "/unrated\r", "1 of 3");
+    home.ok(&["rate-image", "1.bmp", "5"]);
+    sees(&mut alice, "no longer in this list");
+
+    types_and_sees(&mut alice, "ax", "Remove 2 photos for all members?");
+    types_and_sees(&mut alice, "y", "removed 2 images");
+    assert!(home.names().contains(&"1.bmp".to_owned()));
+    assert_eq!(home.names().len(), 3);
+}
+
+#[test]
+fn a_joined_emoji_in_a_caption_stays_one() {
+    const CAPTION: &str = "our 👩\u{200d}🚀";
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let home = world.home("alice");
+    add_photos(&world, 1);
+    home.ok(&["caption", "0.bmp", CAPTION]);
+
+    assert!(home.ok(&["info", "0.bmp"]).contains(CAPTION));
+    assert!(home.ok(&["get-images"]).contains(CAPTION));
+    let mut alice = browse(&world, "alice", &[]);
+    sees(&mut alice, "by alice");
+    assert!(String::from_utf8_lossy(&alice.bytes).contains(CAPTION));
 }

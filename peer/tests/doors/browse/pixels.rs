@@ -4,6 +4,7 @@ use std::process::Command;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use moxcms::ColorProfile;
 
 use super::sees;
 use crate::readers::{are_installed, output_of};
@@ -30,12 +31,17 @@ fn photo_pixels() -> Vec<u8> {
 }
 
 fn world_with_photo() -> (World, Vec<Up>) {
+    world_with_profile(None)
+}
+
+fn world_with_profile(icc: Option<Vec<u8>>) -> (World, Vec<Up>) {
     let world = World::new();
     let peers = world.trip(&["alice"]);
 
     let samples = filters::Samples::U8(photo_pixels());
     let raster = filters::Raster::new(WIDTH as u32, HEIGHT as u32, filters::Channels::Rgb, samples).unwrap();
-    let file = codec::encode_file(codec::Media::Png, &raster, &codec::Metadata::default()).unwrap();
+    let metadata = codec::Metadata { icc, ..codec::Metadata::default() };
+    let file = codec::encode_file(codec::Media::Png, &raster, &metadata).unwrap();
     std::fs::write(world.path("a.png"), file.bytes).unwrap();
     world.home("alice").ok(&["add-image", "a.png"]);
     (world, peers)
@@ -170,4 +176,109 @@ fn asking_the_terminal_costs_no_key_and_leaves_no_answer() {
     alice.types("one\rtwo\r");
     sees(&mut alice, "read two");
     assert_eq!((alice.screen.question_count, files_in(&alice.screen.strings).len()), (0, 1));
+}
+
+/// The samples that ImageMagick makes of a file with these options. It applies colour profiles by Little CMS.
+fn converted(world: &World, name: &str, options: &[&str]) -> Vec<u8> {
+    std::fs::write(world.path("srgb.icc"), ColorProfile::new_srgb().encode().unwrap()).unwrap();
+    let mut convert = Command::new("convert");
+    output_of(convert.current_dir(world.path(".")).arg(name).args(options).args(["-depth", "8", "rgb:-"]))
+}
+
+fn is_close(one: &[u8], other: &[u8], difference_max: u8) -> bool {
+    one.len() == other.len()
+        && one.iter().zip(other).all(|(one, other)| one.abs_diff(*other) <= difference_max)
+}
+
+/// Waits until the terminal has got a picture in which no sample differs from these by more than 1.
+fn gets_picture(world: &World, person: &mut Person, expected: &[u8]) {
+    let mut checked_count = 0;
+    loop {
+        person.until("the expected picture", |screen| {
+            screen.strings.iter().filter(|string| string.starts_with(b"_Ga=p")).count() > checked_count
+        });
+        std::fs::write(world.path("sent.png"), &files_in(&person.screen.strings)[checked_count]).unwrap();
+        if is_close(&converted(world, "sent.png", &[]), expected, 1) {
+            return;
+        }
+        checked_count += 1;
+    }
+}
+
+#[test]
+fn colours_of_profiles_are_read_back() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let cases: [(ColorProfile, &[&str], u16); 3] = [
+        (ColorProfile::new_adobe_rgb(), &["show", "a.png"], 32),
+        (ColorProfile::new_pro_photo_rgb(), &["preview", "a.png", "invert+invert"], 33),
+        (ColorProfile::new_display_p3(), &["browse"], 33),
+    ];
+    for (profile, arguments, rows) in cases {
+        let (world, _peers) = world_with_profile(profile.encode().ok());
+        let expected = converted(&world, "a.png", &["-profile", "srgb.icc"]);
+        assert!(!is_close(&expected, &photo_pixels(), 10));
+
+        let mut alice = start(&world, arguments, KITTY, rows);
+        if arguments == ["browse"] {
+            alice.types("\r");
+        }
+        gets_picture(&world, &mut alice, &expected);
+    }
+}
+
+#[test]
+fn half_blocks_have_the_colours_of_the_profile_as_read_back() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    std::fs::write(world.path("adobe.icc"), ColorProfile::new_adobe_rgb().encode().unwrap()).unwrap();
+
+    // The small file serves as its own preview.
+    for (name, size) in [("small.jpg", "40x30"), ("large.jpg", "800x600")] {
+        let options = ["-size", size, "xc:rgb(120,168,70)", "-profile", "adobe.icc", name];
+        output_of(Command::new("convert").current_dir(world.path(".")).args(options));
+        world.home("alice").ok(&["add-image", name]);
+        let expected = converted(&world, name, &["-profile", "srgb.icc"]);
+
+        for arguments in [&["show", name][..], &["browse", name], &["compare", name, name]] {
+            let mut command = world.home("alice").command(arguments);
+            command.env("CALOTYPE_GRAPHICS", "blocks").env("COLORTERM", "truecolor");
+            let mut alice = Person::start(&command, 80, 50);
+            sees(&mut alice, "▀▀▀▀");
+
+            let output = String::from_utf8_lossy(&alice.bytes);
+            let (_, colour) = output.split_once("38;2;").unwrap();
+            let drawn: Vec<u8> =
+                colour.split([';', 'm']).take(3).map(|number| number.parse().unwrap()).collect();
+            assert!(
+                is_close(&drawn, &expected[..3], 3),
+                "{arguments:?}: {drawn:?}, not {:?}",
+                &expected[..3]
+            );
+        }
+    }
+}
+
+#[test]
+fn close_ups_of_a_turned_photo_are_read_back() {
+    if !are_installed(&["convert"]) {
+        return;
+    }
+    let (world, _peers) = world_with_profile(ColorProfile::new_adobe_rgb().encode().ok());
+    let part = |turn, area| {
+        converted(&world, "a.png", &["-rotate", turn, "+repage", "-crop", area, "-profile", "srgb.icc"])
+    };
+
+    // The window has room for 1,000 × 200 pixels.
+    let mut alice = start(&world, &["browse"], KITTY, 13);
+    for (keys, turn, area) in
+        [("z", "0", "900x200+0+200"), ("j", "0", "900x200+0+300"), ("r", "90", "600x200+0+450")]
+    {
+        alice.types(keys);
+        gets_picture(&world, &mut alice, &part(turn, area));
+    }
 }
