@@ -10,8 +10,8 @@ mod server;
 mod skip;
 mod world;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use jobs::{Db, Postgres, Sqlite, queue};
 use server::Server;
@@ -87,7 +87,7 @@ fn each_task_ends_once_in_postgresql_too() {
 /// two results.
 #[test]
 fn a_crash_of_postgresql_loses_and_doubles_no_result() {
-    let Some(mut server) = Server::start() else { return };
+    let Some(server) = Server::start() else { return };
     let url = server.database("crashes");
     let open = || Postgres::open(&url, None, Arc::new(|_| ())).unwrap();
     let db: Arc<dyn Db> = Arc::new(open());
@@ -96,16 +96,26 @@ fn a_crash_of_postgresql_loses_and_doubles_no_result() {
     rules::add_tasks(&*db, "ann", "w", JOBS);
     db.run(|sql| sql.execute("CREATE TABLE result (job TEXT PRIMARY KEY, output TEXT NOT NULL)", &[]))
         .unwrap();
+
+    // A worker causes each crash in the middle of its own transaction, so there is always work to lose.
+    let server = Mutex::new(server);
+    let transactions = AtomicI64::new(0);
+    let crash_twice = || {
+        if matches!(transactions.fetch_add(1, Ordering::Relaxed), 100 | 250) {
+            server.lock().unwrap().crash();
+        }
+    };
+
     std::thread::scope(|threads| {
         for number in 0..4 {
             let db = Arc::clone(&db);
-            threads.spawn(move || rules::work_until_all_done(&*db, &format!("worker {number}"), JOBS));
-        }
-        for _ in 0..2 {
-            std::thread::sleep(std::time::Duration::from_millis(150));
-            server.crash();
+            threads.spawn(move || {
+                rules::work_until_all_done(&*db, &format!("worker {number}"), JOBS, crash_twice)
+            });
         }
     });
+
+    assert!(transactions.into_inner() >= JOBS as i64 + 2, "each crash has undone a transaction");
     let stored = db.run(|sql| sql.query("SELECT count(*) FROM result", &[])).unwrap();
     assert_eq!(stored[0].int(0).unwrap(), JOBS as i64);
 }

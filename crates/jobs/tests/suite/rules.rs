@@ -83,13 +83,14 @@ fn is_late<T>(done: Result<T, LeaseError>) -> bool {
 }
 
 /// Takes and finishes jobs, and stores their results, until there are `all` results.
-pub fn work_until_all_done(db: &dyn Db, name: &str, all: usize) {
+pub fn work_until_all_done(db: &dyn Db, name: &str, all: usize, amid_transaction: impl Fn()) {
     loop {
         let taken = run(db, |sql| queue::take_jobs(sql, &worker(name), 1));
         assert_eq!(taken.dead_tasks, []);
         for lease in &taken.leases {
             let done = db.run(|sql| {
                 queue::finish_job(sql, lease, "done")?;
+                amid_transaction();
                 // A second row for one job would fail.
                 let insert = "INSERT INTO result VALUES ($1, $2)";
                 Ok::<_, LeaseError>(sql.execute(insert, &[(&lease.id).into(), name.into()])?)

@@ -92,7 +92,11 @@ async fn nothing_is_heard_before_hello() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_and_floods_do_not_keep_an_honest_peer_out() {
-    let (mut a, b) = (Node::start(1).await, Node::start(2).await);
+    // No stranger's time runs out during the test, so the honest peer gets in only if it need not wait for that.
+    let patient = || Times { handshake: 100 * DEADLINE, ..times() };
+    let mut a = Node::start_with(1, patient()).await;
+    let b = Node::start_with(2, patient()).await;
+
     for garbage in [&b"GET / HTTP/1.1\r\n\r\n"[..], &[0; 100], &[0x16, 3, 1, 0xff, 0xff, 1], &shake("SUB")] {
         let mut tcp = TcpStream::connect(b.net.local_addr()).await.unwrap();
         let _ = tcp.write_all(garbage).await;
@@ -109,10 +113,8 @@ async fn garbage_and_floods_do_not_keep_an_honest_peer_out() {
         }
         strangers.push(tcp);
     }
-    let start = Instant::now();
     a.dial(&b);
     a.linked(b.key()).await;
-    assert!(start.elapsed() < Duration::from_secs(1), "{:?}", start.elapsed());
     assert!(b.counter("half_open") >= 200 - limits::HALF_OPEN_ON_LOOPBACK_MAX as u64);
 }
 

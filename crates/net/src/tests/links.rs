@@ -71,7 +71,14 @@ async fn a_guard_can_listen_at_another_address_too() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_peer_is_found_again_at_its_address() {
-    let (mut a, b) = pair(1, 2).await;
+    // The link must come back after the first, short pauses: the longest pause and the end of a silent link are out of reach.
+    let patient = Times { backoff_max: 100 * DEADLINE, dead: 100 * DEADLINE, ..times() };
+    let mut a = Node::start_with(1, patient).await;
+    let mut b = Node::start(2).await;
+    a.dial(&b);
+    a.linked(b.key()).await;
+    b.linked(a.key()).await;
+
     let address = b.net.local_addr();
     let b_key = b.key();
     b.net.shutdown().await;
@@ -83,10 +90,8 @@ async fn a_lost_peer_is_found_again_at_its_address() {
             Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,
         }
     };
-    let start = Instant::now();
     a.linked(b_key).await;
     b.linked(a.key()).await;
-    assert!(start.elapsed() < Duration::from_secs(5));
     b.net.subscribe(album(1));
     a.net.publish(album(1), b"again".to_vec()).await.unwrap();
 }
