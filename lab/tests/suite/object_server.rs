@@ -71,29 +71,37 @@ impl Drop for ObjectServer {
     }
 }
 
-/// Starts it and waits until it says where it is.
+/// Starts it without a certificate, and returns its HOST:PORT.
 fn run(folder: &Path, address: &str) -> Option<(Child, String)> {
+    let (process, url) = start_minio(folder, address, &[])?;
+    let address = url.strip_prefix("http://").expect("MinIO has no certificate here");
+    Some((process, address.to_owned()))
+}
+
+/// Starts MinIO with these further environment variables, and returns its URL once it is ready. It serves HTTPS if the folder has
+/// `public.crt` and `private.key`.
+pub fn start_minio(folder: &Path, address: &str, variables: &[(&str, &str)]) -> Option<(Child, String)> {
     let mut process = Command::new("minio")
-        .args(["server", "data", "--address", address])
+        .args(["server", "data", "--certs-dir", ".", "--address", address])
         .current_dir(folder)
         .env("MINIO_ROOT_USER", KEY)
         .env("MINIO_ROOT_PASSWORD", SECRET)
         .env("MINIO_BROWSER", "off")
         .env("MINIO_UPDATE", "off")
         .env("HOME", folder)
+        .envs(variables.iter().copied())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
         .ok()?;
     let url = wait_until_ready(&mut process);
-    let address = url.strip_prefix("http://").expect("MinIO has no certificate here");
-    Some((process, address.to_owned()))
+    Some((process, url))
 }
 
 /// Waits until MinIO prints its URL to its piped standard error, and returns that URL.
 ///
 /// An answer from its port is not enough: MinIO serves requests before it has read its settings, such as its region.
-pub fn wait_until_ready(minio: &mut Child) -> String {
+fn wait_until_ready(minio: &mut Child) -> String {
     let mut lines = BufReader::new(minio.stderr.take().unwrap()).lines().map(Result::unwrap);
     let line = lines.find(|line| line.starts_with("API: http")).expect("MinIO says where it is");
 

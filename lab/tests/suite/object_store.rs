@@ -1,11 +1,11 @@
 //! Services that keep pictures in an object store.
 
 use std::io::{Read as _, Write as _};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use tokio::task::block_in_place;
 
-use crate::object_server::{BUCKET, KEY, ObjectServer, SECRET, wait_until_ready};
+use crate::object_server::{BUCKET, KEY, ObjectServer, SECRET, start_minio};
 use crate::readers::are_installed;
 use crate::server::Server;
 use crate::service::{
@@ -74,21 +74,9 @@ async fn minio_is_reached_with_a_certificate_of_its_own_and_names_its_region() {
     let (folder, (_held, address)) = (tempfile::tempdir().unwrap(), reserved_address());
     make_certificate(folder.path(), "public", "-subj /CN=store -addext subjectAltName=IP:127.0.0.80");
     std::fs::rename(folder.path().join("public.key"), folder.path().join("private.key")).unwrap();
-    let mut minio = Command::new("minio");
-    minio
-        .args(["server", "data", "--certs-dir", ".", "--address", &address.to_string()])
-        .current_dir(folder.path());
-    minio.envs([("MINIO_ROOT_USER", KEY), ("MINIO_ROOT_PASSWORD", SECRET), ("MINIO_BROWSER", "off")]);
-    let mut minio = Running(
-        minio
-            .env("MINIO_SITE_REGION", "eu-west-3")
-            .env("MINIO_UPDATE", "off")
-            .env("HOME", folder.path())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap(),
-    );
-    block_in_place(|| wait_until_ready(&mut minio.0));
+    let region = [("MINIO_SITE_REGION", "eu-west-3")];
+    let (minio, _) = block_in_place(|| start_minio(folder.path(), &address.to_string(), &region)).unwrap();
+    let _minio = Running(minio);
 
     let (url, bundle) = (format!("https://{address}"), folder.path().join("public.crt"));
     let (endpoint, bundle) =
