@@ -79,6 +79,7 @@ part routers 15 "album was open|all held" 'for by in pcp nat-pmp upnp; do bash s
 part released 60 "all held" "bash scripts/e2e/with_release.sh"
 part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'
 part_with_build interface 45 "released items" "bash scripts/interface.sh"
+part_with_build loaded 90 "runs under load" "bash scripts/faults/under_load.sh {3}"
 part_with_build floods 15 "p99|messages in|KiB more" \
   "NET_FLOOD_SECONDS={30} cargo test --release -p net --lib tests::processes -- --nocapture --test-threads=1"
 part_with_build sessions 15 "^[0-9]+ .*sessions|KiB each|p99" "cargo run --release -p central --example sessions -- {10000} 30"
