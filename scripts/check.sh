@@ -42,7 +42,7 @@ print_times() {
 
 # The lints have a build folder of their own, so that they can run beside a build without waiting for its lock.
 LINT_DIR="${CARGO_TARGET_DIR:-target}/lints"
-CLIPPY="cargo clippy --workspace --all-targets --locked --target-dir $LINT_DIR -- -D warnings"
+CLIPPY="cargo clippy --workspace --all-targets --features calotype/benchmarks --locked --target-dir $LINT_DIR -- -D warnings"
 
 # The packages that plain `cargo test` tests (`default-members` in Cargo.toml).
 EVERYDAY=(calotype crdt proptests)
@@ -65,17 +65,18 @@ check_texts() {
   done
 }
 
-# A filter of nextest for the tests of the files that differ from a commit. The program's own suite takes minutes, so of that only
+# A filter of nextest for the tests of the files that differ from a commit. The program's own tests take minutes, so of those only
 # the changed files run, and the tests that read sources and docs.
 tests_of_changes() {
   local file folder package
-  echo 'binary_id(calotype::suite) & test(/^(tidy|contract::docs)::/)'
+  echo 'binary_id(calotype::suite) & test(/^(tidy|programs|contract::docs)::/)'
   { git diff --name-only "$1" && git ls-files --others --exclude-standard; } | while read -r file; do
     folder="$(dirname "$file")"
     until [ -f "$folder/Cargo.toml" ]; do folder="$(dirname "$folder")"; done
     package="$(sed -n '/^\[package\]/,/^name/s/^name = "\(.*\)"/\1/p' "$folder/Cargo.toml")"
     case "$file" in
-      peer/tests/*/*.rs) echo "binary_id(calotype::suite) & test($(sed 's|^peer/tests/||; s|/mod\.rs$||; s|\.rs$||; s|/|::|g' <<<"$file")::)" ;;
+      peer/tests/released/*) echo 'package(=calotype) & test(/^released_/)' ;;
+      peer/tests/stories.rs | peer/tests/*/*.rs) echo "package(=calotype) & test($(sed 's|^peer/tests/||; s|/mod\.rs$||; s|\.rs$||; s|/|::|g' <<<"$file")::)" ;;
       peer/*) echo 'binary_id(calotype)' ;;
       # Packages with a lock file of their own are outside the workspace.
       *) [ -e "$folder/Cargo.lock" ] || echo "package(=$package)" ;;
@@ -92,7 +93,7 @@ quick() {
   step "lints"
   $CLIPPY
   step "tests of what differs from $base"
-  cargo nextest run --workspace --locked --run-ignored all -E "$(tests_of_changes "$base" | paste -sd '|')"
+  cargo nextest run --workspace --locked --lib --test '*' -E "$(tests_of_changes "$base" | paste -sd '|')"
 }
 
 # Cargo makes a missing build folder under another name and renames it. That replaces the empty one which a second cargo has just made
@@ -126,20 +127,14 @@ build_programs() {
   cargo build --workspace --locked --bins --example dht_nodes
 }
 
-# run_tests ordinary|slow ARGUMENT…: the tests of the packages that cargo's arguments select. Slow tests are marked `#[ignore]`.
+# run_tests ARGUMENT…: the tests that cargo's arguments select.
 run_tests() {
-  local of_nextest=default of_cargo=()
-  if [ "$1" = slow ]; then
-    of_nextest=only
-    of_cargo=(--ignored)
-  fi
-
   if cargo nextest --version >/dev/null 2>&1; then
     # It overlaps the test programs.
-    cargo nextest run --locked --tests --run-ignored "$of_nextest" "${@:2}"
+    cargo nextest run --locked "$@"
     [ ! -e "$TEST_REPORT" ] || cat "$TEST_REPORT" >>"$work/tests.xml"
   else
-    cargo test --locked --tests "${@:2}" -- "${of_cargo[@]}"
+    cargo test --locked "$@"
   fi
 }
 
@@ -151,14 +146,14 @@ check_tests() {
   cargo test
 
   step "the slow tests that it leaves out"
-  run_tests slow
+  run_tests --test slow
 
   step "pixels and ciphers, with assertions and overflow checks"
-  run_tests ordinary "${CHECKED_PACKAGES[@]}"
+  run_tests --tests "${CHECKED_PACKAGES[@]}"
   cargo test --locked --doc --quiet "${CHECKED_PACKAGES[@]}"
 
   step "the other crates"
-  run_tests ordinary "${OTHER_PACKAGES[@]}"
+  run_tests --tests "${OTHER_PACKAGES[@]}"
   cargo test --locked --doc --quiet "${OTHER_PACKAGES[@]}"
 }
 

@@ -39,7 +39,7 @@ copy_tree() {
 # Not in the crates that only test others. Without the exhaustive histories of crdt, which take longer than all its tests.
 generated() {
   cargo mutants --dir "$TREE" --in-place --output "$WORK" --timeout 300 --build-timeout 1800 \
-    --workspace --exclude 'proptests/**' "${QUICK[@]/#/--cargo-arg=}" "$@" -- -- --include-ignored --skip exhaustive::
+    --workspace --exclude 'proptests/**' "${QUICK[@]/#/--cargo-arg=}" --cargo-arg=--all-targets "$@" -- -- --skip exhaustive::
 }
 
 usage() {

@@ -177,7 +177,7 @@ for choice in "$@"; do
   [ -n "${has_own_build[$name]:-}" ] || needs_build=yes
 done
 if [ -n "$needs_build" ]; then
-  cargo build --config .config/checked.toml --workspace --locked --tests --example dht_nodes
+  cargo build --config .config/checked.toml --workspace --locked --all-targets
   export CALOTYPE="${CALOTYPE:-$BUILT/calotype}" CALOTYPE_LAB="${CALOTYPE_LAB:-$BUILT/calotype-lab}"
 fi
 

@@ -55,7 +55,7 @@ part_tests() {
   # Wine keeps no list of rights: a new file is private there only by its mode.
   umask 077
   echo "left out: all_histories_of_few_ops of crdt, which calls nothing of the system, and takes many minutes in this profile"
-  LC_ALL=C.UTF-8 cargo test --locked --target "$WINDOWS" -p platform -p store -p crdt --tests --no-fail-fast -- --quiet
+  LC_ALL=C.UTF-8 cargo test --locked --target "$WINDOWS" -p platform -p store -p crdt --lib --test '*' --no-fail-fast -- --quiet --skip all_histories_of_few_ops
   umask 022
 }
 

@@ -68,7 +68,7 @@ jobs:
       - run: cargo build --locked -p calotype
       - run: bash scripts/e2e/any_system.sh "$PWD/target/debug/calotype"
       # A test that needs what only Linux has is a skip here, and no failure.
-      - run: CI='' cargo test --locked --no-fail-fast -p platform -p store -p crdt -p filters -p painting --tests -- --include-ignored
+      - run: CI='' cargo test --locked --no-fail-fast -p platform -p store -p crdt -p filters -p painting --lib --test '*' -- --include-ignored
       # Those that Wine cannot run; the runner's user is an administrator.
       - if: runner.os == 'Windows'
         run: "cargo test --locked -p platform local:: -- --include-ignored"

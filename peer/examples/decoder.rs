@@ -1,5 +1,5 @@
 //! What a decoder of its own costs: pictures decoded by children and in this process, times and memory, as rows of
-//! docs/internals/performance.md. `cargo run --release -p calotype --example decoder [TIMES]`
+//! docs/internals/performance.md. `cargo run --release -p calotype --features benchmarks --example decoder [TIMES]`
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 

@@ -1,19 +1,54 @@
-//! The program from outside, one file for each thing that people do with it: real processes, each test in homes and with
-//! a central of its own. One binary, because linking each file by itself took a minute of every build.
+//! The quick tests, which plain `cargo test` runs: the program's main job, and one story for each other feature. They see it from
+//! outside: real processes, each test in homes and with a central of its own.
+//!
+//! The other files in these folders belong to `slow.rs`. There are only two programs, because linking each file by itself takes a minute.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
 
-mod contract;
-mod doors;
-mod faults;
-mod find;
-mod images;
-mod members;
+mod contract {
+    mod bad;
+    mod calls;
+    mod docs;
+    mod promises;
+    mod redact;
+    mod tour;
+    mod walk;
+}
+
+mod doors {
+    mod cli;
+    mod config;
+    mod names;
+    mod prompt;
+
+    mod gallery {
+        mod phone;
+    }
+}
+
+mod images {
+    mod imaging;
+}
+
+mod members {
+    mod albums;
+    mod offline;
+    mod passwords;
+    mod peers;
+}
+
+mod programs;
+#[path = "released/homes.rs"]
+mod released_homes;
+#[path = "released/libraries/mod.rs"]
+mod released_libraries;
+mod stories;
+mod tidy;
+
+// Helpers, which both programs have.
 #[path = "../../proptests/readers/mod.rs"]
 mod readers;
 mod released;
 #[path = "../../scripts/lib/skip.rs"]
 mod skip;
-mod tidy;
-mod vaults;
 mod world;

@@ -44,7 +44,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_path_buf()
 }
 
-fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
+pub fn sources(dir: &Path, found: &mut Vec<PathBuf>) {
     for entry in std::fs::read_dir(dir).unwrap().map(Result::unwrap) {
         let (path, name) = (entry.path(), entry.file_name());
         let name = name.to_string_lossy();
@@ -259,12 +259,9 @@ fn the_gate_turns_on_every_check_that_cargo_run_turns_off() {
     }
 }
 
-/// The gate runs the ignored tests of the packages that plain `cargo test` tests. Anywhere else, nothing would run them.
+/// Nothing would run it. A slow test goes into the program `slow` of its package.
 #[test]
-fn a_test_is_ignored_only_if_it_is_slow_and_the_gate_runs_it() {
-    const SLOW: &str = r#"#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]"#;
-    const FOLDERS: [&str; 3] = ["crdt/tests", "peer/tests", "proptests/tests"];
-
+fn no_test_is_ignored() {
     let mut files = Vec::new();
     sources(&root(), &mut files);
 
@@ -273,11 +270,8 @@ fn a_test_is_ignored_only_if_it_is_slow_and_the_gate_runs_it() {
 
     for file in files {
         let text = std::fs::read_to_string(&file).unwrap();
-        let is_run_by_gate = FOLDERS.iter().any(|folder| file.starts_with(root().join(folder)));
-
-        for line in text.lines().map(str::trim).filter(|line| line.starts_with("#[ignore")) {
-            assert!(line == SLOW && is_run_by_gate, "{}: {line}", file.display());
-        }
+        let has_ignored_test = text.lines().any(|line| line.trim().starts_with("#[ignore"));
+        assert!(!has_ignored_test, "{}: see \"Quick and slow tests\" in CONTRIBUTING.md", file.display());
     }
 }
 

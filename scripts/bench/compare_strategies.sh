@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 PROFILE="${PROFILE:-release}"
 flag=(--release)
 [ "$PROFILE" = release ] || flag=()
-cargo build ${flag[@]+"${flag[@]}"} --locked --quiet -p calotype --bin calotype --example strategies
+cargo build ${flag[@]+"${flag[@]}"} --locked --quiet -p calotype --bin calotype --features benchmarks --example strategies
 built="${CARGO_TARGET_DIR:-target}/$PROFILE"
 [ "$#" -gt 0 ] || set -- --svg docs/internals/strategies.svg
 exec "$built/examples/strategies" "$built/calotype" "$@"

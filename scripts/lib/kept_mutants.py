@@ -34,7 +34,8 @@ def target(path, tree):
     package = next(folder for folder in path.parents if (folder / "Cargo.toml").exists())
     name = tomllib.loads((package / "Cargo.toml").read_text())["package"]["name"]
     kind, binary, *_ = path.relative_to(package).parts
-    binary = "suite" if name == "calotype" else binary
+    # Its two test programs share their folders.
+    binary = "*" if name == "calotype" else binary
     return ("-p", name, "--lib") if kind == "src" else ("-p", name, "--test", Path(binary).stem)
 
 
@@ -63,7 +64,7 @@ def outcome(tree, where, test):
     path = re.search(rf"^(\S+::)?{test}(?=: test$)", output, re.MULTILINE)
     if not path:
         return "is no test", output
-    output, code = run(tree, TEST_SECONDS_MAX, *where, "--", "--include-ignored", "--exact", path[0])
+    output, code = run(tree, TEST_SECONDS_MAX, *where, "--", "--exact", path[0])
     if code is None:
         return f"no end in {TEST_SECONDS_MAX} s", output
     return "passes" if code == 0 else "fails", output

@@ -4,4 +4,4 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 cargo nextest --version >/dev/null 2>&1 || { echo "not run: needs cargo-nextest (https://nexte.st)" >&2; exit 77; }
-exec cargo nextest run --config .config/checked.toml --workspace --locked --tests --run-ignored all --profile long --no-capture --no-tests fail -E "package($1)" "${@:2}"
+exec cargo nextest run --config .config/checked.toml --workspace --locked --lib --test '*' --profile long --no-capture --no-tests fail -E "package($1)" "${@:2}"

@@ -1,4 +1,4 @@
-//! The crate's tests, one binary: golden bytes, histories, laws, litmus tests, limits, hostile bytes.
+//! The crate's quick tests: golden bytes, histories, laws, litmus tests, limits, hostile bytes.
 
 // Tests may unwrap; clippy's own exemption does not reach the helpers of integration tests.
 #![allow(clippy::unwrap_used)]
@@ -6,7 +6,6 @@
 #![allow(clippy::disallowed_methods)]
 
 mod checkpoint;
-mod exhaustive;
 mod golden;
 mod held;
 mod histories;
@@ -19,9 +18,10 @@ mod naming;
 mod notes;
 mod passes;
 mod people;
-mod plain;
 mod replica;
+#[allow(dead_code, reason = "the slow tests use the rest")]
 mod story;
 mod texts;
 mod undo;
+#[allow(dead_code, reason = "the slow tests use the rest")]
 mod world;

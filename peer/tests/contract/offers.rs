@@ -95,7 +95,6 @@ fn recorded_texts() -> String {
 /// The samples have made-up ids and names, so a command may answer that it does not find them. But it must be understood, and find
 /// its album.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_offers_of_all_recorded_replies_run() {
     let world = world_with_images();
     let _peer = world.up("alice", &["--register"]);
@@ -147,7 +146,6 @@ fn pasted(world: &World, words: &[String]) -> Command {
 
 /// Each offer gets an album of its own, since one may take back what the next needs.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn what_the_shell_offers_for_another_album_works_there() {
     const LINES: &[&str] = &[
         "delete-album ALBUM",

@@ -21,7 +21,6 @@ fn is_empty(dir: &Path) -> bool {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn everything_holds_and_nothing_is_left() {
     let temp = tempfile::tempdir().unwrap();
     let output = demo(temp.path(), &[]);

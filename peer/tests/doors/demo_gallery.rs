@@ -23,7 +23,6 @@ impl Drop for Demo {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_demo_shows_a_sample_album_until_ctrl_c() {
     let world = World::new();
     let temp = world.path("temp");

@@ -124,7 +124,6 @@ fn the_last_news_is_the_welcome() {
 /// é is one letter or two characters, as the system likes; an account knows its password in both forms, also one that was made
 /// when they still were two passwords.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_password_is_the_same_in_every_form() {
     let world = World::new();
     let (composed, apart) = ("caf\u{e9} au lait", "cafe\u{301} au lait");
@@ -204,7 +203,6 @@ fn at_a_small_terminal() {
 
 /// A photo is copied into the folder slowly: it comes once it is whole, as one image. What was removed from the album stays away.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn pictures_that_appear_in_a_folder() {
     let world = World::new();
     let home = world.home("alice");

@@ -28,7 +28,6 @@ fn files_in(dir: &Path) -> BTreeMap<String, Vec<u8>> {
 
 /// `FOLLOW_SEED` tries another story.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn random_changes_on_both_sides_agree_with_a_plain_model() {
     let (world, seed) = (World::new(), number("FOLLOW_SEED", 1));
     let (peers, alice, dir) = (world.trip(&["alice"]), world.home("alice"), world.path("out"));

@@ -72,7 +72,6 @@ fn a_script_sends_its_entries_in_groups_to_a_running_node_that_knows_them() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_log_reads_the_same_with_summaries_of_large_commands_and_without() {
     let world = World::new();
     let alice = world.home("alice");

@@ -1,8 +1,8 @@
 //! The ways into the program: the shell, the prompt, the gallery, the demo and the control socket.
+//!
+//! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod browse;
-mod cli;
-mod config;
 mod demo;
 mod demo_gallery;
 mod everyday;
@@ -10,10 +10,8 @@ mod follow;
 mod gallery;
 mod help;
 mod many_lines;
-mod names;
 #[cfg(target_os = "linux")]
 mod notices;
-mod prompt;
 mod service;
 mod slips;
 mod sockets;

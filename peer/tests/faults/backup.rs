@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::full_disk::{fill, photos, with_small_disk};
 use crate::world::output::Capture as _;
-use crate::world::{Home, Up, World, bmp, catch_moment, wait_for};
+use crate::world::{Home, Up, World, bmp, wait_eagerly, wait_for};
 
 fn blob(root: &Path, bytes: &[u8]) -> PathBuf {
     let hash = blake3::hash(bytes).to_hex();
@@ -109,7 +109,7 @@ fn a_backup_under_edits_has_all_that_was_acknowledged_before() {
         let names = (0..2000).take_while(|_| !is_done.load(Ordering::Relaxed));
         scope.spawn(|| names.for_each(|n| control.add(&format!("{n}.jpg")).unwrap()));
         // The next is added only when the one before was acknowledged.
-        catch_moment("edits", || (control.names().len() > 6).then_some(()));
+        wait_eagerly("edits", || (control.names().len() > 6).then_some(()));
         let backed_up = ends_with(7, &world.home("alice"), &["backup", "stick"]);
         is_done.store(true, Ordering::Relaxed);
         backed_up
@@ -244,7 +244,7 @@ fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: S
     };
 
     let mut process = Up::not_ready(home.command(args).capture_output().spawn().unwrap());
-    catch_moment("the large file", || (is_in_first_half() || !process.is_alive()).then_some(()));
+    wait_eagerly("the large file", || (is_in_first_half() || !process.is_alive()).then_some(()));
     if !process.is_alive() {
         return None;
     }
@@ -262,7 +262,6 @@ fn cut_short(world: &World, home: &Home<'_>, args: &[&str], tmp: &str, signal: S
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_backup_or_a_restore_that_is_cut_short_harms_nothing_and_can_be_run_again() {
     wait_for("a run in which each command is cut short", cut_backups_and_restores_short);
 }

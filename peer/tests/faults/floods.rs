@@ -47,7 +47,6 @@ fn works(from: &Control, to: &Control, name: &str) {
 /// he is banned. Alice needs at most 32 MiB for it, works with carol all the time, names what she refused and from whom, and
 /// her album is what it was.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_member_who_floods_is_cut_and_costs_little() {
     let flood = usize::try_from(number("PEER_FLOOD", 100_000)).unwrap();
     let world = World::new();
@@ -102,7 +101,6 @@ fn a_member_who_floods_is_cut_and_costs_little() {
 /// program that wants all news and hears none. Both wait in their own streams; alice needs at most 32 MiB, and carol
 /// gets her image and her news.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn readers_that_do_not_read_cost_little() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob", "carol"]);

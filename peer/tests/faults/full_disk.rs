@@ -154,7 +154,6 @@ fn an_import_leaves_room_for_edits() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_film_that_does_not_fit_hinders_nothing_else() {
     with_small_disk(|world| {
         let peers = world.trip(&["alice", "bob"]);

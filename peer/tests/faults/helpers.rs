@@ -72,7 +72,6 @@ fn together(recipe: &str) -> FilterMany {
 
 /// Bob helps and is killed, carol helps and freezes: all versions are made, each once, and they are what the recipe gives.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn who_helps_may_die_or_freeze() {
     let world = World::new();
     let users = ["alice", "bob", "carol"];
@@ -107,7 +106,6 @@ fn who_helps_may_die_or_freeze() {
 
 /// One picture is made by several; a member who shares no work asks too; nobody is asked who does not share.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn one_large_picture_is_made_by_several() {
     let world = World::new();
     let users = ["alice", "bob", "carol"];
@@ -127,7 +125,6 @@ fn one_large_picture_is_made_by_several() {
 
 /// Alice needs no pixels of the pictures that bob makes, but their versions must have all that those made alone have.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn versions_made_together_keep_metadata_depth_and_damage() {
     let world = World::new();
     let users = ["alice", "bob"];
@@ -162,7 +159,6 @@ fn versions_made_together_keep_metadata_depth_and_damage() {
 
 /// The winner's picture is made by those who share, dave who does not has all of it too, and keeping it computes nothing.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_result_of_a_stage_is_made_together() {
     let world = World::new();
     let users = ["alice", "bob", "dave"];

@@ -13,7 +13,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-use crate::world::{PATIENCE, World, catch_moment};
+use crate::world::{PATIENCE, World, wait_eagerly};
 
 /// The liar at work.
 pub struct Liar {
@@ -77,7 +77,7 @@ impl Liar {
         self.net.subscribe(album);
         let _in = self.runtime.enter();
         self.net.dial(peer, vec![address.parse().unwrap()]);
-        catch_moment("a link or a no", || match self.events.try_recv() {
+        wait_eagerly("a link or a no", || match self.events.try_recv() {
             Ok(Event::LinkUp { .. }) => Some(true),
             Ok(_) => None,
             Err(_) => never().then_some(false),
@@ -100,7 +100,7 @@ impl Liar {
             }
             _ => vec![encode_answer::refused(RefusalCode::Denied, "no")],
         };
-        catch_moment("the lie to be noticed", || {
+        wait_eagerly("the lie to be noticed", || {
             if let Ok(Event::Request { body, mut reply, .. }) = self.events.try_recv() {
                 let frames = answers(decode_call(&body).unwrap());
                 // Whoever hangs up has heard enough.

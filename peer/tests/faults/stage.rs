@@ -17,7 +17,6 @@ fn say(what: Value) -> Vec<u8> {
 /// She votes again and again, votes in another's name, claims to coordinate, and ends the vote by herself. One ballot of hers
 /// counts, and the vote ends when it should, with the same winner on all screens.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_cheat_on_the_stage_has_one_ballot_and_decides_nothing() {
     let world = World::new();
     let mut peers = world.trip(&USERS);

@@ -38,7 +38,6 @@ fn story(bobs_role: &str) -> (World, Up, Liar, AlbumId) {
 
 /// Wrong pixels are noticed with the first rows, nothing of them is added, and who sent them is not asked again.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn who_sends_wrong_pixels_is_not_asked_again() {
     let (world, _alice, mut liar, _) = story("contributor");
     let mut asked = 0;
@@ -76,7 +75,6 @@ fn who_sends_wrong_pixels_is_not_asked_again() {
 
 /// What a helper makes, for whom, and how much at once, has limits; past each there is a quick refusal.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_helper_refuses_what_is_past_its_limits() {
     let (world, alice, liar, album) = story("contributor");
     let (to, image) = (device_of(&world, "alice"), BlobHash(*blake3::hash(&bitmap(90, 70)).as_bytes()));
@@ -132,7 +130,6 @@ fn a_helper_refuses_what_is_past_its_limits() {
 
 /// A viewer may look, and has nothing made.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_viewer_has_nothing_made() {
     let (world, _alice, liar, album) = story("viewer");
     let image = BlobHash(*blake3::hash(&bitmap(90, 70)).as_bytes());

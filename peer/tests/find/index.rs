@@ -147,7 +147,6 @@ fn later_photos_follow_in_spare_time_but_only_with_the_model() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_search_waits_for_sixteen_new_photos_and_not_for_more() {
     let world = World::new();
     let (alice, _up, _) = album(&world, &[NEVER]);

@@ -36,7 +36,6 @@ fn an_import_in_parts_leaves_no_file_for_the_first_search_to_read() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn searches_follow_edits_restarts_and_damage_to_the_index() {
     if !are_installed(&["exiftool"]) {
         return;

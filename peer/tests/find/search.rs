@@ -193,7 +193,6 @@ fn a_model_that_fails_leaves_the_hits_by_words() {
 
 /// A command that forgot `selects_by!` would not look the place up, and fail as `internal`.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn every_command_that_selects_looks_up_the_place() {
     let world = World::new();
     let (alice, _up) = album(&world);

@@ -106,7 +106,6 @@ fn assert_warned_of_alice(world: &World, user: &str) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn one_indexes_and_the_others_compute_only_a_sample_also_when_she_is_offline() {
     let world = World::new();
     let mut peers = album(&world, &[("alice", MODEL), ("bob", MODEL), ("carol", MODEL)], EACH);
@@ -142,7 +141,6 @@ fn similar_needs_no_model_and_what_is_unchecked_is_not_passed_on() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_cheat_loses_all_that_it_has_sent_and_is_not_believed_again() {
     let world = World::new();
     let mut peers = album(&world, &[("alice", MODEL), ("carol", MODEL), ("bob", MODEL)], EACH);
@@ -171,7 +169,6 @@ fn a_cheat_loses_all_that_it_has_sent_and_is_not_believed_again() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn vectors_of_another_model_are_not_taken() {
     let world = World::new();
     let mut peers = album(&world, &[("alice", "other"), ("bob", MODEL)], EACH);
@@ -187,7 +184,6 @@ fn vectors_of_another_model_are_not_taken() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn two_who_index_at_once_share_the_work() {
     let world = World::new();
     let (users, count) = (["alice", "bob"], 80);

@@ -56,7 +56,6 @@ fn a_plain_removal_as_by_an_older_program_is_answered_too() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn until_a_copy_is_back_the_trash_keeps_all() {
     let world = World::new();
     let (mut peers, [alice, bob]) =

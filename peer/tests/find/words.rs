@@ -11,7 +11,6 @@ fn search(home: &Home<'_>, text: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn all_that_is_known_of_a_photo_finds_it() {
     if !are_installed(&["exiftool"]) {
         return;

@@ -89,7 +89,6 @@ fn versions_with_another_background_are_verified_by_others() {
 
 /// Bob shares work, so it is his machine that paints the result.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_background_is_voted_for_on_the_stage() {
     let world = World::new();
     let users = ["alice", "bob"];

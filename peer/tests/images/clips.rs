@@ -78,7 +78,6 @@ fn a_clip_from_file_to_file() {
 
 /// What is stopped or refused leaves nothing behind and replaces nothing.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_clip_that_does_not_come_to_its_end() {
     let world = World::new();
     let home = world.home("nobody");

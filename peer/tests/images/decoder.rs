@@ -10,7 +10,7 @@ use std::process::Stdio;
 use std::task::Poll;
 use std::time::Duration;
 
-use crate::world::{Run, World, bmp, catch_moment, wait_for};
+use crate::world::{Run, World, bmp, wait_eagerly, wait_for};
 use codec::{CodecError, Media, Metadata, decode, decode_small, encode_as};
 use commands::api::{Code, PictureFile, ShownImage};
 use commands::ui::{Ui, picture};
@@ -113,7 +113,6 @@ fn gone(pid: Pid) -> bool {
 
 /// What a decoder gives is what decoding here gives: all channels and depths, turned, in several pieces, with metadata.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 async fn the_same_comes_out_as_in_one_process() {
     let decoder = decoder(Limits::default());
     let mut files = Vec::new();
@@ -588,7 +587,7 @@ fn a_node_outlives_its_decoders() {
         let mut command = home.command(args);
         command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     };
-    let decoder = || catch_moment("a decoder", || find_child(peer.pid(), "__decode"));
+    let decoder = || wait_eagerly("a decoder", || find_child(peer.pid(), "__decode"));
     let adding = begin(&["add-image", "slow.jpg", "--json"]);
     kill_process(decoder(), Signal::KILL).unwrap();
     let output = adding.wait_with_output().unwrap();

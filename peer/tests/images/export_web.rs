@@ -57,7 +57,6 @@ fn export(home: &Home<'_>, flags: &[&str]) -> Value {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn no_file_of_the_page_tells_a_place_when_read_back() {
     if !are_installed(&["exiftool", "ffmpeg"]) {
         return;

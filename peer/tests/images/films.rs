@@ -31,7 +31,6 @@ fn file_hash(path: &Path) -> String {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_film_is_added_resumed_saved_and_exported_in_little_memory() {
     let world = World::new();
     let [alice_up, bob_up] = world.trip(&["alice", "bob"]).try_into().ok().unwrap();

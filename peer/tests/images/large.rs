@@ -6,7 +6,7 @@ use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
 use crate::world::output::Capture as _;
-use crate::world::{Home, World, catch_moment, number};
+use crate::world::{Home, World, number, wait_eagerly};
 
 const MANY: usize = FACTS_PER_TURN + 300;
 
@@ -20,7 +20,6 @@ fn count(home: &Home<'_>, flags: &[&str]) -> usize {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
@@ -44,7 +43,6 @@ fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
 
 /// In an album of this size purges are planned beside the loop, and their files are deleted in several turns.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_purge_of_thousands_deletes_its_photo_and_spares_the_other() {
     let world = World::new();
     let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
@@ -64,13 +62,12 @@ fn a_purge_of_thousands_deletes_its_photo_and_spares_the_other() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
     let world = World::new();
     let (peer, alice) = (world.trip(&["alice"]).remove(0), world.home("alice"));
     add_many(&alice);
     let mut tagging = alice.command(&["tag", "beach", "*"]).capture_output().spawn().unwrap();
-    catch_moment("a tag shows", || (count(&alice, &["--tag", "beach"]) > 0).then_some(()));
+    wait_eagerly("a tag shows", || (count(&alice, &["--tag", "beach"]) > 0).then_some(()));
     peer.kill();
     tagging.wait().unwrap();
     assert_eq!(count(&alice, &["--tag", "beach"]), MANY);
@@ -78,7 +75,6 @@ fn a_kill_leaves_all_of_a_command_of_which_any_was_seen() {
 
 /// `--min-rating 0` selects all of these images, by the way that looks at each in full.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn quick_lists_equal_those_made_of_all_images_whatever_became_of_the_checkpoint() {
     for seed in 0..number("LISTS_SEEDS", 1) {
         let (world, mut rng) = (World::new(), StdRng::seed_from_u64(seed));

@@ -1,10 +1,12 @@
 //! Images: adding, finding, filtering, checking and writing them.
+//!
+//! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod apply_in_rows;
 mod background;
 mod bring;
-pub mod by_rating;
-mod clips;
+mod by_rating;
+pub mod clips;
 mod decoder;
 #[cfg(target_os = "linux")]
 pub mod exfat;
@@ -15,7 +17,6 @@ mod finding;
 mod formats;
 mod heal;
 mod history;
-mod imaging;
 mod large;
 mod library;
 mod many;
@@ -26,5 +27,6 @@ pub mod read_back;
 mod restoring;
 pub mod stacks;
 mod stage;
+mod styles;
 mod twins;
 mod verify;

@@ -71,7 +71,6 @@ fn dates_are_mended_counted_and_select() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn words_written_apart_merge_and_why_shows_who_lost() {
     let world = World::new();
     let all = ["alice", "bob", "carol"];

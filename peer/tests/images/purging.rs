@@ -44,7 +44,6 @@ fn names_in(list: &Value) -> Vec<&str> {
 
 /// Bob took the photo, Carol made a version of it, and Alice owns the album.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_purge_hides_at_once_can_be_called_back_and_deletes_after_the_delay() {
     let world = World::new();
     let mut peers = world.trip(&ALL);
@@ -119,7 +118,6 @@ fn a_purge_hides_at_once_can_be_called_back_and_deletes_after_the_delay() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_trash_is_emptied_of_what_one_may_purge_and_expires_if_the_owner_says_so() {
     let world = World::new();
     let users = ["alice", "bob"];

@@ -70,7 +70,6 @@ fn an_image_is_restored_by_who_added_or_removed_it_and_by_curators() {
 
 /// Bob's folder is watched. He removes one photo and Alice another; then their files move about.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_removed_image_stays_removed_when_its_watched_file_moves() {
     let world = World::new();
     let users = ["alice", "bob"];

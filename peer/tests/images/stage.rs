@@ -30,7 +30,6 @@ fn coordinator(stage: &Value) -> usize {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_vote_goes_on_when_its_coordinator_is_killed_and_the_result_is_verified() {
     let world = World::new();
     let mut peers: Vec<Option<Up>> = world.trip(&USERS).into_iter().map(Some).collect();
@@ -121,7 +120,6 @@ fn a_coordinator_that_was_stopped_comes_back_without_harm() {
 /// Bob has no `ffmpeg`, so he cannot open a video. But he paints the clip that alice's machine made of one, and his result is verified
 /// on hers.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_video_is_painted_by_members_without_ffmpeg() {
     let world = World::new();
     let users = ["alice", "bob"];

@@ -58,7 +58,6 @@ fn people_see_twins_once_with_what_both_wrote() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn twins_go_together_as_far_as_the_user_may_remove_them() {
     let world = World::new();
     let _peers = meet_with_twins(&world);

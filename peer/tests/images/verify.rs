@@ -170,7 +170,6 @@ impl Drop for Watch {
 /// step. Alice asks nothing: her node makes both again in its spare time, tells her once who lied and how, shows it in
 /// the list and counts it. Asked, it says the same, and it still knows after a restart, without looking again.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_lie_is_found_without_being_looked_for() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
@@ -224,7 +223,6 @@ fn a_lie_is_found_without_being_looked_for() {
 /// that come out are not those that he names: they are not taken for them. Carol does not want others' versions checked,
 /// so those whose bytes are here stay as they are.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_version_that_nobody_holds_is_made_again() {
     let world = World::new();
     std::fs::create_dir_all(world.path(".config/calotype")).unwrap();
@@ -285,7 +283,6 @@ fn hdr_png(curve_code: u8) -> Vec<u8> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn versions_that_a_release_made_of_hdr_and_of_raws_are_still_right() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;
@@ -326,7 +323,6 @@ fn versions_that_a_release_made_of_hdr_and_of_raws_are_still_right() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn outdated_previews_are_made_anew_in_spare_time_and_go_with_a_purge() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;

@@ -1,10 +1,9 @@
 //! Albums are renamed, described, quit and deleted.
 
-use std::path::Path;
-
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
+use crate::world::set_ups::{files_in, refused};
 use crate::world::terminal::Person;
 use crate::world::{Home, World, wait_for};
 
@@ -27,19 +26,6 @@ fn members(home: &Home<'_>) -> Vec<String> {
 }
 
 /// Number of files in a folder and the folders in it.
-pub(super) fn files_in(folder: &Path) -> usize {
-    let count = |entry: std::fs::DirEntry| if entry.path().is_dir() { files_in(&entry.path()) } else { 1 };
-    std::fs::read_dir(folder).into_iter().flatten().flatten().map(count).sum()
-}
-
-/// Runs a command that must fail with this error code, and returns its message and hint.
-pub(super) fn refused(home: &Home<'_>, words: &[&str], code: &str) -> String {
-    let run = home.run(&[words, &["--json"]].concat(), "");
-    let error = &serde_json::from_str::<Value>(&run.out).unwrap()["error"];
-    assert_eq!(error["code"], code, "{words:?}: {run:?}");
-    format!("{}; {}", error["message"], error["hint"])
-}
-
 fn wait_until_heard(home: &Home<'_>) {
     wait_for("a member to hear of it", || home.json(&["list"])["quitting"].is_null().then_some(()));
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::albums::{files_in, refused};
+use crate::world::set_ups::{files_in, refused};
 use crate::world::{Home, World, bitmap, wait_for};
 
 fn names_in(home: &Home<'_>, album: &str) -> Vec<String> {

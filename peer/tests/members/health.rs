@@ -38,7 +38,6 @@ fn other_disk() -> tempfile::TempDir {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn one_line_covers_all_albums_and_counts_only_vaults_that_would_outlast_the_disk() {
     let world = World::new();
     let disk = other_disk();
@@ -266,7 +265,6 @@ fn a_link_remembers_since_when_it_fails_and_leaves_the_list_when_it_ends() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn watched_and_followed_folders_are_listed_while_their_commands_run() {
     let world = World::new();
     let alice = begin(&world);

@@ -76,7 +76,6 @@ fn all_covered() -> Value {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn one_backup_brings_all_homes_back_and_each_photo_is_stored_once() {
     let world = World::on_one_computer();
     let alice = household(&world);
@@ -137,7 +136,6 @@ fn one_backup_brings_all_homes_back_and_each_photo_is_stored_once() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_person_who_has_set_a_password_can_be_removed() {
     let world = World::on_one_computer();
     let alice = household(&world);
@@ -156,7 +154,6 @@ fn a_person_who_has_set_a_password_can_be_removed() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_home_without_its_account_is_named_as_failing() {
     let world = World::on_one_computer();
     let alice = household(&world);
@@ -175,7 +172,6 @@ fn vault_count(place: &Path) -> usize {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_vault_for_all_albums_covers_everybody_and_opens_by_their_own_words() {
     let world = World::on_one_computer();
     let alice = household(&world);

@@ -141,7 +141,6 @@ fn the_last_copy_stays_also_if_the_other_is_rotten_or_two_free_at_once() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_home_stays_below_its_limit_and_exports_an_album_that_is_larger() {
     const LIMIT: u64 = 50_000_000;
     let world = World::new();

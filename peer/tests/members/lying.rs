@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
-use crate::members::passwords::opens;
+use crate::world::set_ups::opens;
 use crate::world::{Up, World, wait_for};
 use central::folder::Folder;
 use central::identity::Identity;
@@ -457,7 +457,6 @@ fn many_albums_cost_the_central_no_more_than_few() {
 /// A change of the password ends before the central has the new one, or after: the home is then as a crash there leaves it.
 /// The password that logs in opens the root key too, also after several such tries, and the last puts it into escrow again.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_password_change_that_is_cut_off_locks_nobody_out() {
     let world = World::new();
     let liar = Liar::start(&world);

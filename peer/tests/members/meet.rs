@@ -31,7 +31,6 @@ fn finds(home: &Home<'_>, expect: &[&str]) -> Value {
 /// Alice asks each time that something is wrong: bob is away, blocked, and back; the central is down, back with another
 /// key, trusted, and then all is well again.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn each_cause_is_found_and_nothing_else() {
     let world = World::new();
     let central = Central::start(&world, "served", "127.0.0.1:0");

@@ -1,7 +1,8 @@
 //! Members and their machines: accounts, invitations, roles, and how they meet.
+//!
+//! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod absent;
-mod albums;
 mod called;
 mod copying;
 mod cutting_off;
@@ -16,9 +17,6 @@ mod lost_photos;
 mod lying;
 mod meet;
 mod newer;
-pub mod offline;
-mod passwords;
-mod peers;
 mod published;
 mod published_changes;
 mod published_state;

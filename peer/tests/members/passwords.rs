@@ -1,21 +1,12 @@
 //! Changing the password. `lying.rs` has changes that are cut off.
 
 use crate::world::central::Central;
+use crate::world::set_ups::opens;
 use crate::world::terminal::Person;
 use crate::world::{Home, World};
 use serde_json::Value;
 
 const CHANGE: [&str; 5] = ["change-password", "--password-file", "pw", "--new-password-file", "new"];
-
-/// Whether the password in this file logs in, and whether it opens the root key.
-pub fn opens(home: &Home<'_>, file: &str) -> (bool, bool) {
-    let works = |command: &[&str]| {
-        let run = home.run(&[command, &["--password-file", file]].concat(), "");
-        assert!(matches!(run.code, 0 | 3), "{run:?}");
-        run.code == 0
-    };
-    (works(&["login", "alice"]), works(&["recovery-words"]))
-}
 
 fn write_words(world: &World, home: &Home<'_>, file: &str) {
     let shown = home.json(&["recovery-words", "--password-file", "pw"]);
@@ -24,7 +15,6 @@ fn write_words(world: &World, home: &Home<'_>, file: &str) {
 
 /// With the built-in central. Alice has a desk and a laptop, and has turned escrow on.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_new_password_replaces_the_old_one() {
     let world = World::with_real_passwords();
     std::fs::write(world.path("new"), "\u{feff}cafe\u{301}\r\n").unwrap();

@@ -109,36 +109,6 @@ fn live_edits_travel_by_gossip_alone() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
-fn a_transfer_goes_on_where_it_was_killed() {
-    let world = World::new();
-
-    // At this rate the 48 MB take four minutes, so the download is still on its way when the test looks.
-    let settings = world.path(".config/calotype/config.toml");
-    std::fs::create_dir_all(settings.parent().unwrap()).unwrap();
-    std::fs::write(&settings, "download_limit = \"200 kB/s\"").unwrap();
-    let mut peers = world.trip(&["alice", "bob"]);
-    std::fs::remove_file(settings).unwrap();
-
-    std::fs::write(world.path("large.bmp"), world::bitmap(4000, 4000)).unwrap();
-    world.home("alice").ok(&["add-image", "large.bmp"]);
-    let parts = world.path("bob/parts");
-    wait_for("the download to begin", || {
-        let mut files = std::fs::read_dir(&parts).unwrap().map(|entry| entry.unwrap().path());
-        files.find(|path| path.extension().is_some_and(|ending| ending == "part"))
-    });
-    peers.pop().unwrap().kill();
-    let came = std::fs::read_dir(&parts).unwrap().count();
-    peers.push(world.up("bob", &[]));
-    world.sync(&["alice", "bob"]);
-    assert!(came > 0, "what had come stayed");
-    let saved = world.path("saved.bmp");
-    world.home("bob").ok(&["save", "large.bmp", saved.to_str().unwrap()]);
-    let (ours, theirs) = (std::fs::read(saved).unwrap(), std::fs::read(world.path("large.bmp")).unwrap());
-    assert!(ours == theirs, "byte for byte");
-}
-
-#[test]
 fn edits_made_apart_without_a_central_meet_again() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);

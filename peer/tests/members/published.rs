@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::vaults::{assert_fails, begin, files_in};
 use crate::world::output::Capture as _;
-use crate::world::{Home, World, catch_moment, wait_for};
+use crate::world::{Home, World, wait_eagerly, wait_for};
 
 /// Nothing can listen on port 0.
 const PUBLISH: [&str; 4] = ["publish", "space", "--url", "http://127.0.0.1:0"];
@@ -44,7 +44,6 @@ fn assert_ends(world: &World, home: &Home<'_>) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn members_see_a_link_fill_it_and_end_it() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
@@ -71,7 +70,6 @@ fn members_see_a_link_fill_it_and_end_it() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_outlasts_an_absent_or_damaged_web_space_but_not_its_time() {
     let world = World::new();
     let alice = begin(&world);
@@ -105,7 +103,6 @@ fn a_link_outlasts_an_absent_or_damaged_web_space_but_not_its_time() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
     let world = World::new();
     let (alice, mut random) = (begin(&world), StdRng::seed_from_u64(crate::world::number("SEED", 1)));
@@ -118,7 +115,7 @@ fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
         shown.push(name);
         if random.gen_bool(0.4) {
             let mut sync = alice.command(&["sync"]).capture_output().spawn().unwrap();
-            catch_moment("an update", || {
+            wait_eagerly("an update", || {
                 (std::fs::read(&status).unwrap() != before || sync.try_wait().unwrap().is_some())
                     .then_some(())
             });

@@ -28,7 +28,6 @@ fn marks(home: &Home<'_>) -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn an_album_is_public_until_the_computer_of_its_last_link_confirms_the_end() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
@@ -61,7 +60,6 @@ fn an_album_is_public_until_the_computer_of_its_last_link_confirms_the_end() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_change_keeps_the_address_and_what_it_does_not_name() {
     let world = World::new();
     let alice = begin(&world);
@@ -110,7 +108,6 @@ fn a_change_keeps_the_address_and_what_it_does_not_name() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn an_update_replaces_the_preview_of_a_film_by_a_renewed_one() {
     if std::process::Command::new("ffmpeg").arg("-version").output().is_err() {
         return crate::skip::skip("it needs ffmpeg");

@@ -66,7 +66,6 @@ fn answer(mut stream: &TcpStream, folder: &Path, drops_index: bool) -> std::io::
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn an_empty_mount_point_is_away_and_gets_nothing_unless_it_is_asked_for() {
     let world = World::new();
     let alice = begin(&world);
@@ -111,7 +110,6 @@ fn an_empty_mount_point_is_away_and_gets_nothing_unless_it_is_asked_for() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_that_does_not_open_is_listed_so_until_it_does() {
     let world = World::new();
     let alice = begin(&world);
@@ -136,7 +134,6 @@ fn a_link_that_does_not_open_is_listed_so_until_it_does() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_web_space_is_remembered_tested_changed_and_forgotten() {
     let world = World::new();
     let alice = begin(&world);
@@ -184,7 +181,6 @@ fn a_host_that_drops_the_slash_gets_a_link_to_the_folder() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_follows_its_person_and_says_when_they_are_forgotten() {
     let world = World::new();
     let alice = begin(&world);
@@ -220,7 +216,6 @@ fn a_link_follows_its_person_and_says_when_they_are_forgotten() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_photo_whose_edit_was_removed_is_named_as_withheld_until_it_is_chosen() {
     let world = World::new();
     let alice = begin(&world);
@@ -239,7 +234,6 @@ fn a_photo_whose_edit_was_removed_is_named_as_withheld_until_it_is_chosen() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn taking_a_crop_back_says_who_sees_the_whole_photo() {
     let world = World::new();
     let alice = begin(&world);
@@ -262,7 +256,6 @@ fn taking_a_crop_back_says_who_sees_the_whole_photo() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_folder_with_the_home_in_it_is_no_web_space() {
     let world = World::new();
     let alice = begin(&world);
@@ -276,7 +269,6 @@ fn a_folder_with_the_home_in_it_is_no_web_space() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_web_space_that_has_lost_its_links_is_used_once_it_is_named_again() {
     let world = World::new();
     let alice = begin(&world);
@@ -289,7 +281,6 @@ fn a_web_space_that_has_lost_its_links_is_used_once_it_is_named_again() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_that_is_given_up_names_the_folder_that_is_left() {
     let world = World::new();
     let alice = begin(&world);

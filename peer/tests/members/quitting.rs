@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::albums::{files_in, refused};
+use crate::world::set_ups::{files_in, refused};
 use crate::world::{Home, Up, World, bmp, wait_for};
 
 /// The album `trip` with `lake.bmp` on the machines of all users.

@@ -86,7 +86,6 @@ fn roles_are_given_as_far_as_ones_own_goes() {
 /// Every command that changes something, by a member of every role: it works, or it is refused before anything is read or
 /// done, naming the role that it takes and the one that he has.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_table_of_roles_and_commands() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
@@ -190,7 +189,6 @@ impl Drop for Watch {
 /// Alice's alike, nothing new of Alice's reaches him, and his own program says that he was removed, and by whom. What he
 /// had stays his to look at. A curator's accept brings his image to all; what is dropped is out of sight at home only.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn what_a_removed_member_does_is_held_alike() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob", "carol"]);

@@ -1,4 +1,4 @@
-//! Many members, many albums and limited rates, with real processes. `proptests/tests/suite/crowd.rs` has the bad days.
+//! Many members, many albums and limited rates, with real processes. `proptests/tests/slow/crowd.rs` has the bad days.
 
 use std::time::Instant;
 
@@ -23,7 +23,6 @@ fn users(list: &Value, is_chosen: impl Fn(&Value) -> bool) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_large_album_works_with_few_links() {
     const MEMBERS: usize = 16;
     let world = World::new();
@@ -67,7 +66,6 @@ fn a_large_album_works_with_few_links() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);
@@ -107,7 +105,6 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn rates_are_limited_and_what_is_opened_comes_first() {
     const IMAGES: u64 = 8;
     for (limited, setting) in
@@ -158,4 +155,33 @@ fn rates_are_limited_and_what_is_opened_comes_first() {
         alice.ok(&["add-image", "photos/0.bmp", "--no-sync"]);
         assert_eq!(alice.json(&["status"])["to_send"]["images"], 1);
     }
+}
+
+#[test]
+fn a_transfer_goes_on_where_it_was_killed() {
+    let world = World::new();
+
+    // At this rate the 48 MB take four minutes, so the download is still on its way when the test looks.
+    let settings = world.path(".config/calotype/config.toml");
+    std::fs::create_dir_all(settings.parent().unwrap()).unwrap();
+    std::fs::write(&settings, "download_limit = \"200 kB/s\"").unwrap();
+    let mut peers = world.trip(&["alice", "bob"]);
+    std::fs::remove_file(settings).unwrap();
+
+    std::fs::write(world.path("large.bmp"), bitmap(4000, 4000)).unwrap();
+    world.home("alice").ok(&["add-image", "large.bmp"]);
+    let parts = world.path("bob/parts");
+    wait_for("the download to begin", || {
+        let mut files = std::fs::read_dir(&parts).unwrap().map(|entry| entry.unwrap().path());
+        files.find(|path| path.extension().is_some_and(|ending| ending == "part"))
+    });
+    peers.pop().unwrap().kill();
+    let came = std::fs::read_dir(&parts).unwrap().count();
+    peers.push(world.up("bob", &[]));
+    world.sync(&["alice", "bob"]);
+    assert!(came > 0, "what had come stayed");
+    let saved = world.path("saved.bmp");
+    world.home("bob").ok(&["save", "large.bmp", saved.to_str().unwrap()]);
+    let (ours, theirs) = (std::fs::read(saved).unwrap(), std::fs::read(world.path("large.bmp")).unwrap());
+    assert!(ours == theirs, "byte for byte");
 }

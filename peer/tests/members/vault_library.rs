@@ -33,7 +33,6 @@ fn packs_in(folder: &Path) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn earlier_later_and_single_albums_come_back_by_one_command() {
     let world = World::new();
     let alice = begin(&world);

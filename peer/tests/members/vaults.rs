@@ -30,7 +30,6 @@ pub(super) fn begin(world: &World) -> Home<'_> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_guest_comes_by_a_link_is_removed_and_the_words_bring_all_back() {
     let world = World::new();
     let (alice, bob) = (begin(&world), world.home("bob"));

@@ -17,23 +17,22 @@
 //! The tests type the same lines into today's program. More than was recorded is always fine; what is missing fails. Where a result
 //! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value. It is also written by
 //! hand for the `bytes` of a published link, which depend on how well its pictures are compressed.
+//!
+//! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs`, which is slow.
+
+#![allow(dead_code, reason = "each test program uses a part of it")]
 
 mod answers;
 mod browser;
-mod libraries;
 mod moving;
 mod phone;
-mod play;
-mod stage;
+pub mod play;
+pub mod stage;
 mod web_space;
 
-use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use answers::Answers;
-use play::play;
-use stage::{Stage, run};
 
 /// Where the releases are.
 const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
@@ -41,7 +40,7 @@ const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 const RECORD: &str = "CALOTYPE_RECORD_RELEASE";
 
 /// The folders of all releases, or the one that is being written.
-fn releases() -> Vec<PathBuf> {
+pub fn releases() -> Vec<PathBuf> {
     if let Some(name) = recorded() {
         return vec![name];
     }
@@ -51,23 +50,17 @@ fn releases() -> Vec<PathBuf> {
     releases
 }
 
-fn recorded() -> Option<PathBuf> {
+pub fn recorded() -> Option<PathBuf> {
     let name = std::env::var_os(RECORD)?;
     Some(Path::new(RELEASES).join(name))
 }
 
-fn read(path: &Path) -> String {
+pub fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Names and bytes of the files in a folder.
-fn files(folder: &Path) -> BTreeMap<OsString, Vec<u8>> {
-    let entries = std::fs::read_dir(folder).unwrap().map(Result::unwrap);
-    entries.map(|entry| (entry.file_name(), std::fs::read(entry.path()).unwrap())).collect()
-}
-
 /// Writes what was answered, or compares it with what the release answered.
-fn settle(release: &Path, name: &str, answers: &Answers) {
+pub fn settle(release: &Path, name: &str, answers: &Answers) {
     let file = release.join(name);
     if recorded().is_some() {
         return std::fs::write(file, answers.to_text()).unwrap();
@@ -79,69 +72,4 @@ fn settle(release: &Path, name: &str, answers: &Answers) {
         release.file_name().unwrap().display(),
         gone.join("\n")
     );
-}
-
-/// Every spelling, flag and named value is understood. `--help` stands last in each line, so nothing is done.
-#[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
-fn every_command_takes_the_words_it_took() {
-    for release in releases() {
-        let stage = Stage::new(&release);
-        let flags = read(&release.join("flags.txt"));
-        let (at_prompt, of_shell): (Vec<&str>, Vec<&str>) =
-            flags.lines().partition(|line| line.starts_with('/'));
-        let mut refused = Vec::new();
-        for line in of_shell {
-            let mut command = stage.command("alice");
-            command.args(line.split(' '));
-            let run = run(command, "");
-            if run.code != 0 {
-                refused.push(format!("calotype {line}\n  {}{}", run.out, run.err));
-            }
-        }
-        let mut command = stage.command("alice");
-        command.arg("--keep-going");
-        let run = run(command, &(at_prompt.join("\n") + "\n"));
-        if run.code != 0 {
-            refused.push(run.err);
-        }
-        let name = release.file_name().unwrap().display();
-        assert!(refused.is_empty(), "release {name} took these words:\n{}", refused.join("\n"));
-    }
-}
-
-/// Every command is called as it was, from the first account on, in new homes.
-#[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
-fn every_call_ends_as_it_did_and_its_json_has_the_same_keys() {
-    for release in releases() {
-        let stage = Stage::new(&release);
-        let calls = read(&release.join("calls.txt"));
-        let mut answers = play(&stage, &calls);
-        if recorded().is_some() {
-            stage.keep(&release.join("homes"));
-            answers.keep_what_is_alike(&play(&Stage::new(&release), &calls));
-        }
-        settle(&release, "calls.json", &answers);
-    }
-}
-
-/// The release's homes and central are opened: everything in them is shown as the release showed it. Then two of the homes meet,
-/// and what is new in one comes to the other.
-#[test]
-fn old_homes_open_whole_and_go_on() {
-    for release in releases() {
-        let look = || {
-            let stage = Stage::new(&release);
-            stage.unpack(&release.join("homes"));
-            let answers = play(&stage, &read(&release.join("looks.txt")));
-            assert_eq!(files(&stage.path("exported-now")), files(&stage.path("exported")));
-            answers
-        };
-        let mut answers = look();
-        if recorded().is_some() {
-            answers.keep_what_is_alike(&look());
-        }
-        settle(&release, "looks.json", &answers);
-    }
 }

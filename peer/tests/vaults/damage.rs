@@ -136,7 +136,6 @@ fn add_to_name(path: &Path, ending: &str) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_flipped_bit_costs_one_photo_at_most() {
     let flip = |path: &Path| {
         let mut bytes = fs::read(path).unwrap();
@@ -148,7 +147,6 @@ fn a_flipped_bit_costs_one_photo_at_most() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_cut_file_costs_only_the_photos_behind_the_cut() {
     let cut = |path: &Path| {
         let bytes = fs::read(path).unwrap();
@@ -159,19 +157,16 @@ fn a_cut_file_costs_only_the_photos_behind_the_cut() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn an_emptied_file_costs_only_its_own_photos() {
     Remains::new().damage_each_file(|path| fs::write(path, "").unwrap(), all);
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_missing_file_costs_only_its_own_photos() {
     Remains::new().damage_each_file(|path| fs::remove_file(path).unwrap(), all);
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn an_unreadable_file_costs_only_its_own_photos() {
     // Permissions would not stop root.
     let link_to_itself = |path: &Path| {
@@ -182,13 +177,11 @@ fn an_unreadable_file_costs_only_its_own_photos() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_file_that_a_sync_program_has_numbered_costs_nothing() {
     Remains::new().damage_each_file(|path| add_to_name(path, " (2)"), none);
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_file_that_a_sync_program_calls_a_conflict_costs_nothing() {
     let rename = |path: &Path| add_to_name(path, ".sync-conflict-20260102-030405-ABCDEFG");
     Remains::new().damage_each_file(rename, none);

@@ -20,6 +20,7 @@ use output::Capture as _;
 pub mod central;
 pub mod namespace;
 pub mod output;
+pub mod set_ups;
 pub mod share;
 pub mod terminal;
 
@@ -400,8 +401,9 @@ pub fn wait_for<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     poll(what, LONGEST_PAUSE, look)
 }
 
-/// Like [`wait_for`], for a state that soon passes, such as a file that is half written.
-pub fn catch_moment<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
+/// Like [`wait_for`], but looks every millisecond: to answer events, or to interrupt a process as early as possible. A test must
+/// also pass if the look comes late.
+pub fn wait_eagerly<T>(what: &str, look: impl FnMut() -> Option<T>) -> T {
     poll(what, Duration::from_millis(1), look)
 }
 

@@ -16,7 +16,7 @@ pub fn is_in_namespace(flags: &[&str]) -> bool {
     };
     if unshare().arg("true").status().is_ok_and(|status| status.success()) {
         let name = std::thread::current().name().unwrap().to_owned();
-        let selection = ["--include-ignored", "--exact", &name];
+        let selection = ["--exact", &name];
         let run = unshare().arg(std::env::current_exe().unwrap()).args(selection).output().unwrap();
         let out = String::from_utf8_lossy(&run.stdout);
         assert!(run.status.success() && out.contains(" 1 passed"), "{out}");

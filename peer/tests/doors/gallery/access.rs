@@ -267,7 +267,6 @@ fn the_table_has_every_command_and_route() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn each_kind_of_browser_may_do_what_the_table_says_and_no_more() {
     if !are_installed(&["curl"]) {
         return;

@@ -9,7 +9,6 @@ use crate::readers::are_installed;
 use crate::world::{World, wait_for};
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn guests_and_visitors_get_only_the_chosen_photos() {
     if !are_installed(&["curl"]) {
         return;
@@ -57,7 +56,6 @@ fn guests_and_visitors_get_only_the_chosen_photos() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_link_to_chosen_photos_takes_later_ones_only_after_saying_so() {
     let world = World::new();
     let alice = alone(&world);
@@ -94,7 +92,6 @@ fn a_link_to_chosen_photos_takes_later_ones_only_after_saying_so() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn choosing_a_crop_never_shares_the_whole_photo() {
     let world = World::new();
     let alice = alone(&world);

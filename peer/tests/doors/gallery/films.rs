@@ -73,7 +73,6 @@ fn a_film_that_is_not_kept_here_is_wound_while_it_arrives() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_copy_for_playing_is_upright_has_no_place_and_is_read_back() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;

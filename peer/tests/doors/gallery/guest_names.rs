@@ -27,7 +27,6 @@ const WORDS: [&str; 10] = [
 ];
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn no_answer_or_file_names_anybody_when_read_back() {
     if !are_installed(&["curl", "exiftool"]) {
         return;

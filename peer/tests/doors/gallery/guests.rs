@@ -349,7 +349,6 @@ fn guests_add_only_if_they_may_and_only_so_much() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_hundred_guests_come_at_once_idle_ones_give_way_and_the_user_loses_nothing() {
     let world = World::new();
     let alice = alone(&world);

@@ -43,7 +43,6 @@ fn wait_until_closed(home: &Path) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn bad_names_and_albums_are_refused_and_leave_nothing() {
     let world = World::on_one_computer();
     assert_eq!(failure(&world.home("nobody"), &["household", "add", "mia"])["code"], "auth");
@@ -69,7 +68,6 @@ fn bad_names_and_albums_are_refused_and_leave_nothing() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_persons_phone_is_paired_once_and_has_no_power_over_the_computer() {
     if !are_installed(&["curl"]) {
         return;
@@ -180,7 +178,6 @@ fn a_persons_phone_is_paired_once_and_has_no_power_over_the_computer() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_home_that_crashes_at_every_start_is_reported_while_the_others_run() {
     let world = World::on_one_computer();
     let alice = alice(&world);
@@ -206,7 +203,6 @@ fn a_home_that_crashes_at_every_start_is_reported_while_the_others_run() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_person_who_moves_out_takes_all_along_and_last_copies_are_set_aside() {
     let world = World::on_one_computer();
     let alice = alice(&world);
@@ -263,7 +259,6 @@ fn a_person_who_moves_out_takes_all_along_and_last_copies_are_set_aside() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn on_a_full_disk_nobody_is_added_and_the_others_keep_running() {
     if !is_in_namespace(&["--map-root-user", "--mount"]) {
         return;

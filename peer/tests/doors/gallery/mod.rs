@@ -23,7 +23,6 @@ mod moving;
 mod older_programs;
 mod page_commands;
 mod pairing;
-mod phone;
 mod pictures;
 mod stacks;
 mod timeline;

@@ -186,7 +186,6 @@ fn a_tv_is_let_in_by_its_digits_outlasts_a_restart_and_is_ended_like_a_guest_lin
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_tv_gets_what_the_album_shows_as_bare_jpeg_and_h264_read_back() {
     if !are_installed(&["curl", "ffmpeg", "ffprobe", "exiftool"]) {
         return;

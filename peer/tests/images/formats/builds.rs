@@ -19,7 +19,6 @@ fn probe(world: &World, name: &str) -> (String, u64, u64) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_filtered_film_has_the_frames_of_its_source() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;
@@ -44,7 +43,6 @@ fn a_filtered_film_has_the_frames_of_its_source() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn without_libx264_another_encoder_is_taken_or_the_lack_is_named() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;
@@ -89,7 +87,6 @@ fn without_libwebp_a_film_goes_on_the_stage_and_a_missing_libjxl_is_named() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn sound_that_ffmpeg_cannot_decode_gives_way_to_the_next_or_to_none() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;

@@ -31,7 +31,6 @@ fn write_films(world: &World) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn films_of_all_formats_are_shared_with_a_picture() {
     if !are_installed(&["ffmpeg"]) {
         return;

@@ -83,7 +83,6 @@ pub(crate) fn assert_has_daylight(what: &str, raster: &filters::Raster) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn light_above_white_keeps_its_shades_and_its_hue() {
     if !are_installed(&["ffmpeg", "ffprobe"]) {
         return;
@@ -131,7 +130,6 @@ fn assert_file_has_colours(world: &World, name: &str) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn hdr_has_its_colours_in_previews_versions_and_apply() {
     if !are_installed(&["ffmpeg"]) {
         return;

@@ -75,7 +75,6 @@ pub(super) fn zip(world: &World, name: &str, entries: &[(&str, Vec<u8>)]) {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn words_come_from_inside_files_of_every_kind() {
     if !are_installed(&["exiftool"]) {
         return;
@@ -277,7 +276,6 @@ fn googles_export_is_read_from_its_parts() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn exported_sidecars_are_read_back() {
     if !are_installed(&["exiftool"]) {
         return;

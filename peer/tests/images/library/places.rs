@@ -15,7 +15,6 @@ fn place(home: &Home<'_>, name: &str) -> Value {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn places_beside_files_come_along_and_are_read_back() {
     if !are_installed(&["exiftool"]) {
         return;

@@ -17,7 +17,6 @@ const PROPFIND: &[u8] = br#"<?xml version="1.0"?><D:propfind xmlns:D="DAV:" xmln
     <creation_time xmlns="http://nextcloud.org/ns"/><x xmlns="urn:other"/></D:prop></D:propfind>"#;
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_android_app_logs_in_uploads_and_goes_on_after_a_kill() {
     if !are_installed(&["curl"]) {
         return;
@@ -126,7 +125,6 @@ fn the_android_app_logs_in_uploads_and_goes_on_after_a_kill() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_ios_app_logs_in_by_a_typed_address_and_its_live_photos_pair() {
     if !are_installed(&["curl", "ffmpeg", "exiftool"]) {
         return;

@@ -6,7 +6,6 @@ use crate::readers::are_installed;
 use crate::world::{World, bmp};
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn photos_are_added_while_more_arrive() {
     if !are_installed(&["curl"]) {
         return;

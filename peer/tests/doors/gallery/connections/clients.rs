@@ -77,7 +77,6 @@ fn content(folder: &Path) -> BTreeMap<PathBuf, (blake3::Hash, i64)> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_senders_folder_stays_as_it_is_whatever_is_stripped_removed_purged_or_restored() {
     if !are_installed(&["curl", "nextcloudcmd", "rclone"]) {
         return;

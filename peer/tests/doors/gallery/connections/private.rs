@@ -28,7 +28,6 @@ enum InAlbum {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn uploads_removals_purges_and_kills_in_any_order_leave_no_copy_and_lose_no_photo() {
     if !are_installed(&["curl"]) {
         return;

@@ -230,7 +230,6 @@ fn a_sync_of_the_albums_follows_a_removal_after_a_restart() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_sync_of_the_whole_account_follows_removals_after_a_restart_and_loses_no_own_file() {
     if !are_installed(&["curl", "nextcloudcmd"]) {
         return;

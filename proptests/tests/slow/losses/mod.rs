@@ -315,7 +315,6 @@ impl Family {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn no_photo_goes_without_a_word_and_no_count_is_too_high() {
     let seeds = std::env::var("LOSSES_SEEDS").map_or(200, |text| text.parse().unwrap());
     let (mut failures, mut freed, mut named, mut counts) = (Vec::new(), 0, 0, 0);

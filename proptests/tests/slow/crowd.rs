@@ -66,7 +66,6 @@ fn among_twelve_homes_a_photo_leaves_its_home_about_once() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn the_author_switches_off_when_a_copy_is_out_in_parts() {
     for members in [12, 40] {
         let mut crowd = started(members);
@@ -141,7 +140,6 @@ fn previews_come_first_the_newest_day_first_and_what_is_opened_before_all() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn three_hundred_members_have_few_links_and_hear_an_edit_within_a_second() {
     let mut crowd = started(300);
     assert!((0..300).all(|at| online(&crowd, at) == 299));
@@ -199,7 +197,6 @@ fn a_reconnect_with_nothing_new_is_small_and_missing_files_are_not_polled() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn half_of_the_members_leave_at_once() {
     let mut crowd = started(60);
     crowd.needs_both_sides = true;
@@ -241,7 +238,6 @@ fn the_only_holder_leaves_in_the_middle_and_comes_back() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn neighbours_are_slow_or_silent_or_send_wrong_chunks() {
     for manner in [Manner::Slow, Manner::Silent, Manner::Wrong] {
         let mut crowd = started(30);
@@ -253,7 +249,6 @@ fn neighbours_are_slow_or_silent_or_send_wrong_chunks() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn all_neighbours_of_one_device_cheat() {
     for manner in [Manner::Withholds, Manner::Silent, Manner::Wrong] {
         let mut crowd = started(40);
@@ -280,7 +275,6 @@ fn a_cut_heals() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_third_of_the_members_run_the_older_program() {
     let mut crowd = crowd(30);
     (0..10).for_each(|at| crowd.members[at].manner = Manner::Older);

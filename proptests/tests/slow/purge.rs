@@ -331,7 +331,6 @@ fn the_trash_expires_only_if_the_owner_says_so() {
 
 /// For half the delay, people purge and call back amid crashes, cuts, full disks and a bad net. `PURGE_SEEDS` runs more.
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn on_bad_days_only_what_stays_purged_is_deleted_and_all_agree() {
     const PHOTOS: [[&str; 2]; 4] = [PHOTO, ["b.jpg", "b2.jpg"], ["c.jpg", "c2.jpg"], ["d.jpg", "d2.jpg"]];
     let seeds = std::env::var("PURGE_SEEDS").map_or(30, |text| text.parse().unwrap());

@@ -14,7 +14,6 @@ fn peer_count(seed: u64) -> usize {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_hundred_random_worlds_converge() {
     let (next, delivered) = (AtomicU64::new(1), AtomicU64::new(0));
     let failures = std::sync::Mutex::new(Vec::new());

@@ -13,7 +13,6 @@ use stage::{Action, Event, EventKind, MemberAct, Refusal};
 const SEEDS: u64 = 150;
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn whatever_happens_all_screens_show_the_same_in_the_end() {
     let seeds = std::env::var("STAGE_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(SEEDS);
     let next = AtomicU64::new(1);

@@ -295,7 +295,6 @@ fn parts(count: usize) -> Vec<Part> {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn all_histories_of_few_ops() {
     let limit = None;
     let mirror = false;

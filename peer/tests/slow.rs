@@ -1,0 +1,22 @@
+//! The tests of the program that plain `cargo test` leaves out: each feature in depth, faults, and what needs other programs.
+//! `cargo test --test slow` runs them. Each folder's `mod.rs` lists its files; `main.rs` has the quick tests.
+
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
+
+mod contract;
+mod doors;
+mod faults;
+mod find;
+mod images;
+mod members;
+#[path = "released/calls.rs"]
+mod released_calls;
+mod vaults;
+
+// Helpers, which both programs have.
+#[path = "../../proptests/readers/mod.rs"]
+mod readers;
+mod released;
+#[path = "../../scripts/lib/skip.rs"]
+mod skip;
+mod world;

@@ -1,0 +1,117 @@
+//! One short story for each feature beside the main job. The slow tests go into each of them; `doors/gallery/phone.rs` has the
+//! story of the gallery.
+
+use crate::world::set_ups::album;
+use crate::world::terminal::Person;
+use crate::world::{Home, World, bmp, wait_for};
+
+fn assert_has_first_photo(world: &World, home: &Home<'_>) {
+    home.ok(&["save", "a.bmp", "saved.bmp", "--album", "trip"]);
+    assert_eq!(std::fs::read(world.path("saved.bmp")).unwrap(), bmp(1));
+}
+
+#[test]
+fn a_backup_brings_a_lost_home_back() {
+    let world = World::new();
+    album(&world).ok(&["backup", "stick"]);
+    std::fs::remove_dir_all(world.path("alice")).unwrap();
+
+    let new = world.home("new");
+    new.ok(&["restore-backup", "stick"]);
+    assert_has_first_photo(&world, &new);
+}
+
+#[test]
+fn a_vault_and_the_recovery_words_bring_an_album_back() {
+    let world = World::new();
+    let alice = album(&world);
+    alice.ok(&["add-vault", "stick"]);
+    alice.ok(&["sync"]);
+
+    let shown = alice.json(&["recovery-words", "--password-file", "pw"]);
+    std::fs::write(world.path("words"), shown["recovery_words"].as_str().unwrap()).unwrap();
+    std::fs::remove_dir_all(world.path("alice")).unwrap();
+
+    let new = world.home("new");
+    new.ok(&["recover", "alice", "--vault", "stick", "--words-file", "words", "--password-file", "pw"]);
+    assert_has_first_photo(&world, &new);
+}
+
+#[test]
+fn a_tagged_photo_is_found_and_exported() {
+    let world = World::new();
+    let alice = album(&world);
+    alice.ok(&["tag", "beach", "b.bmp"]);
+
+    let found = alice.ok(&["search", "beach"]);
+    assert!(found.contains("b.bmp") && !found.contains("a.bmp"), "{found}");
+
+    alice.ok(&["export", "out", "--tag", "beach"]);
+    assert_eq!(std::fs::read(world.path("out/b.bmp")).unwrap(), bmp(2));
+    assert!(!world.path("out/a.bmp").exists());
+}
+
+#[test]
+fn a_published_link_follows_the_album_until_it_is_ended() {
+    let world = World::new();
+    let alice = album(&world);
+    let _up = alice.up(&[]);
+    let link = || alice.json(&["published"])["links"][0].clone();
+
+    // Nothing can listen on port 0.
+    alice.ok(&["publish", "space", "--url", "http://127.0.0.1:0"]);
+    wait_for("three published photos", || (link()["images"] == 3).then_some(()));
+
+    alice.ok(&["remove-image", "c.bmp"]);
+    alice.ok(&["sync"]);
+    wait_for("two published photos", || (link()["images"] == 2).then_some(()));
+
+    alice.ok(&["published", "--end", "all"]);
+    wait_for("the end of the link", || link().is_null().then_some(()));
+}
+
+#[test]
+fn a_person_of_the_household_gets_the_shared_album() {
+    let world = World::on_one_computer();
+    let alice = album(&world);
+    let up = alice.up(&[]);
+    alice.ok(&["household", "add", "ben", "--album", "trip"]);
+
+    let hash = blake3::hash(&bmp(1)).to_hex();
+    let file = world.path("alice/household/ben/blobs").join(&hash[..2]).join(hash.as_str());
+    wait_for("the shared photo", || file.exists().then_some(()));
+
+    assert_has_first_photo(&world, &world.home("alice/household/ben"));
+    assert_eq!(up.end(), 0);
+}
+
+#[test]
+fn a_vote_on_the_stage_is_seen_by_the_other_member() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    let bob = world.home("bob");
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    world.sync(&["alice", "bob"]);
+
+    alice.ok(&["stage", "open", "a.bmp"]);
+    alice.ok(&["stage", "propose", "invert", "sepia", "--time", "10m"]);
+    wait_for("both proposals", || bob.json(&["stage"])["round"]["proposed"].get(1).cloned());
+
+    bob.ok(&["stage", "vote", "sepia"]);
+    wait_for("the vote", || (alice.json(&["stage"])["round"]["ballots"]["sepia"] == 1).then_some(()));
+}
+
+#[test]
+fn a_photo_is_rated_by_one_key_while_browsing() {
+    let world = World::new();
+    let home = album(&world);
+    let _up = home.up(&[]);
+
+    let mut alice = Person::start(home.command(&["browse"]).env("CALOTYPE_GRAPHICS", "blocks"), 80, 24);
+    alice.until("the first photo", |screen| screen.has("1 of 3"));
+    alice.types("5");
+
+    wait_for("the rating", || home.json(&["get-images", "--min-rating", "5"])["images"].get(0).cloned());
+}
