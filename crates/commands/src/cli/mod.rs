@@ -15,6 +15,7 @@ pub mod names;
 pub(crate) mod parse;
 pub mod paths;
 pub(crate) mod plain_words;
+pub(crate) mod recipe_words;
 mod suggest;
 pub mod usage;
 #[cfg(test)]

@@ -28,7 +28,10 @@ where
     T: Into<std::ffi::OsString> + Clone,
 {
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
-    dashed_words::protect(words.get_mut(1..).unwrap_or_default(), Cli::command);
+    let mut arguments = words.split_off(words.len().min(1));
+    dashed_words::protect(&mut arguments, Cli::command);
+    super::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
+    words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
     let matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
@@ -59,6 +62,7 @@ where
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(prompt_parser())));
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
+    super::recipe_words::spell_out(&mut words, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;
