@@ -64,9 +64,9 @@ export function choosePhoto(api, title) {
 
 /**
  * A `+` would end the step, and a name without an ending may be read as a style, a colour or a number.
- * @param {Tile} tile
+ * @param {{name: string, hash: string}} photo
  */
-function nameInRecipe({ name, hash }) {
+export function nameInRecipe({ name, hash }) {
   const isPlain = name.length <= NAME_LENGTH_MAX && /^[^+]+\.[a-z][^+]*$/i.test(name) && name === name.trim();
   return isPlain ? name : hash.slice(0, HASH_DIGITS);
 }

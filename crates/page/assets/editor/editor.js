@@ -4,6 +4,9 @@ import { namesOfOthers } from "../all/albums.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
+import { backgroundOf, loadBackgrounds, withBackgroundName } from "./backgrounds.js";
+import { nameInRecipe } from "./choose_photo.js";
+import { isAlgorithm } from "./names.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
@@ -44,8 +47,12 @@ export async function openEditor({ api, me, image }) {
 async function resume(api, version) {
   const { image, source } = await api.get(`api/image/${version.hash}`);
   const recipe = image.recipe ?? "";
-  const fits = source && !source.turn && !image.turn && !recipe.startsWith("algorithm:");
-  return fits ? { photo: source, start: recipe } : { photo: version, start: "" };
+  const fits = source && !source.turn && !image.turn && !isAlgorithm(recipe);
+  if (!fits) return { photo: version, start: "" };
+
+  await loadBackgrounds(api, [recipe]);
+  const background = backgroundOf(recipe);
+  return { photo: source, start: background ? withBackgroundName(recipe, nameInRecipe(background)) : recipe };
 }
 
 /**

@@ -1,6 +1,7 @@
 // What steps and recipes are called on the page. A filter that is not listed here is called as in a recipe.
 
 import { t } from "../core/language.js";
+import { backgroundOf, withBackgroundName } from "./backgrounds.js";
 
 /** The filter that applies another one only to what is behind people, as it begins a step. */
 export const BEHIND = "backdrop:";
@@ -94,8 +95,16 @@ export const filterOf = (step) => step.split(":")[0].toLowerCase();
 export const withoutBehind = (step) => (step.startsWith(BEHIND) ? step.slice(BEHIND.length) : step);
 /** @type {(word: string) => string} */
 export const capitalize = (word) => word.charAt(0).toUpperCase() + word.slice(1).toLowerCase();
-/** @type {(recipe: string) => string[]} */
-export const stepsOf = (recipe) => recipe.split("+").flatMap((step) => step.trim() || []);
+/** @type {(recipe: string) => boolean} Whether it is `algorithm:NAME:TEXT`, which only a job service can make. */
+export const isAlgorithm = (recipe) => filterOf(recipe) === "algorithm";
+/** @type {(recipe: string) => string[]} An algorithm is one step, also with a `+` in its text. */
+export const stepsOf = (recipe) => (isAlgorithm(recipe) ? [recipe] : recipe.split("+").flatMap((step) => step.trim() || []));
+
+/** @param {string} recipe */
+function algorithmName(recipe) {
+  const [, name = "", ...text] = recipe.split(":");
+  return text.length ? `${capitalize(name)}: ${text.join(":")}` : capitalize(name);
+}
 
 /**
  * @param {string} step
@@ -103,6 +112,11 @@ export const stepsOf = (recipe) => recipe.split("+").flatMap((step) => step.trim
  */
 export function stepName(step) {
   if (step.startsWith(BEHIND)) return t("{look} behind", { look: stepName(withoutBehind(step)) });
+  if (isAlgorithm(step)) return algorithmName(step);
+
+  const background = backgroundOf(step);
+  if (background) return t("Background: {name}", { name: background.name });
+
   const filter = filterOf(step);
   // A longer word, or one with other signs, names or describes a photo.
   const word = /^\w+:([a-z]{1,12})$/.exec(step)?.[1];
@@ -114,3 +128,12 @@ export function stepName(step) {
 
 /** @type {(recipe: string) => string} */
 export const recipeName = (recipe) => stepsOf(recipe).map(stepName).join(" + ");
+
+/**
+ * A stored recipe as the prompt shows it.
+ * @param {string} recipe
+ */
+export function recipeText(recipe) {
+  const background = backgroundOf(recipe);
+  return background ? withBackgroundName(recipe, background.name) : recipe;
+}

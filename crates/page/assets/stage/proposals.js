@@ -3,7 +3,8 @@
 import { fill, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { avatar } from "../core/people.js";
-import { stepsOf } from "../editor/names.js";
+import { backgroundOf } from "../editor/backgrounds.js";
+import { isAlgorithm, recipeText, stepsOf } from "../editor/names.js";
 import { QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
 import { AS_IT_IS, ballotsOf } from "./state.js";
@@ -19,14 +20,21 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
   const cards = new Map();
 
   /** @param {string} recipe */
-  const cardOf = (recipe) => {
+  const pictureOf = (recipe) => {
+    if (recipe === AS_IT_IS) return h("img", { alt: "", src: api.picture("large", photo) });
+    if (isAlgorithm(recipe)) return h("span", { class: "stage-unseen" }, icon("sparkle"), h("span", null, t("The picture is made only when it is kept.")));
+
     const picture = h("img", { alt: "" });
-    if (recipe === AS_IT_IS) picture.src = api.picture("large", photo);
-    else thumbnails.add(picture, quickRecipe(catalog, photo, stepsOf(recipe)) ?? recipe, QUICK_SIDE);
+    thumbnails.add(picture, quickRecipe(catalog, photo, stepsOf(recipe)) ?? recipe, QUICK_SIDE);
+    return picture;
+  };
+
+  /** @param {string} recipe */
+  const cardOf = (recipe) => {
     const tally = h("span", { class: "stage-tally" });
     const words = h("span", { class: "stage-words" }, h("span", { class: "stage-mark" }, icon("check")), h("strong", null, proposalName(recipe)), tally);
-    const props = { type: "button", class: "stage-proposal", title: recipe === AS_IT_IS ? null : recipe, on: { click: () => onVote(recipe) } };
-    return { button: h("button", props, picture, words), tally };
+    const props = { type: "button", class: "stage-proposal", title: recipe === AS_IT_IS ? null : recipeText(recipe), on: { click: () => onVote(recipe) } };
+    return { button: h("button", props, pictureOf(recipe), words), tally };
   };
 
   /**
@@ -39,8 +47,10 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
     if (!round) return;
     const ballots = [...ballotsOf(stage)];
     const buttons = round.proposed.map((recipe) => {
-      const card = cards.get(recipe) ?? cardOf(recipe);
-      cards.set(recipe, card);
+      // A background that was just generated may arrive after its proposal. The card is then made anew.
+      const key = JSON.stringify([recipe, backgroundOf(recipe)]);
+      const card = cards.get(key) ?? cardOf(recipe);
+      cards.set(key, card);
       const voters = ballots.filter(([, chosen]) => chosen === recipe).map(([user]) => avatar(user));
       fill(card.tally, voters.slice(0, 4), h("span", null, tn(round.ballots[recipe] ?? 0, "{n} vote", "{n} votes")));
       card.button.disabled = !round.deadline || !mayVote;

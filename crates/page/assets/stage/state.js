@@ -3,6 +3,7 @@
 import { isAbout } from "../core/news.js";
 
 /** @import { Api } from "../core/api.js" */
+/** @import { Entry } from "../viewer/image.js" */
 
 /**
  * @typedef {object} Round One vote.
@@ -28,6 +29,7 @@ import { isAbout } from "../core/news.js";
  * @property {string | null} result The name under which it was kept.
  * @property {Record<string, any>[]} events
  * @property {string} now The node's time.
+ * @property {Entry} [kept] The kept result of an algorithm. The page adds it, since it cannot make that picture itself.
  */
 
 /** The recipe that changes nothing. As a proposal it is "leave it as it is", and the prompt can vote for it too. */
@@ -47,4 +49,23 @@ export const isStageNews = (notice, album) => notice.kind.startsWith("stage-") &
 export function ballotsOf({ events, round }) {
   const votes = events.filter((event) => event.kind === "stage-voted" && event.round === round?.number);
   return new Map(votes.map(({ user, recipe }) => [user, recipe]));
+}
+
+/** @type {(stage: Stage) => Record<string, any>[]} */
+const proposalsOf = ({ events }) => events.filter((event) => event.kind === "stage-proposed");
+
+/** @type {(stage: Stage) => string[]} All that was proposed since the stage was opened. */
+export const recipesOf = (stage) => proposalsOf(stage).flatMap(({ recipes }) => recipes);
+
+/** @type {(stage: Stage) => string[]} Who has proposed the recipe that won. For an algorithm, only they know the job service. */
+export const winnersProposers = (stage) => proposalsOf(stage).flatMap(({ user, recipes }) => (recipes.includes(stage.style) ? user : []));
+
+/**
+ * The version that was kept, once this computer has heard of it. Its name alone may also be that of an earlier round's result.
+ * @param {Stage} stage
+ * @param {Entry[]} versions Of the photo.
+ */
+export function keptVersion({ style, result }, versions) {
+  const candidates = result ? versions.filter(({ recipe }) => recipe === style) : [];
+  return candidates.find(({ name }) => name === result) ?? candidates.at(-1);
 }

@@ -11,13 +11,15 @@ import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { duration } from "../core/text.js";
+import { loadBackgrounds } from "../editor/backgrounds.js";
 import { Catalog } from "../editor/catalog.js";
+import { isAlgorithm } from "../editor/names.js";
 import { loadPhoto } from "../editor/photo.js";
 import { Thumbnails } from "../editor/pictures.js";
 import { eventList } from "./events.js";
 import { proposalList } from "./proposals.js";
 import { Proposer } from "./proposer.js";
-import { AS_IT_IS, ballotsOf, isStageNews } from "./state.js";
+import { AS_IT_IS, ballotsOf, isStageNews, keptVersion, recipesOf, winnersProposers } from "./state.js";
 import { winnerPicture } from "./winner.js";
 import { stageWords } from "./words.js";
 
@@ -53,6 +55,12 @@ export async function show(root, { api, me, signal }) {
     /** @type {[Stage, import("../core/types.js").Home]} */
     const [stage, { albums }] = await Promise.all([api.get("api/stage", {}, signal), home.get("api/home", {}, signal)]);
     const photo = stage.image && stage.hash ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
+    await loadBackgrounds(api, recipesOf(stage));
+    if (photo && stage.result && isAlgorithm(stage.style ?? "")) {
+      const { versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
+      stage.kept = keptVersion(stage, versions);
+    }
+
     if (number !== loads || signal.aborted) return;
     const key = JSON.stringify([stage.image, photo]);
     if (key !== shown?.key) {
@@ -104,7 +112,7 @@ function noPhoto(api, { image }, act) {
 function openStage(scene, me, act) {
   const { api, photo, signal } = scene;
   const user = me.user ?? "";
-  const [mayAct, mayKeep] = [isAtLeast(me, "viewer"), isAtLeast(me, "contributor")];
+  const [mayAct, mayAdd] = [isAtLeast(me, "viewer"), isAtLeast(me, "contributor")];
   const proposer = new Proposer(scene, user, act);
   const winner = winnerPicture(scene);
   const proposals = proposalList(scene, (recipe) => act({ vote: { recipe } }));
@@ -114,8 +122,8 @@ function openStage(scene, me, act) {
   let hasSomethingToLose = false;
 
   async function showResult() {
-    const [{ result }, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
-    const kept = versions.find(({ name }) => name === result) ?? versions.at(-1);
+    const [stage, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
+    const kept = keptVersion(stage, versions) ?? versions.find(({ name }) => name === stage.result);
     // The clip of a film does not take the film's place.
     return kept && !source?.media?.startsWith("video/") ? api.run("set-top", {}, [kept]) : { commands: [] };
   }
@@ -164,6 +172,7 @@ function openStage(scene, me, act) {
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
     const isVoting = !!round?.deadline;
     const isUnkept = !isVoting && !!style && style !== AS_IT_IS && !result;
+    const mayKeep = mayAdd && (!isAlgorithm(style ?? "") || winnersProposers(stage).includes(user));
     // The deadline is by the node's clock, which may differ from a phone's.
     deadline = round?.deadline ? Date.now() + Date.parse(round.deadline) - Date.parse(stage.now) : 0;
     hasSomethingToLose = isVoting || isUnkept;

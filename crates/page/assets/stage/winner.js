@@ -1,10 +1,12 @@
 // The large picture of the stage: the photo, and over it the recipe that won, as it is made. Members who share work make it in
 // strips, which are drawn as they arrive. Otherwise this machine makes it, and a clip plays while its frames come.
+// Of an algorithm there is no picture until somebody has kept it.
 
 import { fill, h } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { t } from "../core/language.js";
-import { stepsOf } from "../editor/names.js";
+import { backgroundOf } from "../editor/backgrounds.js";
+import { isAlgorithm, stepsOf } from "../editor/names.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
 import { AS_IT_IS } from "./state.js";
@@ -65,20 +67,44 @@ export function winnerPicture({ api, catalog, photo, signal }) {
     return picture;
   }
 
+  /** @type {(recipe: string, made: Stage["made"]) => void} */
+  function showFiltered(recipe, made) {
+    const below = original(recipe);
+    const canvas = recipe && made ? h("canvas", { width: 0, height: 0 }) : null;
+    drawStrips = canvas && stripDrawer(canvas, (row) => api.url(`made/${photo.hash}/${row}`), photo.turn, () => below.remove());
+    if (recipe) sketch(below, recipe);
+    fill(element, below, canvas ?? (recipe ? madeHere(recipe, below) : null));
+  }
+
+  /** @type {(recipe: string, stage: Stage) => void} */
+  function showAlgorithm(recipe, { result, kept }) {
+    drawStrips = null;
+    fill(element, original(recipe));
+    fill(status, result ? t("The picture has not reached this computer yet.") : t("The picture is made only when it is kept."));
+    if (!kept) return;
+
+    const { signal: stopped } = stop;
+    const picture = h("img", { src: api.picture(kept.local ? "large" : "small", kept), alt: "" });
+    picture.addEventListener("load", () => {
+      if (stopped.aborted) return;
+      fill(element, picture);
+      fill(status);
+    });
+  }
+
   /** @param {Stage} stage */
-  function show({ style, made }) {
+  function show(stage) {
+    const { style, made, result, kept } = stage;
     const recipe = style && style !== AS_IT_IS ? style : "";
-    const wanted = recipe && `${recipe} ${!!made}`;
+    const sources = isAlgorithm(recipe) ? [result, kept?.hash, kept?.local] : [!!made, backgroundOf(recipe)];
+    const wanted = recipe && JSON.stringify([recipe, sources]);
     if (wanted !== shown) {
       shown = wanted;
       stop.abort();
       stop = new AbortController();
       fill(status);
-      const below = original(recipe);
-      const canvas = recipe && made ? h("canvas", { width: 0, height: 0 }) : null;
-      drawStrips = canvas && stripDrawer(canvas, (row) => api.url(`made/${photo.hash}/${row}`), photo.turn, () => below.remove());
-      if (recipe) sketch(below, recipe);
-      fill(element, below, canvas ?? (recipe ? madeHere(recipe, below) : null));
+      if (isAlgorithm(recipe)) showAlgorithm(recipe, stage);
+      else showFiltered(recipe, made);
       element.setAttribute("aria-label", recipe ? t("{name} with {look}", { name: photo.name, look: proposalName(recipe) }) : photo.name);
     }
     if (!drawStrips || !made) return;

@@ -4,7 +4,8 @@ import { button, h, icon } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
 import { bytes, sentence } from "../core/text.js";
-import { recipeName, stepName } from "../editor/names.js";
+import { loadBackgrounds } from "../editor/backgrounds.js";
+import { isAlgorithm, recipeName, recipeText, stepName, stepsOf } from "../editor/names.js";
 import { redrawer, write } from "./talk.js";
 
 /** @typedef {import("./image.js").Entry} Entry */
@@ -12,7 +13,7 @@ import { redrawer, write } from "./talk.js";
 const PART_NAMES = { top: t("The photo"), raw: "RAW", film: t("Film of the Live Photo"), version: t("Version") };
 
 /** @param {Entry} version */
-const isVerifiable = (version) => !version.recipe?.startsWith("algorithm:");
+const isVerifiable = (version) => !isAlgorithm(version.recipe ?? "");
 
 /**
  * Whether this machine has found that the recipe gives the version.
@@ -74,7 +75,7 @@ export function stackSection(subject, onOpen) {
 
   /** @param {Entry} version */
   function making(version) {
-    const steps = version.recipe?.split("+").map((step) => h("li", { class: "chip", title: step }, stepName(step)));
+    const steps = stepsOf(version.recipe ?? "").map((step) => h("li", { class: "chip", title: recipeText(step) }, stepName(step)));
     const why = isVerifiable(version) ? version.verified && t("Nothing else was changed.") : t("Another program made it.");
     const mayVerify = !me.guest && isVerifiable(version) && typeof version.verified !== "boolean";
     return [
@@ -85,20 +86,34 @@ export function stackSection(subject, onOpen) {
     ];
   }
 
+  /** @param {import("./image.js").Details} details */
+  function draw(details) {
+    const { image, source, versions = [], others = [] } = details;
+    const describe = (/** @type {Entry} */ other) => `${PART_NAMES[other.stack?.part ?? "version"]} · ${bytes(other.size ?? 0)}`;
+    const hasStack = Boolean(source || versions.length || others.length);
+    element.hidden = !hasStack && !image.recipe;
+    redraw([recipesIn(details).map(recipeText), image.verified, source, versions, others], () => [
+      image.recipe && making(image),
+      image.recipe && source === null && h("p", { class: "muted" }, t("Its original is not in the album any more.")),
+      hasStack && h("h3", null, t("Versions and files")),
+      source && link(source, t("The original")),
+      versions.map((version) => link(version, recipeName(version.recipe ?? ""))),
+      others.map((other) => link(other, other.recipe ? recipeName(other.recipe) : describe(other))),
+    ]);
+  }
+
+  /** @type {import("./image.js").Details} Another image may be in sight by the time that the names have come. */
+  let inSight;
   return {
     element,
-    show({ image, source, versions = [], others = [] }) {
-      const describe = (/** @type {Entry} */ other) => `${PART_NAMES[other.stack?.part ?? "version"]} · ${bytes(other.size ?? 0)}`;
-      const hasStack = Boolean(source || versions.length || others.length);
-      element.hidden = !hasStack && !image.recipe;
-      redraw([image.recipe, image.verified, source, versions, others], () => [
-        image.recipe && making(image),
-        image.recipe && source === null && h("p", { class: "muted" }, t("Its original is not in the album any more.")),
-        hasStack && h("h3", null, t("Versions and files")),
-        source && link(source, t("The original")),
-        versions.map((version) => link(version, recipeName(version.recipe ?? ""))),
-        others.map((other) => link(other, other.recipe ? recipeName(other.recipe) : describe(other))),
-      ]);
+    show(details) {
+      inSight = details;
+      draw(details);
+      // A guest's link may not include the photo that is the background.
+      if (!me.guest) loadBackgrounds(api, recipesIn(details)).then(() => draw(inSight));
     },
   };
 }
+
+/** @type {(details: import("./image.js").Details) => string[]} */
+const recipesIn = ({ image, versions = [], others = [] }) => [image, ...versions, ...others].map(({ recipe }) => recipe ?? "");
