@@ -68,7 +68,7 @@ use cli::{check, door_task, parse, when};
 use copying::{copy_image, move_image};
 use dates::{set_date, timeline};
 pub use editing::apply;
-use editing::{compare, filter, filters, preview, stage, stage_made, stage_video, verify};
+use editing::{compare, filter, filters, preview, recipe_names, stage, stage_made, stage_video, verify};
 use find::faces::{index_faces, list_faces, name_faces};
 use find::{at_place, duplicates, index, keep_best, places, search, similar};
 use history::{get_or_set, last_change, log, restore, seen, trash, undo, why};

@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-use commands::api::{Code, Failure, Picture, PreviewReport, Reply, Request, Result, ShownImage};
+use commands::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
 use commands::control::Control;
 use commands::load_recipe;
 use commands::ui::{Ui, picture};
@@ -49,7 +49,7 @@ pub async fn preview(
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
-) -> ReportWithDrawing<PreviewReport> {
+) -> ReportWithDrawing<Reply> {
     if output.out.is_none()
         && let Some(detailed) = with_detail(&request, ui)
     {
@@ -92,7 +92,7 @@ async fn filter(
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
-) -> ReportWithDrawing<PreviewReport> {
+) -> ReportWithDrawing<Reply> {
     let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.try_into()?;
     let recipe = shown.recipe.as_deref().unwrap_or_default();
     let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;

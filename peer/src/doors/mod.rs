@@ -56,6 +56,7 @@ mod password;
 mod people_at_home;
 mod perform;
 mod preview;
+mod recipe_names;
 mod repeat;
 mod repl;
 mod restore_backup;

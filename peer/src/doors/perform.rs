@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::drawing::{self, PreviewOutput};
 use super::interrupt::Interrupt;
+use super::recipe_names::with_image_names;
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
@@ -161,8 +162,9 @@ async fn run_door_task(
         DoorTask::Show { request, width } => drawing::show(request, width, control, ui, stop).await?,
         DoorTask::Preview { request, out, width, beside } => {
             let output = PreviewOutput { out, width, beside };
-            let (result, drawing) = drawing::preview(request, output, control, ui, stop).await?;
-            show_result(Reply::Previewed(result), drawing.as_deref(), ui)?;
+            let (reply, drawing) = drawing::preview(request, output, control, ui, stop).await?;
+            let reply = if ui.json { reply } else { with_image_names(reply, control).await };
+            show_result(reply, drawing.as_deref(), ui)?;
         }
         DoorTask::Compare { request, out, width } => {
             picture::ask_terminal(ui);
@@ -173,6 +175,7 @@ async fn run_door_task(
         DoorTask::Watch => {
             let mut notices = control.watch().await?;
             while let Some(notice) = notices.next().await? {
+                let notice = if ui.json { notice } else { with_image_names(notice, control).await };
                 ui.print_notice(&notice)?;
             }
         }
@@ -293,7 +296,14 @@ pub(super) async fn ask_with_progress(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<Reply> {
-    fail_if_incomplete(ask(request, control, ui, stop).await?)
+    // The recipe that comes with a picture for `preview` is still to be applied.
+    let needs_hashes = ui.json || matches!(&request, Request::Picture(picture) if picture.recipe.is_some());
+
+    match ask(request, control, ui, stop).await.and_then(fail_if_incomplete) {
+        answer if needs_hashes => answer,
+        Ok(reply) => Ok(with_image_names(reply, control).await),
+        Err(failure) => Err(with_image_names(failure, control).await),
+    }
 }
 
 /// Asks the node and shows the progress. `T` is the parsed [`Reply`], or its JSON text.

@@ -14,7 +14,8 @@ use super::apply::filter_progress;
 use super::image_file::media_for;
 use super::new_file::replace_file;
 use super::run_blocking;
-use commands::api::{PreviewReport, Result, ShownImage};
+use commands::api::{PreviewReport, Reply, Result, ShownImage};
+use commands::apply::finds_nobody;
 use commands::turned;
 use commands::ui::{Meter, Ui, picture};
 use decoder::explain::ExplainedError as _;
@@ -41,7 +42,7 @@ pub async fn preview(
     options: PreviewOptions,
     ui: Ui,
     stop: CancellationToken,
-) -> ReportWithDrawing<PreviewReport> {
+) -> ReportWithDrawing<Reply> {
     let media = options.out.as_deref().map(media_for).transpose()?;
     let picture_in_memory = None;
     let source = picture::decode_file(&shown.image, &Decoder::own(), picture_in_memory).await?;
@@ -56,7 +57,7 @@ fn filter_for_preview(
     media: Option<Media>,
     ui: &Ui,
     stop: &CancellationToken,
-) -> ReportWithDrawing<PreviewReport> {
+) -> ReportWithDrawing<Reply> {
     let source = source.decoded;
     let mut meter = Meter::new(ui);
     let result = options.recipe.apply(&source.raster, &mut |progress| {
@@ -67,6 +68,12 @@ fn filter_for_preview(
     // As for the version that `filter` adds: the recipe works on the file, and what comes out is turned.
     let filtered = result.map_err(|error| error.failure())?;
     let raster = turned(&filtered, shown.image.turn)?;
+
+    // In a clip somebody may come in after the first frame.
+    let found_nobody = !source.probe.frames_ignored && finds_nobody(&options.recipe, &source.raster);
+    let nobody_found = Vec::from_iter(found_nobody.then(|| shown.image.name.clone()));
+    let to_reply = |report| Reply::Previewed(report).with_nobody_found(nobody_found);
+
     let mut report = PreviewReport {
         album: shown.album.clone(),
         source: shown.image.name.clone(),
@@ -88,10 +95,10 @@ fn filter_for_preview(
         replace_file(out, &encoded.bytes)?;
         report.path = Some(out.display().to_string());
         report.size = Some(encoded.bytes.len() as u64);
-        return Ok((report, None));
+        return Ok((to_reply(report), None));
     }
     if ui.json {
-        return Ok((report, None));
+        return Ok((to_reply(report), None));
     }
     let icc = source.metadata.icc.as_deref();
     let mut pictures = vec![for_display(&raster, icc)?];
@@ -100,7 +107,7 @@ fn filter_for_preview(
     }
     // The drawing leaves room below it for the report, which is one line, and for a line that names the next command.
     let lines_below = 2;
-    Ok((report, Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
+    Ok((to_reply(report), Some(picture::draw_rasters(&pictures, options.width, lines_below, ui))))
 }
 
 /// A picture as it is drawn: 8 bits each for the red, green and blue of sRGB, and white behind transparency. `icc` is its colour

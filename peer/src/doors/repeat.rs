@@ -34,7 +34,10 @@ pub async fn run(
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut next_reply = async || {
         ticks.tick().await;
-        control.ask_at_once(request.clone()).await
+        match control.ask_at_once(request.clone()).await {
+            Ok(reply) if !ui.json => Ok(super::recipe_names::with_image_names(reply, control).await),
+            answer => answer,
+        }
     };
     let Some(screen) = Screen::open(ui) else {
         loop {

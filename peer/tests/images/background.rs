@@ -4,6 +4,7 @@ use codec::{Media, Metadata};
 use filters::{Channels, Raster, Samples};
 
 use crate::images::clips::gif;
+use crate::world::terminal::Person;
 use crate::world::{World, wait_for};
 
 /// Pixels of the photo: one on the astronaut's suit, and one on the wall behind her.
@@ -87,6 +88,82 @@ fn versions_with_another_background_are_verified_by_others() {
     assert!(refused.code == 4 && refused.err.contains("not in the album"), "{refused:?}");
 }
 
+#[test]
+fn people_read_the_name_of_a_background_and_scripts_its_hash() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    write_pictures(&world);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "her.png", "sea.png"]);
+
+    for line in [
+        "filter her.png background:sea.png+sepia --as new.webp",
+        "filter --all background:sea.png+sepia",
+        "apply her.png out.png background:sea.png+sepia",
+        "preview her.png background:sea.png+sepia -o out.png",
+        "get-images",
+        "info her.png",
+        "verify new.webp",
+        "why new.webp",
+        "log",
+    ] {
+        let text = alice.ok(&line.split(' ').collect::<Vec<_>>());
+        assert!(text.contains("background:sea.png+sepia"), "{line}: {text}");
+    }
+
+    let hash = blake3::hash(&std::fs::read(world.path("sea.png")).unwrap());
+    let stored = alice.json(&["verify", "new.webp"])["recipe"].as_str().unwrap().to_owned();
+    assert!(stored.starts_with(&format!("background:{hash},")), "{stored}");
+
+    alice.ok(&["say", &stored]);
+    assert!(alice.ok(&["chat"]).contains(&stored), "chat stays as it was written");
+
+    alice.ok(&["remove-image", "sea.png"]);
+    assert!(alice.ok(&["get-images"]).contains(&stored[..30]));
+}
+
+#[test]
+fn the_reply_says_when_nobody_was_found() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    write_pictures(&world);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "her.png", "sea.png"]);
+
+    for (line, is_told) in [
+        ("filter sea.png background:white", true),
+        ("filter sea.png backdrop:invert", true),
+        ("filter her.png crop:60,0,2,2+background:none", true),
+        ("apply sea.png out.png background:none", true),
+        ("preview sea.png background:none -o out.png", true),
+        ("filter her.png background:white", false),
+        ("apply her.png out.png background:none", false),
+        ("filter sea.png sepia", false),
+    ] {
+        let run = alice.run(&line.split(' ').collect::<Vec<_>>(), "");
+        assert_eq!((run.code, run.err.contains("nobody was found in")), (0, is_told), "{line}: {run:?}");
+    }
+
+    let all = alice.json(&["filter", "--all", "background:red"]);
+    assert_eq!(all["nobody_found"], serde_json::json!(["sea.png"]), "{all}");
+}
+
+#[test]
+fn short_forms_of_a_recipe_are_stored_in_full() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    write_pictures(&world);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "her.png"]);
+
+    assert_eq!(alice.json(&["filter", "her.png", "blur"])["image"]["recipe"], "blur:2");
+    assert_eq!(alice.json(&["preview", "her.png", "background", "red"])["recipe"], "background:red");
+    assert_eq!(alice.json(&["apply", "her.png", "out.png", "brightness", "-20"])["recipe"], "brightness:-20");
+
+    let script = alice.run(&[], "/filter her.png blur 3\n");
+    assert!(script.out.contains("blur:3 of her.png"), "{script:?}");
+}
+
 /// Bob shares work, so it is his machine that paints the result.
 #[test]
 fn a_background_is_voted_for_on_the_stage() {
@@ -97,11 +174,15 @@ fn a_background_is_voted_for_on_the_stage() {
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     alice.ok(&["add-image", "her.png", "sea.png"]);
     world.sync(&users);
+    let mut prompt = Person::sit(&world, "alice");
+    prompt.line("");
     alice.ok(&["stage", "open", "her.png"]);
     alice.ok(&["stage", "propose", "background:none", "background:sea.png"]);
     wait_for("the vote", || bob.json(&["stage"])["round"].is_object().then_some(()));
-    alice.ok(&["stage", "vote", "2"]);
+    let ballot = alice.ok(&["stage", "vote", "2"]);
+    assert!(ballot.contains("2  background:sea.png   1 vote  your vote"), "{ballot}");
     bob.ok(&["stage", "vote", "background:sea.png"]);
+    prompt.above("bob votes for background:sea.png");
     wait_for("the winner", || alice.json(&["stage"])["style"].is_string().then_some(()));
     alice.ok(&["stage", "keep", "--as", "kept.webp"]);
     let stage = alice.json(&["stage"]);

@@ -4,6 +4,9 @@
 use clap::value_parser;
 use filters::{PictureFeature, Recipe};
 
+use crate::editing::generated_background::BackgroundWish;
+#[doc(hidden)]
+pub use crate::editing::nobody::finds_nobody;
 use crate::prelude::*;
 
 /// Largest number of threads that `--threads` takes.
@@ -120,7 +123,17 @@ pub fn explain_missing_style(failure: Failure, feature: PictureFeature, name: &s
 
 /// The same for `background:`, where the name may be that of a mistyped colour.
 pub fn explain_missing_background(failure: Failure, name: &str) -> Failure {
-    let Err(unknown) = format!("background:{name}").parse::<Recipe>() else { return failure };
+    let step = format!("background:{name}");
+
+    // `C:\beach.jpg` has the form NAME:TEXT too.
+    if failure.code == Code::NotFound && !name.contains(['\\', '/']) && BackgroundWish::parse(&step).is_some()
+    {
+        let hint =
+            "a job service generates a background from a text: give --lab URL to /filter or /stage propose";
+        return Failure { hint: hint.to_owned(), ..failure };
+    }
+
+    let Err(unknown) = step.parse::<Recipe>() else { return failure };
     if failure.code != Code::NotFound || name.contains('.') {
         return failure;
     }

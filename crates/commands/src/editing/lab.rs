@@ -16,15 +16,12 @@ use node::together::load_background;
 use tokio::sync::OnceCell;
 
 use crate::editing::versions::{
-    apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as,
+    apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as, version_of_algorithm,
 };
 use crate::prelude::*;
 
 /// Largest number of images that are at the service or on their way at the same time: more than a few workers need.
 pub const IMAGES_AT_ONCE: usize = 16;
-
-/// Stands in an entry for the code that made a version by an algorithm. No calotype has such code, so none tries to verify it.
-const ALGORITHM_ENGINE: &str = "algorithm";
 
 /// What a job service is to do with each image.
 #[derive(Clone)]
@@ -109,7 +106,7 @@ impl Lab {
         let bytes = read_image_bytes(node, source.hash).await?;
         let Order::Filters(recipe) = &self.order else {
             let version = tokio::select! {
-                version = self.request_from_algorithm(node, &bytes) => version?,
+                version = self.request_from_algorithm(node, source, &bytes) => version?,
                 () = progress_sender.closed() => return Ok(None),
             };
             return store_version_as(node, source, self.order.to_string(), version).await.map(Some);
@@ -177,7 +174,12 @@ impl Lab {
     }
 
     /// Has an algorithm make a version. All that the album notes about it is found out here, from its file.
-    async fn request_from_algorithm(&self, node: &Handle, bytes: &[u8]) -> Result<versions::Version> {
+    async fn request_from_algorithm(
+        &self,
+        node: &Handle,
+        source: &Image,
+        bytes: &[u8],
+    ) -> Result<versions::Version> {
         let file = self.request(bytes).await?;
         if file.result_id.is_none() {
             let why = file.error.unwrap_or_else(|| "it was cancelled at the job service".into());
@@ -189,24 +191,9 @@ impl Lab {
         }
         let bytes = self.fetch_result(&file.file_id).await?;
         let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure())?;
-        blocking(move || {
-            let codec::Decoded { raster, probe, metadata, .. } = &picture.decoded;
-            let preview =
-                codec::preview_with_profile(raster, codec::PREVIEW_SIDE_MAX, metadata.icc.as_deref());
-            Ok(versions::Version {
-                bytes,
-                preview: preview.map_err(|error| error.failure())?,
-                pixels: raster.pixel_hash(),
-                media: probe.media,
-                width: raster.width,
-                height: raster.height,
-                pixel_engine: ALGORITHM_ENGINE.into(),
-                encoder: ALGORITHM_ENGINE.into(),
-                taken: None,
-                damaged: false,
-            })
-        })
-        .await
+
+        let source_media = source.shape.as_ref().and_then(|shape| Media::from_mime(&shape.media));
+        blocking(move || version_of_algorithm(bytes, &picture.decoded, source_media)).await
     }
 
     /// Has the service's filters make a version.

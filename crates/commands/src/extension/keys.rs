@@ -15,6 +15,15 @@ pub struct AddedKeys {
     /// Of `status`, `peers` and the prompt: whether `offline` has cut all syncing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
+    /// Of `filter`, `preview`, `apply` and `stage keep`: the photos in which `background` or `backdrop` has found no person.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub nobody_found: Vec<String>,
+}
+
+/// What people read for [`AddedKeys::nobody_found`].
+pub(crate) fn nobody_note(photos: &[String]) -> String {
+    let photos = terminal::human::list_names(photos, 5);
+    format!("nobody was found in {photos}, or only somebody very small: nearly all was treated as background")
 }
 
 impl AddedKeys {
@@ -23,6 +32,10 @@ impl AddedKeys {
         if self.offline {
             page.out.insert_str(0, "OFFLINE: this peer syncs with nobody\n");
             page.next = Some("/online".to_owned());
+        }
+
+        if !self.nobody_found.is_empty() {
+            page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
         }
     }
 

@@ -17,4 +17,5 @@ mod keys;
 pub(crate) mod rating;
 
 pub use flags::{AddedFlags, ExtendedRequest};
+pub(crate) use keys::nobody_note;
 pub use keys::{AddedKeys, ExtendedReply};

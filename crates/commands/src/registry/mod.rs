@@ -103,6 +103,7 @@ commands! {
     compare: typed Compare(Arguments) answers Compared(Box<ImageComparison>);
     verify: in_album Verify asks Verify answers Verified(VersionVerdict);
     stage: typed Stage(Arguments) asks Stage answers Stage(Box<StageState>);
+    recipe_names: asks NameRecipes answers NamedRecipes(NamedRecipes);
     stage_made: asks StageRows answers StageStrip(StageStrip);
     browse_album: typed Browse(Arguments) asks ContactSheet answers ContactSheet(SheetPage);
     show: typed Show(Arguments) asks Picture answers Shown(ShownImage);

@@ -42,6 +42,13 @@ struct Options<'a> {
     tile: Option<u32>,
 }
 
+/// What came of the work.
+struct Applied {
+    report: ApplyReport,
+    /// Whether the recipe has looked for a person in a still picture, and found none.
+    found_nobody: bool,
+}
+
 pub fn run(invocation: &Invocation, flags: &Apply) -> Result<u8> {
     block_on(run_until_interrupt(invocation, flags, invocation.ui()))
 }
@@ -60,15 +67,25 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     let stop = CancellationToken::new();
     let work = apply(&options, pool, ui, &stop);
     tokio::pin!(work);
-    let report = tokio::select! {
-        report = &mut work => report?,
+    let applied = tokio::select! {
+        applied = &mut work => applied?,
         () = interrupt.pressed() => {
             stop.cancel();
             // The work stops after the rows that it is filtering, and writes no file.
             work.await?
         }
     };
-    Ok(report.map_or(CANCELLED, |report| exit_code_of_output(ui.print_reply(&Reply::Applied(report)))))
+    let Some(Applied { mut report, found_nobody }) = applied else { return Ok(CANCELLED) };
+
+    if !ui.json
+        && let Ok(draft) = flags.recipe.parse::<Draft>()
+        && let Some(path) = draft.background_name()
+    {
+        report.recipe = api::with_background_name(&report.recipe, path);
+    }
+
+    let nobody_found = Vec::from_iter(found_nobody.then(|| flags.from.display().to_string()));
+    Ok(exit_code_of_output(ui.print_reply(&Reply::Applied(report).with_nobody_found(nobody_found))))
 }
 
 /// Applies the recipe and writes the file. Returns `None` if it was cancelled.
@@ -77,7 +94,7 @@ async fn apply(
     pool: rayon::ThreadPool,
     ui: Ui,
     stop: &CancellationToken,
-) -> Result<Option<ApplyReport>> {
+) -> Result<Option<Applied>> {
     let Options { from, to, strip_gps, recipe, tile } = options;
     let (strip_gps, tile) = (*strip_gps, *tile);
     let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
@@ -91,7 +108,7 @@ async fn apply(
         let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
         let options = clip::ClipOptions { from, strip_gps, to, kind, recipe, pool: pool.clone(), tile };
         match clip::apply(options, ui, stop).await? {
-            clip::Outcome::Done(report) => return Ok(Some(*report)),
+            clip::Outcome::Done(report) => return Ok(Some(Applied { report: *report, found_nobody: false })),
             clip::Outcome::Stopped => return Ok(None),
             clip::Outcome::StillPicture => {}
         }

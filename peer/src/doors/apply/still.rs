@@ -15,11 +15,12 @@ use filters::{Recipe, Shape};
 use tokio_util::sync::CancellationToken;
 
 use super::in_rows::{self, Outcome};
-use super::{filter_progress, ms_since, round_ms};
+use super::{Applied, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
 use crate::doors::new_file::NewFile;
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Result};
+use commands::apply::finds_nobody;
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
 use decoder::explain::{ExplainedError as _, read_head};
@@ -66,10 +67,12 @@ struct SourceReport {
     probe: Probe,
     damaged: Option<String>,
     peak_bytes: Option<u64>,
+    /// Whether the recipe has looked for a person in vain.
+    found_nobody: bool,
 }
 
 /// Does the job. With `strip_gps` the new file leaves out where the photo was taken. Returns `None` if it was cancelled.
-pub async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Option<ApplyReport>> {
+pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Option<Applied>> {
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
@@ -85,7 +88,7 @@ pub async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Optio
     let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
     let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
     let decode_ms = ms_since(start) - filter_ms - encode_ms;
-    Ok(Some(ApplyReport {
+    let report = ApplyReport {
         path: job.to.display().to_string(),
         size: run_blocking(move || file.finish()).await??,
         recipe: job.recipe.to_string(),
@@ -106,7 +109,8 @@ pub async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Result<Optio
         filter_ms: round_ms(filter_ms),
         encode_ms: round_ms(encode_ms),
         peak_bytes: source.peak_bytes,
-    }))
+    };
+    Ok(Some(Applied { report, found_nobody: source.found_nobody }))
 }
 
 /// The first frame of a video, in a form that is read as any other picture.
@@ -138,7 +142,9 @@ async fn filter_file(
                 Outcome::Done(written) => {
                     // Both processes worked at the same time, so their memory adds up.
                     let peak_bytes = own_peak_bytes().zip(decoder_peak).map(|(own, decoder)| own + decoder);
-                    return Ok(Some((*written, SourceReport { probe, damaged: None, peak_bytes })));
+                    // A recipe that looks for a person needs the whole picture, and never comes this way.
+                    let source = SourceReport { probe, damaged: None, peak_bytes, found_nobody: false };
+                    return Ok(Some((*written, source)));
                 }
                 Outcome::Stopped => return Ok(None),
                 Outcome::NotPossible => {}
@@ -162,9 +168,17 @@ fn filter_decoded(job: &Job, picture: Picture) -> Result<Option<(Written, Source
         Outcome::Stopped => None,
         Outcome::NotPossible => job.pool.install(|| filter_at_once(job, &picture))?,
     };
+    let found_nobody =
+        written.is_some() && job.pool.install(|| finds_nobody(&job.recipe, &picture.decoded.raster));
+
     // The pixels have moved from one process to the other, so the two did not have them at the same time.
     let peak_bytes = own_peak_bytes().max(picture.peak_bytes);
-    let source = SourceReport { probe: picture.decoded.probe, damaged: picture.decoded.damaged, peak_bytes };
+    let source = SourceReport {
+        probe: picture.decoded.probe,
+        damaged: picture.decoded.damaged,
+        peak_bytes,
+        found_nobody,
+    };
     Ok(written.filter(|_| !job.stop.is_cancelled()).map(|written| (written, source)))
 }
 

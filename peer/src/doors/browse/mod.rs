@@ -87,7 +87,8 @@ pub async fn run(
     browser.page_arrived(request.serial, album.to_page(page, &request.scope));
 
     let (event_sender, events) = mpsc::channel(EVENTS_MAX);
-    let _news_task = AbortOnDropHandle::new(tokio::spawn(forward_news(news, event_sender.clone())));
+    let _news_task =
+        AbortOnDropHandle::new(tokio::spawn(forward_news(news, control.clone(), event_sender.clone())));
     let mut session = Session {
         browser,
         loader: Loader::new(album.clone()),
@@ -395,13 +396,14 @@ fn window_size() -> Cells {
     Cells { columns: columns.max(1), rows: rows.max(1) }
 }
 
-async fn forward_news(mut news: NewsStream, event_sender: mpsc::Sender<Event>) {
+async fn forward_news(mut news: NewsStream, control: Control, event_sender: mpsc::Sender<Event>) {
     while let Ok(Some(first)) = news.next().await {
         let mut notices = vec![first];
         let deadline = tokio::time::Instant::now() + NEWS_COLLECT_TIME;
         while let Ok(Ok(Some(notice))) = timeout_at(deadline, news.next()).await {
             notices.push(notice);
         }
+        let notices = super::recipe_names::with_image_names(notices, &control).await;
         let _ = event_sender.send(Event::News(notices)).await;
     }
     let _ = event_sender.send(Event::NodeEnded).await;

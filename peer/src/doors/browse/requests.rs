@@ -15,6 +15,7 @@ use commands::ui::{Paint, render_reply};
 use tokio::time::timeout;
 
 use crate::doors::perform::{fail_if_incomplete, open_viewer};
+use crate::doors::recipe_names::with_image_names;
 use crate::doors::repl::slips;
 
 /// How long the system's viewer gets to fail. Some run until their window is closed, and must not hold up the next keys.
@@ -57,6 +58,7 @@ impl BrowsedAlbum {
 
     pub async fn read_page(&self, request: &PageRequest) -> Result<Page> {
         let page: SheetPage = self.control.get(self.page_request(request)).await?;
+        let page = with_image_names(page, &self.control).await;
         Ok(self.to_page(page, &request.scope))
     }
 
@@ -71,7 +73,10 @@ impl BrowsedAlbum {
         let request =
             |mut names: Vec<String>| Request::from(Info { album: self.label(), name: names.remove(0) });
         match self.ask_about(std::slice::from_ref(target), &request).await {
-            Ok(reply) => to_details(&render_reply(&reply, Paint::Plain, None).out),
+            Ok(reply) => {
+                let reply = with_image_names(reply, &self.control).await;
+                to_details(&render_reply(&reply, Paint::Plain, None).out)
+            }
             Err(failure) => vec![Detail { label: String::new(), text: failure.message }],
         }
     }

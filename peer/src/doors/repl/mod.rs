@@ -256,6 +256,8 @@ impl<'a> Prompt<'a> {
         if user_and_album != self.user_and_album {
             self.user_and_album = user_and_album;
             if let Some(missed_changes) = self.mark_seen().await.filter(|_| !self.ui.json) {
+                let missed_changes =
+                    super::recipe_names::with_image_names(missed_changes, &self.host.control).await;
                 let columns = None;
                 self.ui.print_message(&render_reply(&missed_changes, self.ui.err, columns).out);
             }

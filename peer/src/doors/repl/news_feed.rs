@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 
 use super::news::Output;
 use super::result;
+use crate::doors::recipe_names::with_image_names;
 use commands::api::{self, Notice};
 use commands::control::Control;
 use commands::ui::{Ui, notice};
@@ -45,7 +46,8 @@ impl NewsFeed {
             let user = self.own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
             notices.retain(|notice| !is_own_action(notice, user.as_deref()) && !is_left_out(notice));
             let album = self.own_album.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            for line in notice::summary_at_prompt(&notices, album.as_deref()) {
+            let readable = with_image_names(notices.clone(), &control).await;
+            for line in notice::summary_at_prompt(&readable, album.as_deref()) {
                 if self.outputs.send(Output::News(line)).is_err() {
                     return;
                 }

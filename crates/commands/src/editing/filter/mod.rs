@@ -21,9 +21,13 @@ use node::together::{SharedWork, load_background};
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
+use crate::cli::recipe_words::strict_form;
+use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
+use crate::editing::nobody::sources_without_person;
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
+use crate::extension::nobody_note;
 use crate::image_choice::looks_like_pattern;
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
@@ -38,7 +42,7 @@ pub use crate::editing::together::Share;
 /// Make filtered versions of images; the originals stay as they are
 ///
 /// A recipe is FILTER[:parameters], several joined by +. /filters lists the filters; /preview shows what comes out
-/// before anything is added.
+/// before anything is added. `blur 3` means blur:3, and `blur` alone gets the value that /filters shows.
 ///
 /// Name one image or several, or give patterns such as 'IMG*'. With --all a version is made of every image that matches
 /// the flags. Patterns and --all mean originals, unless --filter says otherwise.
@@ -47,7 +51,8 @@ pub use crate::editing::together::Share;
 ///
 /// With --lab a job service does the work (docs/lab.md). One version is made here too; if it differs, nothing that the
 /// service made is added. The recipe may also be NAME:TEXT, for an algorithm that one of its workers offers. Nobody can
-/// verify such a version.
+/// verify such a version. With background:NAME:TEXT the algorithm generates a picture, which is added to the album and
+/// put behind the person.
 ///
 /// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
 /// parts of one large image. Some of their pixels are made here too and compared.
@@ -58,6 +63,7 @@ pub use crate::editing::together::Share;
   calotype filter --all sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
   calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
+  calotype filter anna.jpg 'background:dream:a beach' --lab http://studio:8480
   calotype filter --all style:starry --together
   /filter sunset.jpg sepia
   /filter moon.jpg 'IMG_00*' auto
@@ -136,10 +142,10 @@ impl Arguments {
 
     /// Checks the form of the recipe. The node reads it in full. `self.words` are the words before it.
     fn check_recipe(&self, recipe: &str) -> Result<()> {
-        if self.lab.is_some() && names_algorithm(recipe) {
+        if self.lab.is_some() && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some()) {
             return Ok(());
         }
-        let Err(error) = recipe.parse::<Draft>() else { return Ok(()) };
+        let Err(error) = strict_form(recipe).parse::<Draft>() else { return Ok(()) };
 
         // The last word is often no misspelt filter but the name of an image: the filter was forgotten, or came first.
         let looks_like_image =
@@ -148,7 +154,7 @@ impl Arguments {
         let name = quote_if_needed(recipe);
 
         let failure = if let [first] = &self.words[..]
-            && first.parse::<Draft>().is_ok()
+            && strict_form(first).parse::<Draft>().is_ok()
         {
             Failure::new(
                 Code::Usage,
@@ -231,9 +237,21 @@ impl Command for FilterAtLab {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;
         let id = require_right_to_add(node, album.clone()).await?;
-        let order = Order::read(node, album.as_deref(), &recipe).await?.with_background(node, id).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
-        let (source_name, source) = find_source(node, id, name, progress_sender).await?;
+
+        let (order, (source_name, source)) = match BackgroundWish::read(node, id, &recipe).await? {
+            Some(wish) => {
+                let (source_name, source) = find_source(node, id, name, progress_sender).await?;
+                let recipe = wish.generate(node, id, &source, &lab, progress_sender).await?;
+                (Order::Filters(recipe), (source_name, source))
+            }
+            None => {
+                let order =
+                    Order::read(node, album.as_deref(), &recipe).await?.with_background(node, id).await?;
+                (order, find_source(node, id, name, progress_sender).await?)
+            }
+        };
+
         let lab = Lab::open(node, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
@@ -269,17 +287,20 @@ pub(crate) async fn add_version(
     let read_entry = move |node: &mut Node| {
         let album = node.engine.album(&id)?;
         let view = album.images_of_blob(&hash).into_iter().next()?;
-        Some(Reply::Filtered(FilteredImage {
+        Some(FilteredImage {
             album: album.name().to_owned(),
             image: node.image_entry(album, &view),
             source,
             new: !outcome.added.is_empty(),
-        }))
+        })
     };
-    node.with(read_entry).await?.ok_or_else(|| {
+    let filtered = node.with(read_entry).await?.ok_or_else(|| {
         let message = "the version was removed as it was added";
         Failure::new(Code::NotFound, message, "/getImages shows what is here")
-    })
+    })?;
+
+    let nobody_found = sources_without_person(node, id, std::slice::from_ref(&filtered.image)).await;
+    Ok(Reply::Filtered(filtered).with_nobody_found(nobody_found))
 }
 
 impl Command for FilterMany {
@@ -287,13 +308,57 @@ impl Command for FilterMany {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let id = require_right_to_add(node, self.album.clone()).await?;
+        // The current album may change while this command runs.
+        self.album = Some(id.hex());
+
+        if let Some(lab) = &self.lab
+            && let Some(wish) = BackgroundWish::read(node, id, &self.recipe).await?
+        {
+            // All images get the same background, which is generated for the first of them.
+            let (album, first_image) = self.first_image(node, id).await?;
+            let Some(photo) = first_image else {
+                return FilteredImages { album, recipe: self.recipe, ..FilteredImages::default() }
+                    .into_result();
+            };
+            self.recipe = wish.generate(node, id, &photo, lab, progress_sender).await?.to_string();
+        }
+
         let show = false;
-        self.add_versions(node, progress_sender, show).await?.0.into_result()
+        let (report, _) = self.add_versions(node, progress_sender, show).await?;
+        let nobody_found = tokio::select! {
+            names = sources_without_person(node, id, &report.made) => names,
+            () = progress_sender.closed() => Vec::new(),
+        };
+
+        match report.into_result() {
+            Ok(reply) => Ok(reply.with_nobody_found(nobody_found)),
+            Err(failure) if nobody_found.is_empty() => Err(failure),
+            // The reply inside a failure has no added keys.
+            Err(failure) => {
+                Err(Failure { hint: format!("{}; {}", failure.hint, nobody_note(&nobody_found)), ..failure })
+            }
+        }
     }
 }
 
 impl FilterMany {
+    /// The album's name, and the first of the selected images that filters can work on.
+    async fn first_image(&self, node: &Handle, id: AlbumId) -> Result<(String, Option<Image>)> {
+        let select = self.select.clone();
+        let is_picture = |image: &Image| {
+            image.shape.as_ref().is_some_and(|shape| codec::Media::from_mime(&shape.media).is_some())
+        };
+
+        let find_image = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            let mut images = select.find(node, album)?.views.into_iter().map(|view| view.image);
+            Ok((album.name().to_owned(), images.find(is_picture)))
+        };
+        node.read_snapshot(find_image).await?
+    }
+
     pub(crate) async fn add_versions(
         self,
         node: &Handle,

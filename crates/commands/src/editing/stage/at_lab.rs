@@ -3,10 +3,17 @@
 //! Members see such a proposal as the text `algorithm:NAME:TEXT`, which older releases can vote on too. The lab's address is never
 //! sent, so no member can make another's computer contact anything. The computer that proposed remembers the address for
 //! `stage keep`; any other member has to name a lab.
+//!
+//! A generated background is made before the vote instead, and proposed as an ordinary recipe.
 
+use ::stage::limits::{PROPOSALS_MAX, VOTE_MS_MAX, VOTE_MS_MIN};
+use crdt::fact::Image;
 use lab_client::AlgorithmCall;
 use node::albums::STAGE_LABS_SPACE;
+use node::stage::Refusal;
 
+use super::explain_refusal;
+use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order};
 use crate::prelude::*;
 
@@ -19,24 +26,65 @@ struct OwnProposals {
     labs: BTreeMap<String, String>,
 }
 
-/// Reads recipes that may name algorithms, and returns them as the stage has them. Fails if the lab does not offer one.
+/// Reads recipes that may name algorithms, generates their backgrounds, and returns them as the stage has them. Fails if the lab
+/// does not offer an algorithm.
 pub(super) async fn read_recipes(
     node: &Handle,
-    album_label: Option<&str>,
+    id: AlbumId,
     typed_recipes: &[String],
+    vote_ms: u64,
     lab_url: &str,
+    progress_sender: &ProgressSender,
 ) -> Result<Vec<String>> {
-    let mut recipes = Vec::new();
-    for text in typed_recipes {
-        let order = Order::read(node, album_label, text).await?;
-        recipes.push(order.to_string());
+    let mut recipes = typed_recipes.to_vec();
+    let mut wishes = Vec::new();
+
+    for recipe in &mut recipes {
+        if let Some(wish) = BackgroundWish::read(node, id, recipe).await? {
+            wishes.push((recipe, wish));
+            continue;
+        }
+
+        let order = Order::read(node, Some(&id.hex()), recipe).await?;
+        *recipe = order.to_string();
 
         // The lab refuses a workload for an algorithm that no worker offers. So nobody votes on a mistyped name.
         if matches!(order, Order::Algorithm(_)) {
             Lab::open(node, lab_url, order).await?.leave().await;
         }
     }
+    if wishes.is_empty() {
+        return Ok(recipes);
+    }
+
+    // Nothing is generated for a vote that the stage will refuse.
+    if typed_recipes.len() > PROPOSALS_MAX || !(VOTE_MS_MIN..=VOTE_MS_MAX).contains(&vote_ms) {
+        return Err(explain_refusal(Refusal::Form));
+    }
+
+    let photo = photo_on_stage(node, id).await?;
+    for (recipe, wish) in wishes {
+        *recipe = wish.generate(node, id, &photo, lab_url, progress_sender).await?.to_string();
+    }
+
+    if photo_on_stage(node, id).await?.hash != photo.hash {
+        let message = "another image came onto the stage meanwhile, so nothing was proposed";
+        return Err(Failure::new(Code::Exists, message, "the backgrounds are in the album: /getImages"));
+    }
     Ok(recipes)
+}
+
+/// Lets a member vote for `background:NAME:TEXT` in the words in which it was proposed. Any other text stays as it is.
+pub(super) async fn with_known_background(node: &Handle, id: AlbumId, typed: String) -> Result<String> {
+    let Some(wish) = BackgroundWish::parse(&typed) else { return Ok(typed) };
+
+    let photo = photo_on_stage(node, id).await?;
+    let recipe = wish.known_recipe(node, id, photo.hash).await?;
+    Ok(recipe.map_or(typed, |recipe| recipe.to_string()))
+}
+
+async fn photo_on_stage(node: &Handle, id: AlbumId) -> Result<Image> {
+    node.with(move |node| super::image_on_stage(node, id).map(|view| view.image)).await?
 }
 
 /// Remembers the lab for the algorithms among these recipes, which the stage has just accepted.

@@ -6,14 +6,15 @@
 
 use node::stage::{self, Refusal};
 
-use super::{act_on_stage, at_lab, explain_refusal};
+use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
 use crate::api::{Filter, FilterAtLab, FilteredImage};
+use crate::extension::AddedKeys;
 use crate::filter::add_version;
 use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::prelude::*;
 use crate::stage_made::store_shared_result;
 
-/// Adds the result to the album as an ordinary version, and tells the others on the stage.
+/// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`.
 pub(super) async fn keep_result(
     node: &Handle,
     id: AlbumId,
@@ -21,17 +22,12 @@ pub(super) async fn keep_result(
     new_name: Option<String>,
     named_lab: Option<String>,
     progress_sender: &ProgressSender,
-) -> Result<()> {
+) -> Result<AddedKeys> {
     let find_source = move |node: &mut Node| {
         let show = node.stages.of(&id).and_then(|stage| stage.show());
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
-        let (image, style) = (show.image, show.style.clone());
-        let style = style.ok_or_else(|| explain_refusal(Refusal::NoResult))?;
-        let view = album_here(node, id)?.images_of_blob(&image).into_iter().next();
-        let view = view.ok_or_else(|| {
-            let message = "the image on the stage is not in the album any more";
-            Failure::new(Code::NotFound, message, "/restore brings it back")
-        })?;
+        let style = show.style.clone().ok_or_else(|| explain_refusal(Refusal::NoResult))?;
+        let view = image_on_stage(node, id)?;
         Ok::<_, Failure>((view.name, style))
     };
     let (name, recipe) = node.with(find_source).await??;
@@ -50,7 +46,8 @@ pub(super) async fn keep_result(
         let filter = Filter { album: album_label, name, recipe, new_name, together: false };
         filter.run(node, progress_sender).await?
     };
-    let Reply::Filtered(FilteredImage { image: entry, .. }) = reply else { return Ok(()) };
+    let keys = reply.added_keys();
+    let entry = FilteredImage::try_from(reply)?.image;
     let image = BlobHash::from_hex(&entry.hash);
     let image =
         image.ok_or_else(|| Failure::new(Code::Internal, "the version has no hash", "please report this"))?;
@@ -60,5 +57,6 @@ pub(super) async fn keep_result(
         view.map(|view| view.image.name)
     };
     let name = node.with(read_name).await?.unwrap_or(entry.name);
-    act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await
+    act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await?;
+    Ok(keys)
 }

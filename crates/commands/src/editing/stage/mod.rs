@@ -17,7 +17,9 @@ use tokio::time::{Instant, sleep};
 use self::keep::keep_result;
 use self::state::read_state;
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+use crate::editing::generated_background::BackgroundWish;
 use crate::editing::versions::read_recipe;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::stage_video::{add_clip, is_video};
 use crate::when::parse_duration;
@@ -31,7 +33,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 ///
 /// All members who are online see the same image and vote on a style for it. One member at a time proposes recipes, written
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
-/// the one that was proposed first wins. The album changes only when somebody keeps the result, or opens a video.
+/// the one that was proposed first wins. The album changes only when somebody keeps the result, opens a video, or
+/// proposes a generated background.
 ///
 /// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
@@ -39,12 +42,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// With --lab, a recipe may also be NAME:TEXT, for an algorithm of that job service (docs/lab.md). The image is sent there only when
 /// somebody keeps the result, and nobody can verify such a version. Other members do not learn the address.
 ///
+/// With --lab and background:NAME:TEXT, the image is sent there at once. The algorithm generates a background, which is added
+/// to the album before the vote begins, so that all members see it.
+///
 /// /stage alone shows what is on the stage.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype stage open sunset.jpg
   calotype stage propose sepia oil:4 --time 1m
   calotype stage propose sepia 'dream:a castle in fog' --lab https://lab.example.org
+  /stage propose 'background:dream:a beach' --lab http://studio:8480
   /stage vote oil:4
   /stage keep")]
 pub struct Arguments {
@@ -161,7 +168,12 @@ impl Command for Stage {
     }
 
     fn changes(&self) -> bool {
-        matches!(self.act, StageAct::Keep { .. } | StageAct::KeepAtLab { .. })
+        match &self.act {
+            StageAct::ProposeAtLab { recipes, .. } => {
+                recipes.iter().any(|recipe| BackgroundWish::parse(recipe).is_some())
+            }
+            act => matches!(act, StageAct::Keep { .. } | StageAct::KeepAtLab { .. }),
+        }
     }
 
     fn album(&self) -> Option<&str> {
@@ -173,6 +185,8 @@ impl Command for Stage {
         let label = album_label.clone();
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
+
+        let mut keys = AddedKeys::default();
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
@@ -186,31 +200,33 @@ impl Command for Stage {
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
             }
             StageAct::ProposeAtLab { recipes: typed_recipes, vote_ms, lab } => {
+                // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
                 let recipes =
-                    at_lab::read_recipes(node, album_label.as_deref(), &typed_recipes, &lab).await?;
+                    at_lab::read_recipes(node, id, &typed_recipes, vote_ms, &lab, progress_sender).await?;
                 take_turn(node, id).await?;
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes: recipes.clone(), vote_ms })
                     .await?;
                 at_lab::remember_lab(node, id, recipes, &lab).await?;
             }
             StageAct::Vote { recipe } => {
+                let stored = at_lab::with_known_background(node, id, recipe.clone()).await?;
                 // A recipe that names an image was proposed with numbers in place of the name.
-                let recipe = read_recipe(node, album_label.as_deref(), &recipe)
+                let stored = read_recipe(node, album_label.as_deref(), &stored)
                     .await
-                    .map_or(recipe, |it| it.to_string());
-                let vote = node.with(move |node| parse_vote(node, id, &recipe)).await??;
+                    .map_or(stored, |it| it.to_string());
+                let vote = node.with(move |node| parse_vote(node, id, &stored, &recipe)).await??;
                 act_on_stage(node, id, vote).await?;
             }
             StageAct::Keep { new_name } => {
                 let no_lab = None;
-                keep_result(node, id, album_label, new_name, no_lab, progress_sender).await?;
+                keys = keep_result(node, id, album_label, new_name, no_lab, progress_sender).await?;
             }
             StageAct::KeepAtLab { new_name, lab } => {
-                keep_result(node, id, album_label, new_name, Some(lab), progress_sender).await?;
+                keys = keep_result(node, id, album_label, new_name, Some(lab), progress_sender).await?;
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
-        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)))).await?
+        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)).with_keys(keys))).await?
     }
 }
 
@@ -237,6 +253,16 @@ async fn open_image(
         false => (image.hash, image.name),
     };
     act_on_stage(node, id, stage::MemberAct::Open { image, name }).await
+}
+
+fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
+    let show = node.stages.of(&id).and_then(|stage| stage.show());
+    let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
+
+    album_here(node, id)?.images_of_blob(&show.image).into_iter().next().ok_or_else(|| {
+        let message = "the image on the stage is not in the album any more";
+        Failure::new(Code::NotFound, message, "/restore brings it back")
+    })
 }
 
 /// Acts on the stage, and returns once the coordinator has accepted the act.
@@ -288,8 +314,9 @@ async fn take_turn(node: &Handle, id: AlbumId) -> Result<()> {
     Ok(())
 }
 
-/// Reads what somebody votes for: a recipe in its canonical text, or its number in the list.
-fn parse_vote(node: &mut Node, id: AlbumId, typed: &str) -> Result<stage::MemberAct> {
+/// Reads what somebody votes for: a recipe in its canonical text, or its number in the list. A failure quotes `own_words`,
+/// which have names where the canonical text has hashes.
+fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Result<stage::MemberAct> {
     let show = node
         .stages
         .of(&id)
@@ -313,11 +340,11 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str) -> Result<stage::Member
     };
     // If the vote is over, that is what the user learns instead.
     if round.is_open && !round.proposed.contains(&recipe) {
-        let message = format!("nobody proposed {typed:?}");
+        let message = format!("nobody proposed {own_words:?}");
         return Err(Failure::new(
             Code::NotFound,
             message,
-            crate::did_you_mean(typed, &round.proposed, "/stage lists what was proposed"),
+            crate::did_you_mean(own_words, &round.proposed, "/stage lists what was proposed"),
         ));
     }
     Ok(stage::MemberAct::Vote { round: round.number, recipe })

@@ -5,6 +5,7 @@
 //! decode them, runs the filters, and stores the result ([`store_version`]). The command adds it to the album afterwards.
 //! `verify`, `lab.rs` and `together.rs` use single steps of this.
 
+mod of_algorithm;
 mod recipe;
 mod storing;
 
@@ -18,6 +19,7 @@ use node::blobs::discard_if_damaged;
 use tokio::runtime::Handle as Runtime;
 use versions::VersionError;
 
+pub(crate) use self::of_algorithm::version_of_algorithm;
 pub use self::recipe::read_recipe;
 pub use self::storing::store_version;
 pub(crate) use self::storing::store_version_as;

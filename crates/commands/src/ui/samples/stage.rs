@@ -1,7 +1,9 @@
 //! Sample replies of `stage`: none is open, a vote goes on, there is a result.
 
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, shares};
-use crate::api::{Coordinator, News, Reply, StageEvent, StageMade, StageRound, StageState, StageStrip};
+use crate::api::{
+    Coordinator, NamedRecipes, News, Reply, StageEvent, StageMade, StageRound, StageState, StageStrip,
+};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let stage = |state| Reply::Stage(Box::new(state));
@@ -20,6 +22,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     vec![
         ("stage, result under way", made(25, vec![(0, 375), (1500, 1875)])),
         ("stage, result made", made(100, vec![(0, 1500), (1500, 3000)])),
+        (
+            "named recipes",
+            Reply::NamedRecipes(NamedRecipes {
+                named: [(format!("background:{:064}", 0), "background:beach.jpg".into())].into(),
+            }),
+        ),
         ("stage-strip", Reply::StageStrip(StageStrip { first: 375, jpeg: "/9j/".into() })),
         ("no stage", stage(StageState { album: "trip".into(), ..StageState::default() })),
         ("stage, voting", stage(voting())),

@@ -1,0 +1,175 @@
+//! `background:NAME:TEXT`, with `--lab`: the algorithm NAME of a job service generates the picture that comes behind a person.
+//!
+//! The picture is added to the album first, as the version that the algorithm has made of the photo. The recipe then becomes an
+//! ordinary `background:HASH`. So every member can see, make and verify its result without a job service.
+
+use crdt::fact::Image;
+use decoder::explain::ExplainedError as _;
+use filters::{FilterError, Recipe};
+use lab_client::AlgorithmCall;
+use messages::Progress;
+
+use crate::editing::lab::{Lab, Order, names_algorithm};
+use crate::editing::versions::read_recipe;
+use crate::images::adding::{IfKnown, add_images, require_right_to_add};
+use crate::prelude::*;
+
+/// How much of the text goes into the picture's name. With more, a ballot would have no room for the steps after it.
+const TEXT_CHARS_IN_NAME: usize = 28;
+
+/// A typed recipe whose background is still to be generated.
+#[derive(Clone)]
+pub(crate) struct BackgroundWish {
+    call: AlgorithmCall,
+    steps: Vec<String>,
+    /// Which of the steps is the background.
+    position: usize,
+}
+
+impl BackgroundWish {
+    /// `None` if no step has that form. The text ends at a `+`, where the next step begins.
+    pub(crate) fn parse(recipe: &str) -> Option<Self> {
+        if names_algorithm(recipe) {
+            return None;
+        }
+
+        let call_in = |step: &str| {
+            let (filter, call) = step.split_once(':')?;
+            let has_form = filter.trim().eq_ignore_ascii_case("background") && call.contains(':');
+            AlgorithmCall::parse(call).ok().filter(|_| has_form)
+        };
+        let steps: Vec<String> = recipe.split('+').map(str::to_owned).collect();
+        let (position, call) =
+            steps.iter().enumerate().find_map(|(position, step)| Some((position, call_in(step)?)))?;
+
+        Some(Self { call, steps, position })
+    }
+
+    /// As [`Self::parse`], but an image of the album that is called `NAME:TEXT` comes first. Fails if the other steps are wrong,
+    /// so that nothing is generated for a recipe that cannot work.
+    pub(crate) async fn read(node: &Handle, id: AlbumId, recipe: &str) -> Result<Option<Self>> {
+        let Some(wish) = Self::parse(recipe) else { return Ok(None) };
+
+        let (_, name) = wish.steps[wish.position].split_once(':').unwrap_or_default();
+        let name = name.trim().to_owned();
+        let names_image =
+            move |node: &Snapshot| album_here(node, id).is_ok_and(|album| image_named(album, &name).is_ok());
+        if node.read_snapshot(names_image).await? {
+            return Ok(None);
+        }
+
+        // Zeros take as much room in the recipe as the two hashes will.
+        let trial = wish.with_background(&format!("{:064},{:016}", 0, 0));
+        read_recipe(node, Some(&id.hex()), &trial).await?;
+        Ok(Some(wish))
+    }
+
+    /// Has the lab generate the picture and adds it, unless the album has it for this photo and text. Returns the ordinary recipe.
+    pub(crate) async fn generate(
+        &self,
+        node: &Handle,
+        id: AlbumId,
+        photo: &Image,
+        lab_url: &str,
+        progress_sender: &ProgressSender,
+    ) -> Result<Recipe> {
+        if let Some(recipe) = self.known_recipe(node, id, photo.hash).await? {
+            return Ok(recipe);
+        }
+
+        require_right_to_add(node, Some(id.hex())).await?;
+        crate::system::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
+        let _ = progress_sender.try_send(Progress::new("generating a background", 0, 1, "nothing"));
+
+        let lab = Lab::open(node, lab_url, Order::Algorithm(self.call.clone())).await?;
+        let picture = lab.make(node, photo, progress_sender).await;
+        lab.leave().await;
+        let mut picture = picture?.ok_or_else(|| FilterError::Cancelled.failure())?;
+
+        if let Some(name) = name_after_text(&self.call.text, &picture.name) {
+            picture.name = name;
+        }
+        let hash = picture.hash;
+        add_images(node, id, vec![(photo.name.clone(), picture)], IfKnown::LeaveOut).await?;
+
+        self.recipe_with(node, id, hash).await
+    }
+
+    /// The ordinary recipe, if the picture was generated for this photo before.
+    pub(crate) async fn known_recipe(
+        &self,
+        node: &Handle,
+        id: AlbumId,
+        photo: BlobHash,
+    ) -> Result<Option<Recipe>> {
+        let call = self.call.to_string();
+        let find_picture = move |node: &Snapshot| {
+            let is_wanted = |image: &Image| {
+                image
+                    .version
+                    .as_ref()
+                    .is_some_and(|version| version.source == photo && version.recipe == call)
+            };
+            album_here(node, id).ok()?.images().map(|view| view.image).find(is_wanted)
+        };
+
+        match node.read_snapshot(find_picture).await? {
+            Some(picture) => self.recipe_with(node, id, picture.hash).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    async fn recipe_with(&self, node: &Handle, id: AlbumId, picture: BlobHash) -> Result<Recipe> {
+        // The beginning of a hash is read as an image's name. So the picture is fetched and decoded, and the recipe is the very
+        // one that a member gets who types that name.
+        let text = self.with_background(&picture.hex()[..32]);
+        read_recipe(node, Some(&id.hex()), &text).await
+    }
+
+    fn with_background(&self, background: &str) -> String {
+        let mut steps = self.steps.clone();
+        steps[self.position] = format!("background:{background}");
+        steps.join("+")
+    }
+}
+
+/// `a-beach.jpg` for the text `a beach` and the version `anna.dream.jpg`. Members read this name on the ballot, and may type it.
+/// `None` if the text has no words.
+fn name_after_text(text: &str, version_name: &str) -> Option<String> {
+    let is_separator = |c: char| c.is_whitespace() || c.is_ascii_punctuation();
+    let words: Vec<&str> = text.split(is_separator).filter(|word| !word.is_empty()).collect();
+    if words.is_empty() {
+        return None;
+    }
+
+    let stem: String = words.join("-").chars().take(TEXT_CHARS_IN_NAME).collect();
+    let (_, ending) = version_name.rsplit_once('.')?;
+    crdt::name::image_name(&format!("{}.{ending}", stem.trim_end_matches('-'))).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_ends_at_the_next_step() {
+        let wish = BackgroundWish::parse("auto+Background: Dream: a beach, 16:9 +style:ink").unwrap();
+        assert_eq!(wish.call.to_string(), "algorithm:dream:a beach, 16:9");
+        assert_eq!(wish.with_background("white"), "auto+background:white+style:ink");
+
+        for other in ["background:sea.jpg", "backdrop:blur:8", "dream:fog+background:a:b"] {
+            assert!(BackgroundWish::parse(other).is_none(), "{other}");
+        }
+    }
+
+    #[test]
+    fn the_name_is_short_and_needs_no_quotes() {
+        let name = |text: &str| name_after_text(text, "anna.dream.jpg");
+        assert_eq!(name("../Süd's \"café\", 1/2").unwrap(), "Süd-s-café-1-2.jpg");
+        assert_eq!(name("?!"), None);
+
+        let longest = "海".repeat(TEXT_CHARS_IN_NAME);
+        assert_eq!(name(&longest).unwrap(), format!("{longest}.jpg"));
+        assert_eq!(name(&format!("{longest}海")), name(&longest));
+    }
+}
