@@ -3,7 +3,7 @@
 #
 #   scripts/e2e/gallery.sh [WORDS FOR PLAYWRIGHT]     such as: viewer --project phone -g zoom
 #
-#   CALOTYPE=FILE   the program
+#   CALOTYPE=FILE   the program; calotype-lab is beside it, or CALOTYPE_LAB names it
 #   ENGINE=NAME     firefox or webkit, in place of chromium
 #   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/page/assets
 #   SHOTS=DIR       leaves screenshots there, light and dark

@@ -44,14 +44,15 @@ function running(label) {
  * @param {string[]} words
  * @param {"ready file" | "stdout"} answersIn
  * @param {NodeJS.ProcessEnv} [variables]
+ * @param {string} [program]
  * @returns {Promise<any>}
  */
-async function launch(label, words, answersIn, variables) {
+export async function launch(label, words, answersIn, variables, program = PROGRAM) {
   const [ready, out, log] = ["ready", "out", "log"].map((ending) => inWorld(`${label}.${ending}`));
   rmSync(ready, { force: true });
   const files = [openSync(out, "w"), openSync(log, "a")];
   const flags = answersIn === "stdout" ? ["--json"] : ["--ready-file", ready];
-  const child = spawn(PROGRAM, [...words, ...flags], { env: { ...environment(), ...variables }, stdio: ["ignore", ...files] });
+  const child = spawn(program, [...words, ...flags], { env: { ...environment(), ...variables }, stdio: ["ignore", ...files] });
   files.forEach((file) => closeSync(file));
   child.unref();
   writeFileSync(inWorld("pids", label), String(child.pid));
