@@ -38,7 +38,7 @@ engine = importlib.import_module("PyQt5.QtWebEngineWidgets")
 testing = importlib.import_module("PyQt5.QtTest")
 widgets = importlib.import_module("PyQt5.QtWidgets")
 
-PHOTOS = SCRIPTS.parent / "peer/src/doors/demo/gallery/photos"
+PHOTOS = SCRIPTS.parent / "samples"
 PATIENCE_SECONDS = 60
 TITLE = "document.querySelector('.viewer-title h2')?.textContent"
 PICTURE = "document.querySelector('.viewer-slide:not([data-place=next]):not([data-place=previous]) img[data-side]')"

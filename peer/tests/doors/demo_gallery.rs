@@ -55,6 +55,8 @@ fn the_demo_shows_a_sample_album_until_ctrl_c() {
     let lake = "IMG_20250614_183000.jpg";
     assert_eq!(images.iter().find(|image| image["name"] == lake).unwrap()["rating"]["count"], 3);
     assert_eq!((list(&["comments", lake], "comments").len(), list(&["chat"], "lines").len()), (2, 3));
+    let places = alice.ok(&["places"]);
+    assert!(["Italy", "Spain", "Singapore"].iter().all(|country| places.contains(country)), "{places}");
 
     kill_process(Pid::from_child(&demo.0), Signal::INT).unwrap();
     assert_eq!(wait_for("the demo's end", || demo.0.try_wait().unwrap()).code(), Some(0));

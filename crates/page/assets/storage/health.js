@@ -40,10 +40,11 @@ function riskText({ kind, photos, albums: names }) {
 }
 
 /** @param {Risk} risk */
-function riskAdvice({ kind, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }) {
+function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }) {
   if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
   if (kind === "unlocated") return t("The files arrive when a member who has them is online.");
   const sentences = [
+    photos > 1 && t("Edited versions are counted too."),
     inSeveralHomes > 0 && t("Copies on one computer count as one."),
     onOwnDisk > 0 && t("A vault on the same disk helps only if a sync program copies it away."),
     kind === "only_here" ? t("A vault or another computer makes a second copy: see the album’s Storage.") : t("Download the originals in the album’s Storage."),

@@ -9,7 +9,7 @@ import { isAtLeast } from "../core/rights.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
 
-/** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null}[], vaults?: {name: string}[]}} Held */
+/** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null, on_this_computer?: boolean}[], vaults?: {name: string}[]}} Held */
 
 const PHOTOS_AT_ONCE = 12;
 /** The classes of photos by their number of copies, from none to three or more. */
@@ -23,14 +23,16 @@ const LEVELS = [
 /**
  * @param {number[]} counts Number of photos at each level.
  * @param {boolean} areAllHere Whether all photos that are on one machine are known to be on this one.
+ * @param {boolean} isComputerShared Whether other members have these photos too, in homes on this computer.
  * @returns {[string, string]} A heading, and what follows from it.
  */
-function verdict([none, one, two, three], areAllHere) {
+function verdict([none, one, two, three], areAllHere, isComputerShared) {
   const once = areAllHere
     ? tn(one, "{n} photo is only on this computer", "{n} photos are only on this computer")
     : tn(one, "{n} photo is only on one computer", "{n} photos are only on one computer");
   const twice = three ? t("Every photo is safe on two computers or more") : t("Every photo is safe on two computers");
   if (none) return [tn(none, "{n} photo is on no known computer", "{n} photos are on no known computer"), t("The files arrive when a member who has them is online.")];
+  if (one && isComputerShared) return [once, t("The members who have a copy share this computer. A second copy needs another computer or a vault.")];
   if (one) return [once, t("A second copy is made as soon as another member’s computer is online.")];
   if (two) return [twice, t("One of them can break, and nothing is lost.")];
   if (three) return [t("Every photo is safe on three computers or more"), t("Two of them can break, and nothing is lost.")];
@@ -101,7 +103,9 @@ export function safety(context) {
     fill(ring, icon(one.total ? "unsafe" : "safe"), total > 0 && [h("strong", null, `${share} %`), h("small", { class: "muted" }, t("safe"))]);
     ring.classList.toggle("is-safe", total > 0 && !one.total);
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
-    [heading.textContent, advice.textContent] = verdict(counts, areAllHere);
+    const isComputerShared = one.images.every(({ holders }) => holders.some((holder) => holder.on_this_computer));
+    [heading.textContent, advice.textContent] = verdict(counts, areAllHere, isComputerShared);
+    if (one.total > 1) advice.append(" ", t("Edited versions are counted too."));
     if (one.images.some(({ vaults }) => vaults)) advice.append(" ", t("Copies in vaults are not counted here."));
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);

@@ -9,7 +9,7 @@ use super::super::pictures;
 use super::super::world::World;
 use commands::api::{
     AddUser, Caption, Code, Comment, CreateAlbum, DescribeAlbum, EnterAlbum, Failure, Filter, RateImage,
-    Request, Result, Say, SelectFlags, SetCover, Tag,
+    Request, Result, Say, SelectFlags, SetCover, SetPlace, Tag,
 };
 use commands::host::run_blocking;
 
@@ -36,13 +36,13 @@ struct Photo {
 macro_rules! photos {
     ($($file:literal $day:expr, $time:literal $added_by:ident $stars:tt $tag:literal $caption:literal;)*) => {
         [$(Photo {
-            webp: include_bytes!(concat!("photos/", $file, ".webp")),
+            webp: include_bytes!(concat!(env!("CARGO_MANIFEST_DIR"), "/../samples/", $file, ".webp")),
             day: $day, time: $time, added_by: $added_by, stars: $stars, tag: $tag, caption: $caption,
         }),*]
     };
 }
 
-/// The newest first. `photos/README.md` has their origin and licence.
+/// The newest first. `samples/README.md` has their origin and licence.
 const PHOTOS: [Photo; 17] = photos! {
     "lake-sherburne" "20250614", "183000" ALICE [5, 5, 4] "mountains" "The lake, after nine hours on foot";
     "perched-osprey" "20250614", "151200" BOB [0, 4, 0] "animals" "";
@@ -62,6 +62,18 @@ const PHOTOS: [Photo; 17] = photos! {
     "blue-periwinkle" "20190511", "110000" CAROL [0, 0, 0] "flowers" "";
     "high-trestle-trail" "20190510", "213000" BOB [0, 3, 0] "" "";
 };
+/// Latitude and longitude, and which of [`PHOTOS`] the map shows there.
+const PLACES: [(&str, &[usize]); 9] = [
+    ("48.820,-113.580", &[0, 1, 2, 3]),
+    ("1.287,103.854", &[4, 5]),
+    ("4.470,101.380", &[6]),
+    ("31.100,-4.010", &[7, 8, 9]),
+    ("41.890,12.492", &[10]),
+    ("41.395,2.162", &[11, 12]),
+    ("42.355,-71.075", &[13]),
+    ("37.751,-122.147", &[14, 15]),
+    ("41.868,-93.869", &[16]),
+];
 /// Who, on which of [`PHOTOS`], and what.
 const COMMENTS: [(usize, usize, &str); 4] = [
     (BOB, 0, "Worth every blister."),
@@ -151,6 +163,14 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
         requests.extend(
             ratings.map(|(member, stars)| (member, RateImage::new(name.clone(), Some(stars)).into())),
         );
+    }
+    for (position, photos) in PLACES {
+        let names = photos.iter().map(|photo| names[*photo].clone()).collect();
+        let to = Some(position.to_owned());
+        requests.push((
+            ALICE,
+            SetPlace { album: None, names, to, clear: false, select: select(), stacks }.into(),
+        ));
     }
     for (member, photo, recipe) in VERSIONS {
         let (name, recipe) = (names[photo].clone(), recipe.into());
