@@ -106,19 +106,20 @@ fn filter_takes_several_names_and_patterns() {
 }
 
 #[test]
-fn an_entry_without_a_file_names_its_wrong_hash_or_size() {
+fn an_entry_without_a_file_takes_any_word_for_its_hash_and_names_a_wrong_size() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);
     let alice = world.home("alice");
 
-    let run = alice.run(&[], "/addImage img hash 100\n");
-    assert!(run.code == 4 && run.err.contains("\"hash\" is not a BLAKE3 hash"), "{run:?}");
+    let run = alice.run(&[], "/addImage cat.jpg abc123 1024\n/addImage dog.jpg q/8+x= 7\n");
+    assert!(run.code == 0 && run.out.contains("an entry without a file"), "{run:?}");
+    assert_eq!(alice.json(&["add-image", "same.jpg", "abc123", "1024"])["already"][0]["name"], "cat.jpg");
     let run = alice.run(&["add-image", "img", &"ab".repeat(32), "100kB"], "");
     assert!(run.code == 4 && run.err.contains("\"100kB\" is not a size"), "{run:?}");
 
     // Files may have such names.
     add_images(&world, &alice, &["img", "hash", "100"]);
-    assert_eq!(alice.names().len(), 3);
+    assert_eq!(alice.names().len(), 5);
 }
 
 #[test]

@@ -15,6 +15,9 @@ pub struct AddedKeys {
     /// Of `status`, `peers` and the prompt: whether `offline` has cut all syncing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
+    /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub added_again: Option<String>,
     /// Of `filter`, `preview`, `apply` and `stage keep`: the photos in which `background` or `backdrop` has found no person.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nobody_found: Vec<String>,
@@ -36,6 +39,18 @@ impl AddedKeys {
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
+        }
+
+        if let Some(name) = &self.added_again {
+            // The summary and the line about the file would say that nothing was added, or give the entry's long name.
+            let is_kept =
+                |line: &&str| line.starts_with("  came along") || line.starts_with("  place removed");
+            let details: String = page.out.split_inclusive('\n').filter(is_kept).collect();
+
+            let shown = terminal::clean(name);
+            page.out =
+                format!("added {shown} again; it stays even if somebody has removed it meanwhile\n{details}");
+            page.next = Some(format!("/why {}", terminal::as_argument(name)));
         }
     }
 

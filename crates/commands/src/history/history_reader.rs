@@ -65,13 +65,14 @@ impl<'a> HistoryReader<'a> {
 
     fn effects_of(&mut self, command: &Command) -> Vec<Effect> {
         if !self.is_brief {
-            return self.album.deeds(command).into_iter().map(|deed| self.effect_in(command, deed)).collect();
+            let deeds = without_replaced_entry(self.album.deeds(command));
+            return deeds.into_iter().map(|deed| self.effect_in(command, deed)).collect();
         }
         if let Some(effects) = summaries::read_effects(self.node, self.album, command) {
             return effects;
         }
 
-        let deeds = self.album.deeds_in_brief(command);
+        let deeds = without_replaced_entry(self.album.deeds_in_brief(command));
         let effects: Vec<Effect> = deeds.iter().map(|deed| self.effect_in(command, deed.clone())).collect();
         if let Some(summary) = Summary::of(command, &deeds, &effects) {
             self.new_summaries.push((command.id, summary));
@@ -232,4 +233,19 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             Err(ambiguous_name_failure(name, digits.collect()))
         }
     }
+}
+
+/// Adding one's own image again replaces its entry. To people that is no removal.
+fn without_replaced_entry(mut deeds: Vec<Deed>) -> Vec<Deed> {
+    if let [
+        Deed::Added { images: new, .. } | Deed::Restored { images: new, .. },
+        Deed::Removed { images: old, .. },
+        ..,
+    ] = &deeds[..]
+        && let [new] = &new[..]
+        && old.iter().all(|old| old.hash == new.hash && old.name == new.name)
+    {
+        deeds.remove(1);
+    }
+    deeds
 }

@@ -144,8 +144,13 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
         Fact::Image(image) => {
             let view = album.image(id)?;
             let guest = album.guest_behind(&image.hash, image.at, view.user);
+
+            // People see one file under one name as one image, which is called as its first entry is.
+            let same_file =
+                if view.name == view.image.name { Vec::new() } else { album.images_of_blob(&image.hash) };
+            let first = same_file.into_iter().find(|other| other.image.name == view.image.name);
             Some(News::ImageAdded {
-                name: view.name,
+                name: first.unwrap_or(view).name,
                 hash: image.hash.hex(),
                 author: guest.map_or(by, crdt::note::Guest::signature),
                 version_of: image.version.as_ref().map(|version| version.source.hex()),
@@ -189,6 +194,14 @@ fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> 
         return news_of_rating(node, album, image, name.clone(), None).filter(|_| !is_replaced && name == by);
     }
     let image = album.entry_now(id)?;
+
+    // A member who adds their image again replaces its entry, and has removed nothing.
+    let writer = album.user_of_actor(&id.actor)?;
+    let is_replacement = |view: &crdt::ImageView| view.user == writer && view.image == image;
+    if album.images_of_blob(&image.hash).iter().any(is_replacement) && node.name_of(&writer) == by {
+        return None;
+    }
+
     let author = node.name_of(&album.added_by(id)?);
     Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })
 }

@@ -8,7 +8,7 @@ use std::ffi::OsStr;
 
 use crdt::fact::Image;
 
-use super::{AddedImages, KnownImage};
+use super::{AddedImages, KnownImage, again};
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
@@ -58,17 +58,22 @@ fn parse_classic(words: &[impl AsRef<OsStr>]) -> Option<AddClassic> {
     })
 }
 
-/// Fails if the words were meant as `NAME HASH SIZE`, and the hash or the size is wrong. They were if one of the two has the
-/// right form and neither is a path. Otherwise the failure would be about a file that nobody meant. It keeps the code of
-/// that failure, which scripts may rely on.
-pub(super) fn refuse_if_mistyped(words: &[impl AsRef<OsStr>], context: &Context<'_>) -> Result<()> {
-    let [_, hash, size] = words else { return Ok(()) };
+/// Reads `NAME WORD SIZE`, where any word stands for the hash. The same word gives the same hash on all peers. Returns `None` if
+/// the words are rather paths.
+/// Errors: `not_found` for a real hash with a wrong size. That is the code for a missing file, which scripts may rely on.
+pub(super) fn with_any_word(
+    words: &[impl AsRef<OsStr>],
+    context: &Context<'_>,
+) -> Result<Option<AddClassic>> {
+    let [name, hash, size] = words else { return Ok(None) };
+    let name = name.as_ref().to_string_lossy();
     let hash = hash.as_ref().to_string_lossy();
     let size = size.as_ref().to_string_lossy();
 
     let exists = |word: &str| paths::make_absolute(word.as_ref(), context).exists();
-    if hash.contains(['.', '/', '\\', '*', '?']) || exists(&hash) || exists(&size) {
-        return Ok(());
+    let is_second_path = hash.contains(['.', '/', '\\']) && exists(&name);
+    if is_second_path || hash.contains(['*', '?']) || exists(&hash) || exists(&size) {
+        return Ok(None);
     }
 
     let is_hash = hash.len() == 64 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -80,16 +85,31 @@ pub(super) fn refuse_if_mistyped(words: &[impl AsRef<OsStr>], context: &Context<
             "write it in bytes, as a whole number: /addImage NAME HASH SIZE",
         ));
     }
-    if size.parse::<u64>().is_ok() {
-        return Err(wrong_hash(&hash, Code::NotFound));
-    }
-    Ok(())
+
+    let derived = BlobHash(blake3::derive_key("calotype 1 word for a hash", hash.as_bytes())).hex();
+    AddClassic::of_words(&[&*name, &derived, &size], context.album())
 }
 
-fn wrong_hash(typed: &str, code: Code) -> Failure {
+/// Starts the edit for one entry. If the album has it under this name, it gets a new dot.
+fn start_adding(node: &mut Node, id: AlbumId, (name, image): (String, Image)) -> Result<StartedEdit> {
+    let album = album_here(node, id)?;
+    let known = album
+        .images_of_blob(&image.hash)
+        .into_iter()
+        .find(|view| view.image.name == name && view.image.version.is_none());
+    let draft = known.map(|entry| again::draft(node, album, &entry));
+
+    let (outcome, durable) = start_adding_images(node, id, vec![(name, image)], IfKnown::LeaveOut)?;
+    match draft {
+        Some(draft) => Ok((outcome, edit_by(node, Origin::Person, id, draft.facts, draft.removes)?)),
+        None => Ok((outcome, durable)),
+    }
+}
+
+fn wrong_hash(typed: &str) -> Failure {
     let message = format!("{:?} is not a BLAKE3 hash", shorten(typed, 80));
     Failure::new(
-        code,
+        Code::Usage,
         message,
         "it has 64 hex digits: /addImage NAME HASH SIZE. To add a photo, name only its file",
     )
@@ -105,7 +125,7 @@ impl AddClassic {
     /// Checks the entry, and makes an image of it. Returns it with its name, which stands here for the path of a file.
     fn checked_image(&self) -> Result<(String, Image)> {
         let name = check_image_name(&self.name)?;
-        let hash = BlobHash::from_hex(&self.hash).ok_or_else(|| wrong_hash(&self.hash, Code::Usage))?;
+        let hash = BlobHash::from_hex(&self.hash).ok_or_else(|| wrong_hash(&self.hash))?;
         let (size, size_max) = (self.size, store::FILM_BYTES_MAX);
         if size > size_max {
             let message = format!("{size} bytes are more than the limit of {size_max}");
@@ -129,14 +149,12 @@ impl AddClassic {
 impl Command for AddClassic {
     const ACCESS: Access = Access::Terminal;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let image = self.checked_image()?;
-        let id = require_right_to_add(node, self.album).await?;
-        AddedImages::default()
-            .add(node, id, vec![image], Vec::new(), IfKnown::LeaveOut, super::FoundBy::User)
-            .await?
-            .0
-            .into_result()
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        // A wrong entry is named before a missing album or right.
+        self.checked_image()?;
+
+        let group = AddClassics { album: self.album.clone(), entries: vec![self] };
+        group.run(node, progress_sender).await.map_err(|failure| Failure { reply: None, ..failure })
     }
 }
 
@@ -150,7 +168,7 @@ impl Command for AddClassics {
             let (began, is_linked) =
                 (tokio::time::Instant::now(), node.with(|node| node.engine.linked().count() > 0).await?);
             let turn = move |node: &mut Node| {
-                edits.start_some(|image| start_adding_images(node, id, vec![image], IfKnown::LeaveOut));
+                edits.start_some(|image| start_adding(node, id, image));
                 edits
             };
             edits = node.with(turn).await?;
@@ -161,9 +179,10 @@ impl Command for AddClassics {
         let (outcomes, failure) = edits.finish().await;
         let read_entries = move |node: &mut Node| {
             let album = album_here(node, id)?;
-            let added = outcomes.iter().flat_map(|it| entries_of(node, album, &it.added)).collect();
+            let added: Vec<_> = outcomes.iter().flat_map(|it| entries_of(node, album, &it.added)).collect();
             let already = outcomes.into_iter().flat_map(|it| it.known).map(KnownImage::from).collect();
-            let seen_by = crate::api::Publication::following(node, album);
+            let seen_by =
+                if added.is_empty() { Vec::new() } else { crate::api::Publication::following(node, album) };
             let album = album.name().to_owned();
             Ok::<_, Failure>(AddedImages { album, added, already, seen_by, ..AddedImages::default() })
         };

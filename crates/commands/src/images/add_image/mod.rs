@@ -5,6 +5,7 @@
 //! `/addImage NAME HASH SIZE`, which adds an entry without a file. `add_image/removed.rs` keeps removed images from coming back.
 //! `add_image/sources.rs` takes the files from folders and archives, and `add_image/words.rs` makes facts of their captions and the like.
 
+mod again;
 mod classic;
 mod people;
 mod previews;
@@ -26,6 +27,7 @@ pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
+use crate::extension::AddedKeys;
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
 use crate::sharing::outsiders::WAITING_TAG;
@@ -34,7 +36,8 @@ use crate::vaults::arriving::will_contribute;
 /// Add photos and videos to the album: files, folders, patterns
 ///
 /// Folders are searched for photos and videos; those of a kind that calotype does not take are named. A picture that
-/// the album has already is not added twice, and one that was removed only if you name its file.
+/// the album has already is not added twice, and one that was removed only if you name its file. Naming a single file
+/// always counts as an add: the picture stays even if another member has removed it meanwhile.
 ///
 /// Captions, keywords and stars come along, from the photo and from files beside it (x.jpg.xmp, x.xmp, or the JSON of
 /// Google's export), and so do dates and places. They never replace what a member wrote. A ZIP file is read like a folder;
@@ -45,7 +48,7 @@ use crate::vaults::arriving::will_contribute;
 /// place, the file is named. Places in sidecars are left out too. The setting strip_gps = true does it always.
 ///
 /// Exactly three words, NAME HASH SIZE, add an entry without a file: a name, the file's BLAKE3 hash in 64 hex digits
-/// and its size in bytes. Another member may bring the file later.
+/// and its size in bytes. Another member may bring the file later. To try things out, any word will do for the hash.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
@@ -71,7 +74,9 @@ impl Arguments {
         if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
         }
-        classic::refuse_if_mistyped(&self.paths, context)?;
+        if let Some(classic) = classic::with_any_word(&self.paths, context)? {
+            return Ok(DoorTask::Ask(classic.into()));
+        }
 
         let paths = paths::resolve_paths(&self.paths, context)?;
         if self.name.is_some() && (paths.len() != 1 || paths[0].is_dir()) {
@@ -107,7 +112,15 @@ impl Command for AddImage {
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.add_files(FoundBy::User, node, progress_sender).await?.0.into_result()
+        let is_one_file = matches!(&self.paths[..], [path] if path.is_file()) && self.name.is_none();
+        let found_by = if is_one_file { FoundBy::UserAlone } else { FoundBy::User };
+
+        let (report, command) = self.add_files(found_by, node, progress_sender).await?;
+        let added_again = match command {
+            Some(command) => again::name_if_added_again(node, &report, command).await?,
+            None => None,
+        };
+        Ok(report.into_result()?.with_keys(AddedKeys { added_again, ..AddedKeys::default() }))
     }
 }
 
@@ -346,8 +359,24 @@ impl AddedImages {
             }
             let files = adding::stored_files(images.iter().map(|(_, image)| image));
             let (outcome, mut entries) = adding::plan_adding(node, id, images, if_known)?;
+
+            let album = album_here(node, id)?;
+            let mut removes = Vec::new();
+            if let (FoundBy::UserAlone, [file]) = (&found_by, &told_files[..])
+                && let Some(entry) = again::entry_of_file(
+                    node,
+                    album,
+                    &file.hash,
+                    report::file_name(&file.path.to_string_lossy()),
+                )
+            {
+                let draft = again::draft(node, album, &entry);
+                entries.extend(draft.facts);
+                removes = draft.removes;
+            }
+
             entries.extend(facts);
-            Ok(((outcome, files, counts, lost), id, Wish::draft(entries, Vec::new())))
+            Ok(((outcome, files, counts, lost), id, Wish::draft(entries, removes)))
         };
         let ((mut outcome, files, counts, lost), edit) = plan_edit(node, origin, plan).await?;
         for part in Vec::from_iter(files.iter().copied()).chunks(node::run::FACTS_PER_TURN) {

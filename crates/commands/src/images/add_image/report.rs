@@ -148,7 +148,7 @@ impl AddedImages {
             [image] => {
                 let pixels = match (image.width, image.height) {
                     (Some(width), Some(height)) => format!("{width}×{height}"),
-                    _ => "the file may come later".to_owned(),
+                    _ => "an entry without a file".to_owned(),
                 };
                 lines.push(format!(
                     "{}  {}  {pixels}",
@@ -316,6 +316,6 @@ impl Show for AddedImages {
 }
 
 /// The last part of a path.
-fn file_name(path: &str) -> &str {
+pub(super) fn file_name(path: &str) -> &str {
     path.rsplit(std::path::is_separator).next().unwrap_or(path)
 }

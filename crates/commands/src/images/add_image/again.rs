@@ -1,0 +1,64 @@
+//! Adds an image once more that the album has already, because the user has named its file, and only that.
+//!
+//! The album is an OR-Set: a removal takes away only the entries that its author has seen. So an add wins over a concurrent removal
+//! only if it writes an entry with a new dot, also where the image is there already. Folders and lists write none, since importing
+//! a folder again is no decision about each photo in it.
+//!
+//! The new entry replaces the user's own earlier one, so repeating the command does not make the album grow. Beside an entry of
+//! another member it is a twin, and people see the two as one image.
+
+use crdt::{Draft, ImageView};
+
+use super::AddedImages;
+use crate::prelude::*;
+
+/// The entry to write again for a file. If the album has the file under several names, `name` is preferred.
+pub(super) fn entry_of_file(
+    node: &Snapshot,
+    album: &Album,
+    file: &BlobHash,
+    name: &str,
+) -> Option<ImageView> {
+    let mut entries = album.images_of_blob(file);
+
+    // The user must not sign another member's claim that a recipe gives this file. And to an entry without a file they only bring
+    // the bytes.
+    entries.retain(|view| {
+        view.image.shape.is_some() && (view.image.version.is_none() || Some(view.user) == node.user())
+    });
+    entries.into_iter().min_by_key(|view| view.image.name != name)
+}
+
+/// The edit that gives the image of this entry a new dot.
+pub(super) fn draft(node: &Snapshot, album: &Album, entry: &ImageView) -> Draft {
+    let mut own_entries = album.images_of_blob(&entry.image.hash);
+    own_entries.retain(|view| view.image.name == entry.image.name && Some(view.user) == node.user());
+
+    // The entry is taken as it was written, because a later renaming refers to the name that it had then.
+    let written = album.read_fact(&own_entries.first().unwrap_or(entry).id);
+    Draft { facts: written.into_iter().collect(), removes: own_entries.iter().map(|view| view.id).collect() }
+}
+
+/// The name of the image, if the command has written an entry for one that people saw under this name before.
+pub(super) async fn name_if_added_again(
+    node: &Handle,
+    report: &AddedImages,
+    command: CommandId,
+) -> Result<Option<String>> {
+    if report.added.len() + report.already.len() != 1 {
+        return Ok(None);
+    }
+
+    let was_known = report.added.is_empty();
+    let find_name = move |node: &Snapshot| {
+        let (album, op) = node.engine.albums().find_map(|album| Some((album, album.op(&command)?)))?;
+        let Fact::Image(image) = &op.facts.first()?.fact else { return None };
+
+        // With `--as` the image counts as added, and is known only by having a twin.
+        let mut twins = album.images_of_blob(&image.hash);
+        let name = twins.last()?.image.name.clone();
+        twins.retain(|view| view.image.name == name);
+        (was_known || twins.len() > 1).then(|| twins.swap_remove(0).name)
+    };
+    node.read_snapshot(find_name).await
+}
