@@ -10,7 +10,7 @@ use platform::disk;
 
 use crate::file_failure;
 
-/// The file with that password. Other homes than a person's have none.
+/// The file with that password. Another home has one only if a script has registered there without a password.
 pub struct FirstPassword {
     home: PathBuf,
 }
@@ -35,7 +35,8 @@ impl FirstPassword {
     }
 
     /// The password of an earlier try, or a new one. It is durable before an account is made with it.
-    pub(crate) fn read_or_make(&self) -> Result<Secret> {
+    #[doc(hidden)]
+    pub fn read_or_make(&self) -> Result<Secret> {
         if let Some(password) = self.read() {
             return Ok(password);
         }

@@ -205,7 +205,11 @@ async fn remove_person(
 fn first_password(gallery: &Gallery, browser: &Browser) -> Result<commands::api::Secret> {
     browser.access().require(Access::Paired)?;
 
-    FirstPassword::of(&gallery.node.settings().home.value).read().ok_or_else(|| {
+    // A home that a script has registered keeps its password in the same file, but its phones have no right to the words.
+    let home = &gallery.node.settings().home.value;
+    let password = Household::person_of(home).and_then(|_| FirstPassword::of(home).read());
+
+    password.ok_or_else(|| {
         let message = "the recovery words are not shown here any more";
         Failure::new(Code::Denied, message, "use the copy that you have kept")
     })

@@ -28,7 +28,8 @@ pub const SYNC_MS: u64 = 2_000;
 /// Runs the task of a command. Returns the exit code.
 pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
     let ui = invocation.ui();
-    match task.map_err(NoPassword::from).and_then(password::complete_task) {
+    let home = &invocation.settings.home.value;
+    match task.map_err(NoPassword::from).and_then(|task| password::complete_typed_task(task, home)) {
         Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_local_answer(&local))),
         Ok(DoorTask::ChangeSetting(change)) => block_on(async {
             let is_calotype_running = Control::attach(&invocation.settings.home.value).await.is_some();

@@ -6,6 +6,7 @@ mod browse;
 mod demo;
 mod demo_gallery;
 mod everyday;
+mod first_steps;
 mod follow;
 mod gallery;
 mod help;

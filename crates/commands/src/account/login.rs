@@ -9,13 +9,15 @@ use node::account::{Account, escrow};
 use node::sign_in;
 
 use crate::account::new_device::adopt_account;
-use crate::account::{CENTRAL_WAIT, Session, keep_confirmed_account, login_failure, with_password};
+use crate::account::{
+    CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, login_failure, with_password,
+};
 use crate::prelude::*;
 
 /// Log in to your account
 ///
 /// Works on a machine that has the account already. On a new one type /link with a code from the old one, or /recover
-/// with the 24 recovery words.
+/// with the 24 recovery words. In a home without an account it offers to make one.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype login alice
@@ -29,9 +31,34 @@ pub struct Login {
 
 impl Login {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let from = context.password_source("/login", &self.user)?;
+        let user = &self.user;
+        let owner = home_owner::read(context);
+        if let Some(owner) = owner.as_ref().filter(|owner| *owner != user) {
+            let message = format!("this home belongs to {owner}, not to {user}");
+            return Err(Failure::new(Code::Auth, message, home_owner::hint(owner, user)));
+        }
+
+        let from = match context.generated_password() {
+            Some(generated) => generated,
+            None if owner.is_some() => context.password_source("/login", user)?,
+            None => {
+                context.password_source("/login", user).map_err(|failure| offer_to_register(user, failure))?
+            }
+        };
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::Login(self.user), from })
     }
+}
+
+/// Adds to the hint of a login that failed in a home without an account. Most who get there have never registered.
+fn offer_to_register(user: &str, failure: Failure) -> Failure {
+    if failure.code != Code::Auth || failure.retry_after_ms.is_some() {
+        return failure;
+    }
+
+    let name = as_argument(user);
+    let hint =
+        format!("this home has no account yet, and /register {name} makes one. Otherwise {}", failure.hint);
+    Failure { hint, ..failure }
 }
 
 impl Command for Login {
@@ -47,7 +74,9 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
     let home_owner = account.as_ref().map(|account| account.name.clone());
     let Some(account) = account.filter(|account| account.name == user) else {
         if home_owner.is_none()
-            && let Some(reply) = login_by_escrow(node, user, &password).await?
+            && let Some(reply) = login_by_escrow(node, user, &password)
+                .await
+                .map_err(|failure| offer_to_register(user, failure))?
         {
             return Ok(reply);
         }
@@ -138,12 +167,9 @@ async fn explain_missing_account(
 ) -> Failure {
     let home = node.with(|node| node.shown_home().display().to_string()).await.unwrap_or_default();
     let (why, hint) = match home_owner {
-        Some(home_owner) => (
-            format!("this home belongs to {home_owner}, not to {user}"),
-            format!(
-                "name the home folder of {user} (calotype --home DIR), or /register a new name in another one"
-            ),
-        ),
+        Some(home_owner) => {
+            (format!("this home belongs to {home_owner}, not to {user}"), home_owner::hint(&home_owner, user))
+        }
         None => (
             format!("there is no account {user} on this machine yet"),
             format!(

@@ -8,6 +8,7 @@ pub(crate) mod approve_device;
 pub(crate) mod change_password;
 pub(crate) mod devices;
 pub(crate) mod escrow;
+mod home_owner;
 pub(crate) mod link;
 pub(crate) mod login;
 pub(crate) mod logout;

@@ -7,7 +7,7 @@
 use ::central::{Client, ClientError, names, proto};
 use node::account::Account;
 
-use crate::account::{CENTRAL_WAIT, Session, keep_confirmed_account};
+use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account};
 use crate::prelude::*;
 
 /// Shortest password that may be set, in characters.
@@ -18,6 +18,9 @@ const PASSWORD_CHARS_MIN: usize = 1;
 /// Asks twice for a new password, which does not show while you type it; scripts give --password-file or
 /// --password-stdin. Then it prints 24 recovery words. They bring the account back when all your machines are lost:
 /// write them down.
+///
+/// In lines that are piped in, the next line is the password. If a command follows instead and the central server is the
+/// built-in one, a password is generated and kept in the home, until /changePassword replaces it.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype register alice
@@ -32,8 +35,14 @@ pub struct Register {
 impl Register {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::new_user_name(&self.user)?;
-        let from = context.password_source("/register", &user)?;
-        Ok(DoorTask::NeedsPassword { command: PasswordCommand::Register(user), from })
+        let from = context.password_source("/register", &user);
+
+        if let Some(owner) = home_owner::read(context) {
+            // Without a password the exit code is that of `auth`, whoever owns the home.
+            let code = if from.is_ok() { Code::Exists } else { Code::Auth };
+            return Err(Failure { code, ..home_owner::cannot_register(&owner, &user) });
+        }
+        Ok(DoorTask::NeedsPassword { command: PasswordCommand::Register(user), from: from? })
     }
 
     /// Makes the account. If the user stops the command (`progress_sender` is closed) before the central can know of the
@@ -54,9 +63,7 @@ impl Register {
         // An account that the central has not confirmed comes from an earlier try.
         let home_account = node.with(|node| node.account.clone()).await?;
         if let Some(account) = home_account.as_ref().filter(|account| account.confirmed) {
-            let message = format!("this home belongs to {} already", account.name);
-            let hint = format!("/login {}, or use another home: calotype --home DIR", account.name);
-            return Err(Failure::new(Code::Exists, message, hint));
+            return Err(home_owner::cannot_register(&account.name, &user));
         }
         let client = tokio::select! {
             client = central::wait_for_client(node, CENTRAL_WAIT) => client?,

@@ -6,7 +6,7 @@ use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
 use crate::albums::entering::{ENTER_WAIT, open_album, refresh_album_list};
-use crate::list::pick_known_album;
+use crate::albums::list::{known_albums, pick_known_album};
 use crate::prelude::*;
 
 /// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
@@ -105,6 +105,18 @@ fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
     rights::removal_in_album(node, album)
 }
 
+/// Replaces the hint for an unknown name if the user has no album at all, since the list would show nothing.
+fn offer_first_album(node: &Node, name: &str, failure: Failure) -> Failure {
+    if !known_albums(node).is_empty() {
+        return failure;
+    }
+
+    let name = as_argument(name);
+    let hint =
+        format!("/createAlbum {name} makes it; if it is somebody else's, they have to let you in first");
+    Failure { hint, ..failure }
+}
+
 /// The albums that the user has quit, and is still a member of as far as this machine knows.
 fn quit_albums(node: &Node) -> Vec<NamedAlbum> {
     let listed =
@@ -128,7 +140,8 @@ async fn find_album(node: &Handle, request: &EnterAlbum, deadline: Instant) -> R
             }
             match pick_known_album(node, &label) {
                 Err(failure) if failure.code == Code::NotFound && may_return => {
-                    pick_album(&label, quit_albums(node)).map_err(|_| failure)
+                    pick_album(&label, quit_albums(node))
+                        .map_err(|_| offer_first_album(node, &label, failure))
                 }
                 found_or_failed => found_or_failed,
             }

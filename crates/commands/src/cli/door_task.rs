@@ -253,13 +253,30 @@ impl Context<'_> {
 
     /// As `password_source`, for the account on this machine. `line` is the whole command.
     pub fn own_password_source(&self, line: &str) -> Result<PasswordSource> {
-        self.find_password_source().ok_or_else(|| {
+        self.generated_password().or_else(|| self.find_password_source()).ok_or_else(|| {
             Failure::new(
                 Code::Auth,
                 "your password is needed, and nobody can be asked for it here",
                 format!("put it into a file that only you can read: {line} --password-file FILE"),
             )
         })
+    }
+
+    /// The file in which the home keeps a password that was generated for its account, unless a flag names another source. Nobody
+    /// knows such a password, so nobody is asked for it.
+    #[doc(hidden)]
+    pub fn generated_password(&self) -> Option<PasswordSource> {
+        if self.flags.password_file.is_some() || self.flags.password_stdin {
+            return None;
+        }
+
+        let home = &self.settings.home.value;
+        let file = home.join(node::household::FIRST_PASSWORD);
+        let password = std::fs::read_to_string(&file).ok()?;
+
+        // The file may be left from a registration that failed, and the account may have got a typed password since.
+        let account = node::account::Account::read_confirmed(home)?;
+        account.is_password(&password).then_some(PasswordSource::File(file))
     }
 
     /// Where the password of a published link comes from, if it gets one. It is never the account's.

@@ -42,6 +42,41 @@ impl From<Failure> for NoPassword {
 /// Completes a command that needs a password: reads the password, and whatever else only a person or a file can tell. Other
 /// commands stay as they are. It blocks while the person types.
 pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
+    complete_task_from(task, &mut read_stdin)
+}
+
+/// As [`complete_task`], for a command that a person may have typed. If it is a login and `home` has no account, they are first
+/// offered a new one.
+pub fn complete_typed_task(mut task: DoorTask, home: &Path) -> Result<DoorTask, NoPassword> {
+    if let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = &mut task
+        && let PasswordCommand::Login(user) = command
+        && !node::has_account(home)
+        && let Ok(name) = commands::new_user_name(user)
+    {
+        let text =
+            format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
+        let question = format!("Make the account {}? [Y/n] ", commands::ui::clean(&name));
+        if offer(&text, &question).ok_or(NoPassword::Cancelled)? {
+            *command = PasswordCommand::Register(name);
+        }
+    }
+
+    complete_task(task)
+}
+
+/// As [`complete_task`], in a script. `answers` are the lines that follow the command, and take the place of standard input.
+pub fn complete_task_with_answers(task: DoorTask, answers: &[Secret]) -> Result<DoorTask, NoPassword> {
+    let mut answers = answers.iter();
+    complete_task_from(task, &mut || {
+        let answer = answers.next().map_or("", |answer| &answer.0);
+        read_first_line(answer.as_bytes(), "the rest of the script")
+    })
+}
+
+/// Reads the next password from standard input.
+type ReadInput<'a> = &'a mut dyn FnMut() -> Result<Secret>;
+
+fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorTask, NoPassword> {
     let DoorTask::NeedsPassword { mut command, from } = task else { return Ok(task) };
     // Ask for the password last, so that nobody types it before learning that something else is wrong.
     let mut words = Secret(String::new());
@@ -52,7 +87,7 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         | PasswordCommand::ChangePassword(OwnerProof::Words(source)) => words = read_recovery_words(source)?,
         PasswordCommand::ChangePassword(OwnerProof::Password(source)) => {
             let is_new = false;
-            old_password = Some(read_password(source, "Your old password: ", is_new)?);
+            old_password = Some(read_password(source, "Your old password: ", is_new, read_input)?);
         }
         PasswordCommand::RevokeDevice { device, is_confirmed: false } => confirm_revocation(device)?,
         PasswordCommand::Join { user, .. } if user.is_none() => {
@@ -61,7 +96,7 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
         }
         _ => {}
     }
-    let password = read_password(&from, &question_for(&command), command.sets_new_password());
+    let password = read_password(&from, &question_for(&command), command.sets_new_password(), read_input);
     let password = match (password, &command, &from) {
         (
             Err(NoPassword::Failure(failure)),
@@ -109,10 +144,15 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
 }
 
 /// Reads a password, and normalises a new one. `question` is for the terminal.
-fn read_password(from: &PasswordSource, question: &str, is_new: bool) -> Result<Secret, NoPassword> {
+fn read_password(
+    from: &PasswordSource,
+    question: &str,
+    is_new: bool,
+    read_input: ReadInput<'_>,
+) -> Result<Secret, NoPassword> {
     let password = match from {
         PasswordSource::File(path) => read_password_file(path)?,
-        PasswordSource::Stdin => read_first_line(std::io::stdin().lock(), "standard input")?,
+        PasswordSource::Stdin => read_input()?,
         PasswordSource::Terminal => ask_password(question, is_new)?,
     };
     Ok(if is_new { normalize(password, from)? } else { password })
@@ -125,7 +165,7 @@ pub(super) fn read_own_password(from: &PasswordSource, why: &str) -> Result<Secr
     }
 
     let is_new = false;
-    read_password(from, "Your password: ", is_new)
+    read_password(from, "Your password: ", is_new, &mut read_stdin)
 }
 
 fn ask_name() -> Result<String, NoPassword> {
@@ -180,6 +220,10 @@ fn normalize(password: Secret, source: &PasswordSource) -> Result<Secret> {
         return Err(encoding::utf_16_failure(Code::Auth, &source_name));
     }
     Ok(Secret(password.0.trim_start_matches(encoding::BYTE_ORDER_MARK).nfc().collect()))
+}
+
+fn read_stdin() -> Result<Secret> {
+    read_first_line(std::io::stdin().lock(), "standard input")
 }
 
 fn read_password_file(path: &Path) -> Result<Secret> {

@@ -176,7 +176,9 @@ impl Prompt<'_> {
             return Ok(task);
         }
         self.news.use_terminal(TerminalUse::Exclusive);
-        let completed_task = tokio::task::spawn_blocking(move || password::complete_task(task)).await;
+        let home = self.invocation.settings.home.value.clone();
+        let completed_task =
+            tokio::task::spawn_blocking(move || password::complete_typed_task(task, &home)).await;
         self.news.use_terminal(TerminalUse::Command);
         completed_task.unwrap_or(Err(NoPassword::Cancelled))
     }

@@ -58,6 +58,13 @@ impl Lines {
         self.ready.pop_front()
     }
 
+    /// Waits until the next line has been read, or the input has ended.
+    pub async fn wait_for_next(&mut self) {
+        if self.ready.is_empty() {
+            self.ready = self.reads.recv().await.unwrap_or_default();
+        }
+    }
+
     /// Takes the next line if it has been read already, and `read` makes something of it.
     pub fn next_as<T>(&mut self, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
         if self.ready.is_empty() {

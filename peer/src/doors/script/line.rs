@@ -1,15 +1,15 @@
 //! Finds out what one line of a script asks for, without doing it. A line is a command as at the prompt (`/addImage a.jpg`), a chat
-//! message, or a comment (`# …`). If a command needs a password, that is read here too.
+//! message, or a comment (`# …`). A password is read here too, if a flag names its file.
 
+use super::passwords::{self, Question};
 use crate::doors::Invocation;
-use crate::doors::password::{self, NoPassword};
 use commands::api::{AddClassic, Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
 use commands::extension::AddedFlags;
 use commands::names::Spelling;
 use commands::ui::Ui;
 use commands::ui::help::{self, HelpPages};
-use commands::{DoorTask, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource};
+use commands::{DoorTask, PromptCommand};
 
 /// What a line of the script asks for.
 #[allow(clippy::large_enum_variant)] // one at a time
@@ -20,6 +20,8 @@ pub enum LineMeaning {
     Help(String),
     /// A command to carry out, and how to print its answer: the line may have its own `--json`.
     Task(DoorTask, Ui, AddedFlags),
+    /// The same for a command whose password may stand in the next line.
+    Question(Box<Question>, Ui),
 }
 
 pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMeaning> {
@@ -73,36 +75,11 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
             Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui, added_flags))
         }
         PromptCommand::Common(command) => {
-            let task = command.into_task(&invocation.context(&flags))?;
-            Ok(LineMeaning::Task(with_password(task)?, ui, added_flags))
-        }
-    }
-}
-
-/// Reads the password of a command that needs one. It cannot come from standard input.
-fn with_password(task: DoorTask) -> Result<DoorTask> {
-    if matches!(
-        task,
-        DoorTask::NeedsPassword { from: PasswordSource::Stdin, .. }
-            | DoorTask::NeedsPassword {
-                command: PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin)),
-                ..
+            let task = command.into_task(&invocation.context(&flags));
+            if let Some(question) = Question::of(&task, &words, invocation, &flags) {
+                return Ok(LineMeaning::Question(Box::new(question), ui));
             }
-    ) {
-        let why = "standard input is the script, so it cannot be the password as well";
-        return Err(Failure::new(Code::Auth, why, "give it with --password-file FILE"));
-    }
-    if let DoorTask::NeedsPassword {
-        command: PasswordCommand::Recover { words: RecoveryWordsSource::Stdin, .. },
-        ..
-    } = &task
-    {
-        let why = "standard input is the script, so it cannot be the recovery words as well";
-        return Err(Failure::new(Code::Usage, why, "give them with --words-file FILE"));
-    }
-    match password::complete_task(task) {
-        Ok(task) => Ok(task),
-        Err(NoPassword::Failure(failure)) => Err(failure),
-        Err(NoPassword::Cancelled) => Err(Failure::new(Code::Auth, "no password was given", "try again")),
+            Ok(LineMeaning::Task(passwords::complete(task?, &[])?, ui, added_flags))
+        }
     }
 }

@@ -1,24 +1,29 @@
 //! Runs a script: `calotype < FILE`, with one command on each line. The output is the same as that of the single commands.
 //!
 //! [`input`] reads the lines, [`line`](mod@line) parses each, and this file carries them out in order, until one fails (with
-//! `--keep-going`, to the end). Lines that only add entries go out in [`groups`].
+//! `--keep-going`, to the end). Lines that only add entries go out in [`groups`]. [`passwords`] takes a password from the line
+//! after its command, and [`first_run`] lets new peers wait for each other.
 //!
 //! The first command that needs the node (the running peer) connects to it, or starts one in this process. Such a node ends with
 //! the script, so the script first gives it a moment to pass its changes on to other members.
 
+mod first_run;
 mod groups;
 mod input;
 mod line;
+mod passwords;
 
 use std::time::Instant;
 
 use self::input::Lines;
 use self::line::{LineMeaning, read_line};
+use self::passwords::AfterQuestion;
 use super::interrupt::Interrupt;
 use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request};
 use super::perform::run_until_interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
 use commands::api::{Request, Result};
+use commands::control::Control;
 use commands::extension::AddedFlags;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
@@ -48,6 +53,11 @@ struct Script<'a> {
     /// The request to wait for other members at the end, if a line has changed something.
     sync: Option<Request>,
     interrupt: Interrupt,
+    /// How many lines after the current one were taken as its passwords.
+    answer_lines: usize,
+    after_question: AfterQuestion,
+    /// Whether the script has registered without a password file.
+    is_first_run: bool,
 }
 
 impl<'a> Script<'a> {
@@ -59,6 +69,9 @@ impl<'a> Script<'a> {
             host: None,
             sync: None,
             interrupt: Interrupt::listen()?,
+            answer_lines: 0,
+            after_question: AfterQuestion::Nothing,
+            is_first_run: false,
         })
     }
 
@@ -71,20 +84,11 @@ impl<'a> Script<'a> {
                 () = self.interrupt.pressed() => return CANCELLED,
             };
             let Some(line) = line else { break };
-            self.line_number += 1;
+            self.line_number += 1 + std::mem::take(&mut self.answer_lines);
             offers::set_album(None);
             // If a line with `--json` cannot be parsed, the failure is still printed as JSON.
             let ui = &Ui { json: ui.json || line.as_deref().is_ok_and(has_json_flag), ..*ui };
-            let code = match line.and_then(|line| read_line(self.invocation, &line, *ui)) {
-                Ok(LineMeaning::Nothing) => continue,
-                Ok(LineMeaning::Quit) => break,
-                Ok(LineMeaning::Help(text)) => {
-                    let _ = ui.print_text(&text);
-                    continue;
-                }
-                Ok(LineMeaning::Task(task, line_ui, flags)) => self.run_task(task, &flags, &line_ui).await,
-                Err(failure) => report_failure(ui, &failure),
-            };
+            let Some(code) = self.run_line(line, ui).await else { break };
             if code == 0 {
                 continue;
             }
@@ -96,7 +100,44 @@ impl<'a> Script<'a> {
                 break;
             }
         }
+
+        if self.line_number == 0 && !ui.json {
+            ui.print_message(
+                "there is no terminal, and no line was piped in; try `calotype --help` or `calotype demo`\n",
+            );
+        }
         first_failure.unwrap_or(0)
+    }
+
+    /// Does what a line says, and returns its exit code. Returns `None` if it ends the script.
+    async fn run_line(&mut self, line: Result<String>, ui: &Ui) -> Option<u8> {
+        let line = match line {
+            Ok(line) => line,
+            Err(failure) => return Some(report_failure(ui, &failure)),
+        };
+        if let Some(code) = self.run_rest_of_answer(&line, ui).await {
+            return Some(code);
+        }
+
+        let code = match read_line(self.invocation, &line, *ui) {
+            Ok(LineMeaning::Nothing) => 0,
+            Ok(LineMeaning::Quit) => return None,
+            Ok(LineMeaning::Help(text)) => {
+                let _ = ui.print_text(&text);
+                0
+            }
+            Ok(LineMeaning::Task(task, line_ui, flags)) => self.run_task(task, &flags, &line_ui).await,
+            Ok(LineMeaning::Question(question, line_ui)) => {
+                Box::pin(self.run_question(*question, &line_ui)).await
+            }
+            Err(failure) => {
+                if passwords::may_ask(&line) {
+                    self.after_question = AfterQuestion::UnusedAnswers;
+                }
+                report_failure(ui, &failure)
+            }
+        };
+        Some(code)
     }
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.
@@ -123,6 +164,20 @@ impl<'a> Script<'a> {
         }
     }
 
+    /// Connects to the node that will carry out a task, before the task is complete.
+    async fn connect_for(&mut self, task: &DoorTask) -> Result<Control> {
+        let settings = &self.invocation.settings;
+        if let Some(stand_in) = self.host.take_if(|host| !host.suits(task, settings)) {
+            stand_in.close().await;
+        }
+
+        let host = match self.host.take() {
+            Some(open_host) => open_host,
+            None => Host::open_for(task, settings).await?,
+        };
+        Ok(self.host.insert(host).control.clone())
+    }
+
     async fn run_with_node(&mut self, task: DoorTask, flags: &AddedFlags, ui: &Ui) -> u8 {
         let settings = &self.invocation.settings;
         if let Some(stand_in) = self.host.take_if(|host| !host.suits(&task, settings)) {
@@ -130,6 +185,7 @@ impl<'a> Script<'a> {
         }
 
         let deadline = Instant::now() + LOCK_WAIT;
+        let mut waiting_since = None;
         loop {
             let host = match &self.host {
                 Some(open_host) => open_host,
@@ -145,6 +201,22 @@ impl<'a> Script<'a> {
                 result = run_until_interrupt(task.clone(), &control, ui, &mut self.interrupt) => result,
                 ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
             };
+
+            if self.is_first_run
+                && let Some(Err(error)) = &result
+                && let Some(awaited) = first_run::awaited_step(&task, error)
+            {
+                if waiting_since.is_none() {
+                    first_run::tell_of_wait(&awaited, ui);
+                }
+                if waiting_since.get_or_insert_with(Instant::now).elapsed() < first_run::WAIT {
+                    tokio::select! {
+                        () = tokio::time::sleep(first_run::PAUSE) => continue,
+                        () = self.interrupt.pressed() => return CANCELLED,
+                    }
+                }
+            }
+
             match result {
                 // The node belonged to another process and was ending. Try the next node, or start our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => self.host = None,
@@ -157,6 +229,13 @@ impl<'a> Script<'a> {
     /// Leaves the node. Before that it waits for other members to get the changes, unless `--no-sync` or Ctrl-C says otherwise.
     async fn close(mut self, exit_code: u8, ui: &Ui) {
         if let Some(host) = self.host {
+            if self.is_first_run && exit_code == 0 && host.is_own() && !self.invocation.no_sync {
+                tokio::select! {
+                    // It fails if the script is in no album, and then there is nobody to wait for.
+                    _ = first_run::wait_for_members(&host.control, ui) => {}
+                    () = self.interrupt.pressed() => {}
+                }
+            }
             if let Some(sync) = self.sync {
                 let sync = (!self.invocation.no_sync && exit_code != CANCELLED).then_some(sync);
                 host.pass_on_change(sync, ui, self.interrupt.pressed()).await;

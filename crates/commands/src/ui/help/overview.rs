@@ -7,8 +7,9 @@ use crate::cli::aliases;
 use crate::names::Spelling;
 
 /// The commands of a first evening, in the order in which people need them. Each text fits on one line of 80 columns.
-const EVERYDAY_COMMANDS: [(&str, &str); 16] = [
+const EVERYDAY_COMMANDS: [(&str, &str); 17] = [
     ("register", "Make an account"),
+    ("login", "Log in to your account"),
     ("create-album", "Make an album and enter it"),
     ("list", "List your albums"),
     ("enter-album", "Go to another album"),

@@ -1,0 +1,261 @@
+//! Passwords in a script that names no password file.
+//!
+//! The line after the command answers the question, as it would at the prompt, unless that line is a command, a comment or empty.
+//! If `/register` gets no answer, the home keeps a generated password.
+//!
+//! A line without a slash is otherwise chat. So an answer is taken out of the script even if its command fails.
+
+use std::time::Duration;
+
+use household::FirstPassword;
+
+use super::Script;
+use crate::doors::password::{self, NoPassword};
+use crate::doors::{CANCELLED, Invocation, report_failure};
+use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
+use commands::extension::AddedFlags;
+use commands::ui::Ui;
+use commands::{
+    DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
+    command_line,
+};
+
+/// How long a command waits for the next line if it can also do without an answer. Whoever writes into the pipe may be waiting
+/// for the command's reply.
+const ANSWER_WAIT: Duration = Duration::from_millis(500);
+
+const ASKING_COMMANDS: [&str; 11] = [
+    "register", "login", "recover", "join", "change-password", "recovery-words", "escrow", "approve-device",
+    "revoke-device", "publish", "published",
+];
+
+/// A command that asks for a password.
+pub struct Question {
+    /// What to do if the next lines answer. [`PasswordSource::Stdin`] stands for those lines.
+    if_answered: Result<DoorTask>,
+    /// What to do if they do not.
+    otherwise: Result<DoorTask>,
+}
+
+impl Question {
+    /// `task` is what the `words` of a line come to with its `flags`. Returns `None` if the line asks nothing.
+    pub fn of(
+        task: &Result<DoorTask>,
+        words: &[String],
+        invocation: &Invocation,
+        flags: &GlobalFlags,
+    ) -> Option<Self> {
+        let needs_password = match task {
+            Ok(task) => matches!(task, DoorTask::NeedsPassword { .. }),
+            Err(failure) => {
+                failure.code == Code::Auth || failure.code == Code::Exists && words[0] == "register"
+            }
+        };
+        if !needs_password || flags.password_file.is_some() {
+            return None;
+        }
+
+        let PromptCommand::Common(command) = commands::parse_line(words).ok()?.command else { return None };
+        let flags_with_input =
+            GlobalFlags { password_stdin: true, password_is_inherited: false, ..flags.clone() };
+        let mut if_answered = command.into_task(&invocation.context(&flags_with_input));
+
+        // As at the prompt, nobody is asked for an old password that was generated.
+        if let Ok(DoorTask::NeedsPassword { command, .. }) = &mut if_answered
+            && let PasswordCommand::ChangePassword(OwnerProof::Password(old)) = command
+            && let Some(generated) = invocation.context(flags).generated_password()
+        {
+            *old = generated;
+        }
+
+        // `--password-stdin` without a password ends as `auth`, whatever else is wrong.
+        let otherwise = match task.clone() {
+            Err(failure) if failure.code == Code::Exists => Err(Failure { code: Code::Auth, ..failure }),
+            task => task,
+        };
+        Some(Question { if_answered, otherwise })
+    }
+
+    /// How many lines answer it.
+    fn answer_count(&self) -> usize {
+        let Ok(DoorTask::NeedsPassword { command, from }) = &self.if_answered else { return 0 };
+        let asks_for_old =
+            *command == PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin));
+        usize::from(asks_for_old) + usize::from(*from == PasswordSource::Stdin)
+    }
+
+    /// The name to register, if the line is a `/register` that names no source of a password.
+    fn new_user(&self) -> Option<String> {
+        match (&self.if_answered, &self.otherwise) {
+            (Ok(DoorTask::NeedsPassword { command: PasswordCommand::Register(user), .. }), Err(_)) => {
+                Some(user.clone())
+            }
+            _ => None,
+        }
+    }
+}
+
+/// What the lines after a question mean, if they are no commands.
+#[derive(Default)]
+pub enum AfterQuestion {
+    /// They are chat, as anywhere else.
+    #[default]
+    Nothing,
+    /// This answer may be repeated, as the prompt demands of a new password.
+    Repetition(Secret),
+    /// The command has failed, or has not waited for its answer. The lines are skipped.
+    UnusedAnswers,
+    /// The account was made with a generated password before the next line had come. An answer replaces that password.
+    LateAnswer,
+}
+
+/// Whether a line begins with a command that may ask for a password, even if the rest of it is wrong.
+pub fn may_ask(line: &str) -> bool {
+    let first_word = command_line::trim_invisible(line).split_whitespace().next().unwrap_or_default();
+    let command = commands::bare::command_named(first_word.trim_start_matches('/'));
+
+    let asks = command.is_some_and(|name| ASKING_COMMANDS.contains(&name));
+    asks && !line.contains("--password-file")
+}
+
+impl Script<'_> {
+    /// Gets the answer to a question, and carries out its command. Returns the exit code.
+    pub(super) async fn run_question(&mut self, question: Question, ui: &Ui) -> u8 {
+        let new_user = question.new_user();
+        let may_generate = match &new_user {
+            Some(user) => match self.uses_built_in_central(user).await {
+                Ok(is_built_in) => is_built_in,
+                Err(failure) => return report_failure(ui, &failure),
+            },
+            None => false,
+        };
+        let has_generated =
+            matches!(question.otherwise, Ok(DoorTask::NeedsPassword { from: PasswordSource::File(_), .. }));
+
+        let mut answers = Vec::new();
+        while answers.len() < question.answer_count() {
+            tokio::select! {
+                biased;
+                () = self.lines.wait_for_next() => {}
+                () = tokio::time::sleep(ANSWER_WAIT), if may_generate || has_generated => {}
+                () = self.interrupt.pressed() => return CANCELLED,
+            }
+            let Some(answer) = self.lines.next_as(as_answer) else { break };
+            answers.push(answer);
+        }
+        self.answer_lines = answers.len();
+
+        let code = match (answers.last(), &new_user) {
+            (Some(answer), _) => {
+                self.after_question = AfterQuestion::Repetition(answer.clone());
+                self.run_answered(question.if_answered, &answers, ui).await
+            }
+            (None, Some(user)) if may_generate => {
+                self.after_question = AfterQuestion::LateAnswer;
+                self.register_with_generated_password(user.clone(), ui).await
+            }
+            (None, _) => {
+                if question.answer_count() > 0 {
+                    self.after_question = AfterQuestion::UnusedAnswers;
+                }
+                self.run_answered(question.otherwise.map_err(mention_next_line), &[], ui).await
+            }
+        };
+
+        if code != 0 {
+            self.after_question = AfterQuestion::UnusedAnswers;
+        }
+        self.is_first_run |= code == 0 && new_user.is_some();
+        code
+    }
+
+    /// Deals with a line that still belongs to the last question, and returns its exit code. Returns `None` for any other line.
+    pub(super) async fn run_rest_of_answer(&mut self, line: &str, ui: &Ui) -> Option<u8> {
+        match std::mem::take(&mut self.after_question) {
+            AfterQuestion::Nothing => None,
+            AfterQuestion::Repetition(answer) => (answer.0 == line).then_some(0),
+            AfterQuestion::UnusedAnswers => {
+                as_answer(line)?;
+                self.after_question = AfterQuestion::UnusedAnswers;
+                ui.print_message(&format!(
+                    "line {} is skipped, because it may be a password\n",
+                    self.line_number
+                ));
+                Some(0)
+            }
+            AfterQuestion::LateAnswer => {
+                let answer = as_answer(line)?;
+                self.after_question = AfterQuestion::Repetition(answer.clone());
+
+                let file = self.invocation.settings.home.value.join(node::household::FIRST_PASSWORD);
+                let command =
+                    PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::File(file)));
+                let task = DoorTask::NeedsPassword { command, from: PasswordSource::Stdin };
+                Some(self.run_answered(Ok(task), &[answer], ui).await)
+            }
+        }
+    }
+
+    async fn run_answered(&mut self, task: Result<DoorTask>, answers: &[Secret], ui: &Ui) -> u8 {
+        match task.and_then(|task| complete(task, answers)) {
+            Ok(task) => Box::pin(self.run_task(task, &AddedFlags::default(), ui)).await,
+            Err(failure) => report_failure(ui, &failure),
+        }
+    }
+
+    /// Opens the home in which `user` will be registered, and asks its node. That may belong to another process, with other settings.
+    async fn uses_built_in_central(&mut self, user: &str) -> Result<bool> {
+        let register = Register { user: user.to_owned(), password: Secret::default() };
+        let control = self.connect_for(&DoorTask::Ask(register.into())).await?;
+
+        let facts: PromptFacts = control.get(Request::Prompt).await?;
+        Ok(facts.central_name.as_deref() == Some(node::account::EMBEDDED))
+    }
+
+    async fn register_with_generated_password(&mut self, user: String, ui: &Ui) -> u8 {
+        let password = FirstPassword::of(&self.invocation.settings.home.value).read_or_make();
+        let task = password.map(|password| DoorTask::Ask(Register { user, password }.into()));
+
+        let code = self.run_answered(task, &[], ui).await;
+        if code == 0 {
+            ui.print_message(
+                "no password was given, so this home keeps a generated one; /changePassword replaces it\n",
+            );
+        }
+        code
+    }
+}
+
+/// The password in a line that follows a question, if the line is one. Only a slash makes it a command, since a password may
+/// begin with a command's name, as `open sesame` does.
+fn as_answer(line: &str) -> Option<Secret> {
+    let text = command_line::trim_invisible(line);
+    let is_answer = !text.is_empty() && !text.starts_with(['#', '/']);
+    is_answer.then(|| Secret(line.to_owned()))
+}
+
+/// Adds the other way to a hint that asks for a password file.
+fn mention_next_line(mut failure: Failure) -> Failure {
+    if failure.hint.ends_with("password-file FILE") {
+        failure.hint.push_str("; or write the password into the script's next line");
+    }
+    failure
+}
+
+/// Gives a command its passwords, if it needs any: from the files that it names, or from these answers.
+pub fn complete(task: DoorTask, answers: &[Secret]) -> Result<DoorTask> {
+    if let DoorTask::NeedsPassword {
+        command: PasswordCommand::Recover { words: RecoveryWordsSource::Stdin, .. },
+        ..
+    } = &task
+    {
+        let why = "standard input is the script, so it cannot be the recovery words as well";
+        return Err(Failure::new(Code::Usage, why, "give them with --words-file FILE"));
+    }
+
+    match password::complete_task_with_answers(task, answers) {
+        Ok(task) => Ok(task),
+        Err(NoPassword::Failure(failure)) => Err(failure),
+        Err(NoPassword::Cancelled) => Err(Failure::new(Code::Auth, "no password was given", "try again")),
+    }
+}

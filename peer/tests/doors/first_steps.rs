@@ -1,0 +1,145 @@
+//! What a new user tries first: logging in without an account, passwords in piped lines, and an add against a removal.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::Stdio;
+
+use crate::world::terminal::Person;
+use crate::world::{World, wait_for};
+
+/// The same as in the file `pw` of each world.
+const PASSWORD: &str = "a password of tests";
+
+#[test]
+fn a_login_offers_an_account_in_an_empty_home_and_another_home_in_a_taken_one() {
+    let world = World::new();
+    let home = world.home("alice");
+    for script in ["/login alice\n".to_owned(), format!("/login alice\n{PASSWORD}\n")] {
+        let run = home.run(&[], &script);
+        assert!(run.code == 3 && run.err.contains("/register alice makes one"), "{run:?}");
+    }
+
+    let mut alice = Person::start(&home.command(&[]), 120, 60);
+    let dialogue = [
+        ("calotype >", "/login alice"),
+        ("Make the account alice? [Y/n]", ""),
+        ("Password of alice:", PASSWORD),
+        ("The same again:", PASSWORD),
+        ("alice >", "/login bob"),
+    ];
+    for (question, answer) in dialogue {
+        alice.until(question, |screen| screen.text(screen.row) == question);
+        alice.types(&format!("{answer}\r"));
+    }
+    alice.above("calotype --home ~/bob");
+    assert!(!alice.screen.has("Password of bob"));
+
+    let by_cargo = home.command(&["register", "bob"]).env("CARGO_PKG_NAME", "calotype").output().unwrap();
+    assert!(String::from_utf8_lossy(&by_cargo.stderr).contains("cargo run -- --home ~/bob"), "{by_cargo:?}");
+    assert!(home.run(&[], "/enterAlbum trip\n").err.contains("/createAlbum trip"));
+}
+
+#[test]
+fn the_next_line_is_the_password_and_never_chat() {
+    let world = World::new();
+    let home = world.home("alice");
+
+    let run = home
+        .run(&[], &format!("/register alice\r\n{PASSWORD}\r\n{PASSWORD}\r\n/createAlbum trip\r\n/bogus\r\n"));
+    assert!(run.code == 2 && run.err.contains("in line 5 of"), "{run:?}");
+    home.ok(&["login", "alice", "--password-file", "pw"]);
+
+    let failing = format!("/login bob\n{PASSWORD}\n/register a b\n{PASSWORD}\n{PASSWORD}\n");
+    let run = home.run(&["--keep-going"], &format!("{failing}/login alice\n{PASSWORD}\nhello\n"));
+    assert!(run.code == 3 && run.out.contains("logged in as alice"), "{run:?}");
+    let chat = home.ok(&["chat"]);
+    assert!(chat.contains("hello") && !chat.contains(PASSWORD), "{chat}");
+
+    assert!(home.run(&[], "/login alice\n/list\n").err.contains("next line"));
+    assert!(home.run(&[], "").err.contains("calotype --help"));
+}
+
+#[test]
+#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
+fn a_generated_password_serves_until_it_is_replaced() {
+    let world = World::new();
+    let home = world.home("alice");
+
+    let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let elsewhere =
+        home.run(&["--central", &server.local_addr().unwrap().to_string()], "/register alice\n/list\n");
+    assert!(elsewhere.code == 3 && !world.path("alice/first-password").exists(), "{elsewhere:?}");
+
+    let run = home.run(&[], "/register alice\n/logout\n/login alice\n/createAlbum trip\n");
+    assert!(run.code == 0 && run.err.contains("keeps a generated one"), "{run:?}");
+
+    let run = home.run(&[], &format!("/changePassword\n{PASSWORD}\n{PASSWORD}\n"));
+    assert!(run.code == 0 && !world.path("alice/first-password").exists(), "{run:?}");
+    home.ok(&["login", "alice", "--password-file", "pw"]);
+    assert_eq!(home.run(&["login", "alice"], "").code, 3);
+}
+
+#[test]
+fn a_password_that_comes_after_the_reply_still_counts() {
+    let world = World::new();
+    let home = world.home("alice");
+    let mut command = home.command(&[]);
+    let mut script =
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut input = script.stdin.take().unwrap();
+    let mut replies = BufReader::new(script.stdout.take().unwrap()).lines();
+
+    writeln!(input, "/register alice").unwrap();
+    assert_eq!(replies.next().unwrap().unwrap(), "registered alice");
+    writeln!(input, "{PASSWORD}").unwrap();
+    drop(input);
+
+    assert!(script.wait().unwrap().success());
+    home.ok(&["login", "alice", "--password-file", "pw"]);
+}
+
+#[test]
+fn only_an_image_that_is_named_alone_outlives_a_concurrent_removal() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    for (name, seed) in ["hers.bmp", "his.bmp", "c.bmp", "d.bmp"].into_iter().zip(1..) {
+        world.image(name, seed);
+    }
+    alice.ok(&["add-image", "hers.bmp", "c.bmp", "d.bmp"]);
+    alice.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
+    bob.ok(&["add-image", "his.bmp"]);
+    world.sync(&["alice", "bob"]);
+
+    bob.ok(&["offline"]);
+    alice.ok(&["remove-image", "*"]);
+    for name in ["hers.bmp", "his.bmp", "hers.bmp"] {
+        assert_eq!(bob.json(&["add-image", name])["added_again"], name);
+    }
+    bob.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
+    bob.ok(&["add-image", "c.bmp", "d.bmp"]);
+    bob.ok(&["online"]);
+
+    wait_for("one digest", || (alice.digest() == bob.digest()).then_some(()));
+    let mut names = alice.names();
+    names.sort();
+    assert_eq!(names, ["cat.jpg", "hers.bmp", "his.bmp"]);
+}
+
+#[test]
+fn adding_an_image_again_keeps_its_name_and_is_no_removal() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["rename-image", "a.bmp", "lake.bmp"]);
+
+    assert!(alice.ok(&["add-image", "a.bmp"]).starts_with("added lake.bmp again"));
+    assert_eq!(alice.names(), ["lake.bmp"]);
+    assert!(!alice.ok(&["log"]).contains("removed"));
+    alice.ok(&["undo"]);
+    assert_eq!(alice.names(), ["lake.bmp"]);
+
+    let reply = alice.ok(&["add-image", "a.bmp", "--as", "lake.bmp"]);
+    assert!(reply.starts_with("added lake.bmp again") && !reply.contains('~'), "{reply}");
+}
