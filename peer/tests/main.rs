@@ -10,6 +10,7 @@ mod contract {
     mod calls;
     mod docs;
     mod promises;
+    mod readme;
     mod redact;
     mod tour;
     mod walk;

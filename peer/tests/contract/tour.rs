@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::world::terminal::Person;
-use crate::world::{World, bitmap};
+use crate::world::{World, copy};
 
 const FIRST_ALBUM: &str = include_str!("../../../docs/first-album.md");
 
@@ -15,7 +15,7 @@ const FIRST_ALBUM: &str = include_str!("../../../docs/first-album.md");
 const IN_PIECES: [&str; 2] = ["here and verified", "images to trip"];
 
 /// A line of the tour.
-enum Step {
+pub enum Step {
     /// Somebody starts the program, with these words.
     Starts(String),
     /// The one whose name the prompt begins with types a line; `calotype` is who started last.
@@ -24,9 +24,14 @@ enum Step {
     Sees(String),
 }
 
-/// The blocks of the tour.
-fn tour() -> Vec<Vec<Step>> {
-    let (_, text) = FIRST_ALBUM.split_once("## A tour in three terminals").unwrap();
+/// Puts the checkout's sample photos where the people of a test start the program.
+pub fn copy_samples(world: &World) {
+    copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../samples"), &world.path("samples"));
+}
+
+/// The blocks of the section of a page that has this heading.
+pub fn blocks(page: &str, heading: &str) -> Vec<Vec<Step>> {
+    let (_, text) = page.split_once(heading).unwrap();
     let (text, _) = text.split_once("\n## ").unwrap();
     let blocks = text.split("```").skip(1).step_by(2);
     blocks.map(|block| block.trim().lines().map(step).collect()).collect()
@@ -53,7 +58,7 @@ pub fn is_code(word: &str) -> bool {
 }
 
 /// What is the same in every run: no numbers, sizes, ids, folders, and one space between words.
-fn shape(line: &str) -> String {
+pub fn shape(line: &str) -> String {
     let word = |word: &str| {
         let core = word.trim_matches(['(', ')', ',', '.', ';']);
         let number = core.chars().all(|c| c.is_ascii_hexdigit() || ".:×-".contains(c))
@@ -161,14 +166,10 @@ fn the_tour_goes_as_the_page_says() {
     let config = world.path(".config/calotype");
     std::fs::create_dir_all(&config).unwrap();
     std::fs::write(config.join("config.toml"), "lan = false\n").unwrap();
-    let photos = world.path("Pictures/trip");
-    std::fs::create_dir_all(&photos).unwrap();
-    for (i, n) in [1, 3, 4, 5, 8, 23].into_iter().enumerate() {
-        std::fs::write(photos.join(format!("kodim{n:02}.png")), bitmap(60 + i as u32, 40)).unwrap();
-    }
+    copy_samples(&world);
     let mut seats: BTreeMap<String, Seat> = BTreeMap::new();
     let (mut typed, mut seen) = (0, 0);
-    for block in tour() {
+    for block in blocks(FIRST_ALBUM, "## A tour in three terminals") {
         // Who types first in a block sees what stands before.
         let mut who = block.iter().find_map(|step| match step {
             Step::Types(name, _) => Some(name.clone()),

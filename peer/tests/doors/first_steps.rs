@@ -59,7 +59,6 @@ fn the_next_line_is_the_password_and_never_chat() {
 }
 
 #[test]
-#[ignore = "slow; to run all tests: cargo test --workspace -- --include-ignored"]
 fn a_generated_password_serves_until_it_is_replaced() {
     let world = World::new();
     let home = world.home("alice");
