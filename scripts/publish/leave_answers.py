@@ -34,7 +34,7 @@ def main(program: str, folder: str) -> None:
         visitor.send_words("a.bmp", text="What a day!")
 
     # The port may be another program's when the recording is used. Nothing can listen on port 0.
-    [file] = Path(os.environ["CALOTYPE_HOME"], "gallery").glob("*.link")
+    [file] = Path(os.environ["CALOTYPE_HOME"], "gallery").glob("published-*.chosen")
     file.write_text(file.read_text().replace(address, "http://127.0.0.1:0"))
 
 

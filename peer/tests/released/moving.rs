@@ -56,7 +56,7 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 /// Replaces a text where a home names the places of its published links and its vaults.
 fn replace_in_places(home: &Path, old: &str, new: &str) {
     for file in entries(&home.join("gallery")) {
-        if file.extension().is_some_and(|extension| extension == "link") {
+        if file.extension().is_some_and(|extension| extension == "link" || extension == "chosen") {
             fs::write(&file, read(&file).replace(old, new)).unwrap();
         }
     }
