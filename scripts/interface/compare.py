@@ -7,6 +7,7 @@ no such path, at the same place in a signature. Two types are equal if they diff
 crate in which an item is defined does not matter.
 """
 
+import gc
 import sys
 from collections import deque
 from pathlib import Path
@@ -255,6 +256,9 @@ class Comparison:
 def main() -> None:
     if len(sys.argv) != 3:
         sys.exit(__doc__)
+
+    # The JSON becomes millions of objects without garbage among them, which the collector would search again and again.
+    gc.disable()
 
     released = Workspace(Path(sys.argv[1]))
     comparison = Comparison(released, Workspace(Path(sys.argv[2])))
