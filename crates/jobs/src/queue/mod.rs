@@ -12,10 +12,13 @@
 //! A job goes through [`add_jobs`], [`take_jobs`] and [`renew_lease`], and ends with [`finish_job`] or [`fail_job`]. All of
 //! them work in the caller's transaction. A worker gets the job with the lowest [`Stage::rank`] that it can run. Within a
 //! rank users take turns, so a user with one picture does not wait for a user with 100,000.
+//!
+//! A caller that knows which workers are connected can have a failed job go to the others first (`rounds.rs`).
 
 mod add;
 mod lane;
 mod leased;
+mod rounds;
 mod tables;
 mod take;
 mod tasks;
@@ -25,8 +28,12 @@ pub(crate) use lane::can_run;
 pub use leased::{
     FailureOutcome, LeaseError, fail_job, finish_job, give_back_job, release_worker, renew_lease,
 };
+#[doc(hidden)]
+pub use rounds::{ListWorkers, Retry, error_before_retry, fail_job_among, release_lost_worker};
 pub use tables::prepare;
 pub(crate) use tables::{OPEN_JOB_COLUMNS, OpenJob, lease_key};
+#[doc(hidden)]
+pub use take::take_jobs_among;
 pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_by};
 pub use tasks::{
     DeadJob, JobCounts, cancel_workload, count_jobs, delete_task, forget_task, list_dead_jobs, waiting_needs,

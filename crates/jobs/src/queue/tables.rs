@@ -12,6 +12,7 @@
 //! | `attempt`, `worker`, `machine` | the number of its last lease, and who got that |
 //! | `begun` | since when it counts as running; nothing once its worker was released |
 //! | `spared` | how many of its leases do not count as attempts |
+//! | `failed_by`, `retry_at`, `rounds_done` | who may get it after a failure, and when (`rounds.rs`) |
 //!
 //! The table `line` has the last turn of each user, and `copy` has the second leases of slow jobs (`copies.rs`). Times are
 //! in milliseconds since 1970.
@@ -65,6 +66,12 @@ const MIGRATIONS: &[&str] = &[
 ",
     "ALTER TABLE copy ADD COLUMN machine TEXT",
     "ALTER TABLE job ADD COLUMN spared BIGINT NOT NULL DEFAULT 0",
+    "
+    ALTER TABLE job ADD COLUMN failed_by TEXT;
+    ALTER TABLE job ADD COLUMN retry_at BIGINT;
+    ALTER TABLE job ADD COLUMN rounds_done BIGINT NOT NULL DEFAULT 0;
+    CREATE INDEX job_failed ON job (failed_by, lane, rank, turn, id) WHERE state = 0 AND failed_by IS NOT NULL
+",
 ];
 
 /// Creates the queue's tables, or brings them up to date.

@@ -6,6 +6,7 @@
 //! job that stands first in all lanes that it can run.
 
 use super::lane::can_run;
+use super::rounds::{ListWorkers, Round};
 use super::tables::{OPEN_JOB_COLUMNS, OpenJob, give_up_task, lease_key};
 use super::{ATTEMPTS_MAX, LEASE_MS, Lease, Worker};
 use crate::db::{DbError, Row, Sql, Value};
@@ -36,7 +37,7 @@ pub fn take_jobs(sql: &mut dyn Sql, worker: &Worker, jobs_max: usize) -> Result<
 /// What a caller that watches its workers knows better than the queue.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TakeRules<'a> {
-    /// Jobs that one of these workers can run are left to them.
+    /// Jobs that one of these workers can run are left to them, unless a worker has failed at them.
     pub leave_to: &'a [Worker],
     /// The caller calls [`release_worker`](super::release_worker) for each worker that it loses. So a lease that merely ran out
     /// says that the caller was away, not the worker, and does not count as an attempt.
@@ -50,11 +51,33 @@ pub fn take_jobs_by(
     jobs_max: usize,
     rules: &TakeRules<'_>,
 ) -> Result<TakenJobs, DbError> {
+    take_jobs_among(sql, worker, jobs_max, rules, &|_| Ok(Vec::new()))
+}
+
+/// As [`take_jobs_by`]. A job that this worker has failed at is left to the connected workers that have not.
+pub fn take_jobs_among(
+    sql: &mut dyn Sql,
+    worker: &Worker,
+    jobs_max: usize,
+    rules: &TakeRules<'_>,
+    list_workers: ListWorkers<'_>,
+) -> Result<TakenJobs, DbError> {
+    let rounds = Round::list(sql)?;
+    let connected = if rounds.is_empty() { Vec::new() } else { list_workers(sql)? };
+
     let mut taken = TakenJobs::default();
     let mut free_memory = worker.memory;
     while taken.leases.len() < jobs_max {
         let worker_with_room = Worker { memory: free_memory, ..worker.clone() };
-        let Some(job) = next_in_line(sql, &worker_with_room, rules.leave_to)? else { break };
+        let mut candidates = first_of_each_lane(sql, &worker_with_room, rules.leave_to)?;
+        candidates.extend(first_of_each_round(sql, &worker_with_room, &rounds, &connected)?);
+
+        let first = candidates.into_iter().min_by_key(|candidate| candidate.position);
+        let Some(Candidate { job, begins_round, .. }) = first else { break };
+        if begins_round {
+            Round::begin_next(sql, &job.id)?;
+        }
+
         let attempt = job.attempt + 1;
         let spared = job.spared + i64::from(rules.spare_expired_leases && job.is_unreleased);
         if attempt - spared > ATTEMPTS_MAX {
@@ -88,9 +111,12 @@ fn store_lease(sql: &mut dyn Sql, lease: &Lease, machine: &str, spared: i64) -> 
     sql.execute(update, &[id, attempt, worker, machine.into(), LEASE_MS.into(), spared.into()]).map(drop)
 }
 
-/// The job that a worker should get now: of the first jobs in all lanes that the worker can run, the one that comes
-/// first.
-fn next_in_line(sql: &mut dyn Sql, worker: &Worker, leave_to: &[Worker]) -> Result<Option<OpenJob>, DbError> {
+/// Of the jobs that nobody has failed at, the first one in each lane that the worker can run.
+fn first_of_each_lane(
+    sql: &mut dyn Sql,
+    worker: &Worker,
+    leave_to: &[Worker],
+) -> Result<Vec<Candidate>, DbError> {
     // This lists the lanes, as `SELECT DISTINCT lane` would, but without reading every job: each round of the recursion jumps
     // to the next lane in the index.
     let select_lanes = "WITH RECURSIVE found (lane) AS (
@@ -101,27 +127,70 @@ fn next_in_line(sql: &mut dyn Sql, worker: &Worker, leave_to: &[Worker]) -> Resu
     // On PostgreSQL `/*skip locked*/` passes over a job that another transaction is just taking.
     let select_first = format!(
         "SELECT {OPEN_JOB_COLUMNS}, rank, turn FROM job
-        WHERE state = 0 AND lane = $1 AND due <= now_ms() ORDER BY rank, turn, id LIMIT 1 /*skip locked*/"
+        WHERE state = 0 AND lane = $1 AND due <= now_ms() AND failed_by IS NULL
+        ORDER BY rank, turn, id LIMIT 1 /*skip locked*/"
     );
-    let mut next_job: Option<(LinePosition, Row)> = None;
+    let mut candidates = Vec::new();
     for lane in sql.query(select_lanes, &[])? {
         let lane = lane.text(0)?;
         if !can_run(worker, &lane) || leave_to.iter().any(|other| can_run(other, &lane)) {
             continue;
         }
-        if let Some(row) = sql.query(&select_first, &[Value::from(&lane)])?.into_iter().next() {
-            // These two columns follow the OPEN_JOB_COLUMNS.
-            let position = LinePosition { rank: row.int(11)?, turn: row.int(12)? };
-            if next_job.as_ref().is_none_or(|(next_position, _)| position < *next_position) {
-                next_job = Some((position, row));
-            }
+        if let Some(row) = sql.query(&select_first, &[Value::from(&lane)])?.first() {
+            candidates.push(Candidate::from_row(row)?);
         }
     }
-    next_job.map(|(_, row)| OpenJob::from_row(&row)).transpose()
+    Ok(candidates)
+}
+
+/// Of the jobs that have failed, the first one in each round that the worker may get now. None of these is left to a less busy
+/// worker, as that may be the one that has failed.
+fn first_of_each_round(
+    sql: &mut dyn Sql,
+    worker: &Worker,
+    rounds: &[Round],
+    connected: &[Worker],
+) -> Result<Vec<Candidate>, DbError> {
+    let mut candidates = Vec::new();
+
+    for round in rounds.iter().filter(|round| can_run(worker, &round.lane)) {
+        let begins_round = !round.is_open_to(worker);
+        if begins_round && !round.is_over(connected) {
+            continue;
+        }
+
+        let after_pause = if begins_round { "AND COALESCE(retry_at, 0) <= now_ms()" } else { "" };
+        let select_first = format!(
+            "SELECT {OPEN_JOB_COLUMNS}, rank, turn FROM job
+            WHERE state = 0 AND failed_by = $1 AND lane = $2 AND due <= now_ms() {after_pause}
+            ORDER BY rank, turn, id LIMIT 1 /*skip locked*/"
+        );
+        let rows = sql.query(&select_first, &[Value::from(&round.failed_by), Value::from(&round.lane)])?;
+        if let Some(row) = rows.first() {
+            candidates.push(Candidate { begins_round, ..Candidate::from_row(row)? });
+        }
+    }
+    Ok(candidates)
+}
+
+/// A job that the worker may get.
+struct Candidate {
+    job: OpenJob,
+    position: LinePosition,
+    /// All workers have failed at it, so taking it begins its next round.
+    begins_round: bool,
+}
+
+impl Candidate {
+    /// Reads the [`OPEN_JOB_COLUMNS`], and after them the rank and the turn.
+    fn from_row(row: &Row) -> Result<Candidate, DbError> {
+        let position = LinePosition { rank: row.int(11)?, turn: row.int(12)? };
+        Ok(Candidate { job: OpenJob::from_row(row)?, position, begins_round: false })
+    }
 }
 
 /// Where a job stands among all that wait. The lower rank (priority) comes first, then the lower turn (number in the line).
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct LinePosition {
     rank: i64,
     turn: i64,

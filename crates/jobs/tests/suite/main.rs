@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+mod rounds;
 mod rules;
 #[path = "../server/mod.rs"]
 mod server;
@@ -51,7 +52,7 @@ impl TestDatabase {
 
 #[test]
 fn the_rules_hold_in_sqlite() {
-    for (name, rule) in rules::ALL {
+    for (name, rule) in rules::ALL.iter().chain(rounds::ALL) {
         println!("{name}");
         rule(&TestDatabase::sqlite());
     }
@@ -60,7 +61,7 @@ fn the_rules_hold_in_sqlite() {
 #[test]
 fn the_rules_hold_in_postgresql() {
     let Some(server) = Server::start() else { return };
-    for (name, rule) in rules::ALL {
+    for (name, rule) in rules::ALL.iter().chain(rounds::ALL) {
         println!("{name}");
         rule(&TestDatabase::postgres(&server, name));
     }

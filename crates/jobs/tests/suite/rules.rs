@@ -58,7 +58,7 @@ pub fn add_tasks(db: &dyn Db, owner: &str, workload: &str, count: usize) {
     });
 }
 
-fn worker(name: &str) -> Worker {
+pub fn worker(name: &str) -> Worker {
     Worker { name: name.into(), memory: 1 << 30, tags: Vec::new(), machine: format!("machine of {name}") }
 }
 
