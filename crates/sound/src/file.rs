@@ -24,10 +24,24 @@ use crate::block_reader::{BlockInput, BlockReader};
 use crate::partial_file::PartialFile;
 use crate::{Error, Frame, Joiner, Result, STEMS, Separator, Song, Stems, Tags, block_count, count_frames};
 
+/// The name of the file in which some stems are mixed, without `.flac`.
+pub const MIX: &str = "mix";
+
+/// What [`separate_file_into`] writes.
+#[doc(hidden)]
+pub struct Outputs<'a> {
+    /// An existing folder.
+    pub folder: &'a Path,
+    /// The tags of each file.
+    pub tags: Tags,
+    /// The names of the stems that are added up in a fifth file, [`MIX`]. Without any there is no such file.
+    pub mix: &'a [String],
+}
+
 /// The result of taking a song apart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Separated {
-    /// The files, in the order of [`STEMS`].
+    /// The files, in the order of [`STEMS`]. A mix comes last.
     pub files: Vec<PathBuf>,
     /// How many pieces of the song's file could not be decoded. They are left out of the result.
     pub lost_pieces: u64,
@@ -43,8 +57,21 @@ pub fn separate_file(
     folder: &Path,
     separator: &Separator,
     threads: usize,
+    may_go_on: impl FnMut(u64, u64) -> bool,
+) -> Result<Option<Separated>> {
+    let outputs = Outputs { folder, tags: Tags::of_file(File::open(song)?), mix: &[] };
+    separate_file_into(song, outputs, separator, threads, may_go_on)
+}
+
+/// As [`separate_file`], with the caller's tags, and with a mix if one is wanted.
+pub fn separate_file_into(
+    song: &Path,
+    outputs: Outputs<'_>,
+    separator: &Separator,
+    threads: usize,
     mut may_go_on: impl FnMut(u64, u64) -> bool,
 ) -> Result<Option<Separated>> {
+    let Outputs { folder, tags, mix } = outputs;
     let frames = count_frames(File::open(song)?)?;
     if !may_go_on(0, block_count(frames)) {
         return Ok(None);
@@ -53,8 +80,10 @@ pub fn separate_file(
     for stem in STEMS {
         partial_files.push(PartialFile::new(folder, stem)?);
     }
+    if !mix.is_empty() {
+        partial_files.push(PartialFile::new(folder, MIX)?);
+    }
     let reader = Mutex::new(BlockReader::new(Song::open(File::open(song)?)?, frames));
-    let tags = Tags::of_file(File::open(song)?);
     let is_stopped = AtomicBool::new(false);
     let is_complete = thread::scope(|scope| {
         let stop_on_drop = StopOnDrop(&is_stopped);
@@ -70,8 +99,10 @@ pub fn separate_file(
             frame_senders.push(frame_sender);
             writers.push(scope.spawn(|| file.write(finished_frames, &tags)));
         }
-        let is_complete = join_blocks(separated_blocks, frames, &mut may_go_on, |stem, finished_frames| {
-            frame_senders[stem].send(finished_frames).is_ok()
+        let is_complete = join_blocks(separated_blocks, frames, &mut may_go_on, |stems| {
+            let mixed = (!mix.is_empty()).then(|| mix_stems(&stems, mix));
+            let sounds = stems.into_iter().chain(mixed);
+            frame_senders.iter().zip(sounds).all(|(sender, sound)| sender.send(sound).is_ok())
         });
         // This ends the writers, and then the threads that separate.
         drop(frame_senders);
@@ -121,7 +152,7 @@ fn join_blocks(
     separated_blocks: Receiver<Result<(u64, Stems)>>,
     frames: u64,
     may_go_on: &mut impl FnMut(u64, u64) -> bool,
-    write: impl Fn(usize, Vec<Frame>) -> bool,
+    write: impl Fn([Vec<Frame>; 4]) -> bool,
 ) -> Result<bool> {
     let total = block_count(frames);
     let mut joiner = Joiner::new(frames);
@@ -134,11 +165,9 @@ fn join_blocks(
             .map_err(|_| Error::Mismatch("a thread that computes crashed".into()))??;
         early_blocks.insert(block, stems);
         while let Some(stems) = early_blocks.remove(&next_block) {
-            for (stem, finished_frames) in joiner.add(stems)?.into_iter().enumerate() {
-                if !write(stem, finished_frames) {
-                    // The writer has ended; the caller gets its error by joining its thread.
-                    return Ok(false);
-                }
+            if !write(joiner.add(stems)?) {
+                // A writer has ended; the caller gets its error by joining its thread.
+                return Ok(false);
             }
             next_block += 1;
         }
@@ -148,6 +177,22 @@ fn join_blocks(
         }
     }
     Ok(true)
+}
+
+/// Adds up the stems with these names. A sum that is too loud for 16 bits is clipped.
+fn mix_stems(stems: &[Vec<Frame>; 4], names: &[String]) -> Vec<Frame> {
+    let mut sums = vec![[0_i32; 2]; stems[0].len()];
+
+    for (name, stem) in STEMS.iter().zip(stems) {
+        if names.iter().any(|wanted| wanted == name) {
+            for (sum, sample) in sums.as_flattened_mut().iter_mut().zip(stem.as_flattened()) {
+                *sum += i32::from(*sample);
+            }
+        }
+    }
+
+    let clip = |sum: i32| sum.clamp(i16::MIN.into(), i16::MAX.into()) as i16;
+    sums.into_iter().map(|frame| frame.map(clip)).collect()
 }
 
 /// Tells the threads to stop when it is dropped, so also after an error.

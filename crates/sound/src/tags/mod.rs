@@ -46,6 +46,12 @@ impl Tags {
         self.comments.iter().find(|comment| comment.0 == name).map(|comment| comment.1.as_str())
     }
 
+    /// Whether there is neither a text nor a cover.
+    #[doc(hidden)]
+    pub fn is_empty(&self) -> bool {
+        self.comments.is_empty() && self.cover.is_none()
+    }
+
     fn read(mut file: impl MediaSource + 'static) -> Tags {
         let mut start = Vec::new();
         let _ = (&mut file).take(12).read_to_end(&mut start).and_then(|_| file.rewind());
