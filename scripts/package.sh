@@ -134,6 +134,7 @@ unix_tree() {
   if [ "$system" != macos ]; then
     install -m 755 "$programs/calotype-central" "$tree/bin"
     install -m 755 "$programs/calotype-lab" "$tree/bin"
+    install -D -m 755 -t "$tree/share/calotype" lab/algorithms/stable_diffusion.py
     install -D -m 644 -t "$tree/lib/systemd/user" scripts/package/calotype.service
     install -D -m 644 -t "$tree/share/applications" crates/launcher/files/calotype.desktop
     install -D -m 644 crates/page/assets/icon.svg "$tree/share/icons/hicolor/scalable/apps/calotype.svg"
@@ -193,7 +194,7 @@ Maintainer: $maintainer
 Installed-Size: $size
 Depends: $depends
 Recommends: ffmpeg
-Suggests: xdg-utils
+Suggests: python3, xdg-utils
 Section: graphics
 Priority: optional
 Description: shared image albums between peers, without a cloud

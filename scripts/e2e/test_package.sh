@@ -31,6 +31,7 @@ main_job() {
   down "$name"
   down central
   "$programs/calotype-lab" --version >/dev/null || fail "calotype-lab does not start"
+  [ -x "$programs/../share/calotype/stable_diffusion.py" ] || fail "the script for Stable Diffusion is missing"
   held "registered, an album, a picture and its sepia version; all there after a restart"
 }
 
