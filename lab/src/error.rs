@@ -69,7 +69,7 @@ impl From<sound::Error> for Error {
             SoundError::Io(error) => return error.into(),
             SoundError::NotAudio(_) => (
                 Code::Damaged,
-                "use MP3, FLAC, WAV, AIFF, OGG (Vorbis) or M4A in stereo; ffmpeg -i SONG song.flac converts others",
+                "use MP3, FLAC, WAV, AIFF, OGG (Vorbis) or M4A in stereo; Opus, WebM and others are read if ffmpeg is installed",
             ),
             SoundError::Damaged(_) => (Code::Damaged, "download or copy it again, or convert it first"),
             SoundError::TooLong(_) => (Code::TooLarge, "split it into shorter ones"),

@@ -24,6 +24,7 @@ mod serve;
 #[cfg(test)]
 #[path = "../../scripts/lib/skip.rs"]
 mod skip;
+mod song_conversion;
 mod songs;
 mod state;
 mod storage;

@@ -3,17 +3,19 @@
 //! progress, and stops at Ctrl-C.
 
 use std::collections::HashSet;
+use std::fs::File;
 use std::io::{IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use clap::Args;
 use messages::Code;
-use sound::{STEMS, Separated, Separator};
+use sound::{MIX, Outputs, STEMS, Separated, Separator, Song, Tags};
+use tempfile::NamedTempFile;
+use tokio_util::sync::CancellationToken;
 
 use crate::error::{self, Error, Result};
+use crate::song_conversion;
 use crate::state::blocking;
 
 /// Most threads that compute. Each takes about 150 MB of memory.
@@ -26,15 +28,19 @@ const THREADS_MAX: usize = 8;
 #[command(after_help = "Example:
   calotype-lab separate song.mp3
   calotype-lab separate song.mp3 -o stems
+  calotype-lab separate song.mp3 --mix drums,bass,other
   calotype-lab separate album/*.flac -o stems
   calotype-lab separate song.mp3 -o stems --models my-networks --force")]
 pub struct Separate {
-    /// Songs to read: MP3, FLAC, WAV, AIFF, OGG or M4A
+    /// Songs to read: MP3, FLAC, WAV, AIFF, OGG or M4A; with ffmpeg also Opus, WebM and others
     #[arg(value_name = "SONG", required = true)]
     songs: Vec<PathBuf>,
     /// Folder to write to (default: SONG's name with -stems, in the current folder). Several songs get such a folder each in it
     #[arg(short, long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Also write mix.flac with these parts. drums,bass,other is the song without its vocals
+    #[arg(long, value_name = "PART,PART", value_delimiter = ',', value_parser = parse_stem)]
+    mix: Vec<String>,
     /// Folder with your own models (docs/sound.md)
     #[arg(long, value_name = "DIR")]
     models: Option<PathBuf>,
@@ -45,18 +51,18 @@ pub struct Separate {
 
 impl Separate {
     pub async fn run(self) -> Result<()> {
-        let is_interrupted = watch_for_ctrl_c();
-        blocking(move || self.separate_all(&is_interrupted)).await?
+        let ctrl_c = watch_for_ctrl_c();
+        blocking(move || self.separate_all(&ctrl_c)).await?
     }
 
     /// A song that fails does not stop the others. The exit code is that of the first failure. It blocks its thread.
-    fn separate_all(&self, is_interrupted: &AtomicBool) -> Result<()> {
+    fn separate_all(&self, ctrl_c: &CancellationToken) -> Result<()> {
         let separator = Separator::load(self.models.as_deref())?;
         let (song_count, mut failures) = (self.songs.len(), Vec::new());
         for (index, (song, folder)) in self.songs.iter().zip(self.folders()).enumerate() {
             let label =
                 if song_count > 1 { format!("song {} of {song_count}: ", index + 1) } else { String::new() };
-            match self.separate_one(song, &folder, &separator, label, is_interrupted) {
+            match self.separate_one(song, &folder, &separator, label, ctrl_c) {
                 Ok(Some(separated)) => report(song, &separated),
                 Ok(None) => {
                     eprintln!("stopped; nothing {}was written", if index > 0 { "more " } else { "" });
@@ -101,7 +107,7 @@ impl Separate {
         folder: &Path,
         separator: &Separator,
         label: String,
-        is_interrupted: &AtomicBool,
+        ctrl_c: &CancellationToken,
     ) -> Result<Option<Separated>> {
         let cannot_read = |why: &dyn std::fmt::Display| {
             error::new(
@@ -110,22 +116,57 @@ impl Separate {
                 "give the path of a song",
             )
         };
-        std::fs::File::open(song).map_err(|error| cannot_read(&error))?;
+        File::open(song).map_err(|error| cannot_read(&error))?;
         if song.is_dir() {
             return Err(cannot_read(&"it is a folder; name the songs in it, as in FOLDER/*.mp3"));
         }
         if !self.force {
-            refuse_existing_stems(folder)?;
+            refuse_existing_files(folder, &self.mix)?;
         }
+
+        let with_name = |error: Error| error_with_song_name(error, song);
+        let conversion = ctrl_c.run_until_cancelled(convert_if_needed(song));
+        let Some(converted) = tokio::runtime::Handle::current().block_on(conversion) else {
+            return Ok(None);
+        };
+        let converted = converted.map_err(with_name)?;
+        let readable = converted.as_ref().map_or(song, NamedTempFile::path);
+
+        // The song's own tags come first, as the conversion drops a cover. But those of a WebM can be read only after it.
+        let mut tags = Tags::of_file(File::open(song)?);
+        if tags.is_empty() {
+            tags = Tags::of_file(File::open(readable)?);
+        }
+        let outputs = Outputs { folder, tags, mix: &self.mix };
+
         let is_new_folder = !folder.exists();
         std::fs::create_dir_all(folder).map_err(|error| cannot_write(folder, &error))?;
-        let separated = separate_with_progress(song, folder, separator, label, is_interrupted);
+        let separated = separate_with_progress(readable, outputs, separator, label, ctrl_c);
         if is_new_folder && !matches!(separated, Ok(Some(_))) {
             // The folder was made for the stems, and there are none.
             let _ = std::fs::remove_dir(folder);
         }
-        separated.map_err(|error| error_with_song_name(error, &song.display().to_string()))
+        separated.map_err(|error| with_name(error.into()))
     }
+}
+
+fn parse_stem(text: &str) -> std::result::Result<String, String> {
+    let name = text.trim().to_lowercase();
+    if !STEMS.contains(&name.as_str()) {
+        return Err(format!("the parts are {}", STEMS.join(", ")));
+    }
+    Ok(name)
+}
+
+/// Makes a FLAC file of a song that the built-in readers cannot read.
+async fn convert_if_needed(song: &Path) -> Result<Option<NamedTempFile>> {
+    let file = File::open(song)?;
+    let opened = song_conversion::check_container(&file).and_then(|()| Ok(Song::open(file)?));
+    let Err(refusal) = opened else { return Ok(None) };
+
+    let flac = NamedTempFile::with_prefix("calotype-lab-")?;
+    song_conversion::convert(File::open(song)?, flac.as_file(), refusal).await?;
+    Ok(Some(flac))
 }
 
 fn report(song: &Path, separated: &Separated) {
@@ -137,39 +178,40 @@ fn report(song: &Path, separated: &Separated) {
     }
 }
 
-fn refuse_existing_stems(folder: &Path) -> Result<()> {
-    let files = STEMS.map(|stem| folder.join(format!("{stem}.flac")));
-    let Some(existing_file) = files.into_iter().find(|path| path.exists()) else { return Ok(()) };
+fn refuse_existing_files(folder: &Path, mix: &[String]) -> Result<()> {
+    let names = STEMS.into_iter().chain((!mix.is_empty()).then_some(MIX));
+    let mut files = names.map(|name| folder.join(format!("{name}.flac")));
+    let Some(existing_file) = files.find(|path| path.exists()) else { return Ok(()) };
     let hint = "choose another folder with -o, or replace the files with --force";
     Err(error::new(Code::Exists, format!("{} exists already", existing_file.display()), hint))
 }
 
-/// Returns a flag that is set when the user presses Ctrl-C.
-fn watch_for_ctrl_c() -> Arc<AtomicBool> {
-    let is_interrupted = Arc::new(AtomicBool::new(false));
-    let flag = is_interrupted.clone();
+/// Returns a token that is cancelled when the user presses Ctrl-C.
+fn watch_for_ctrl_c() -> CancellationToken {
+    let ctrl_c = CancellationToken::new();
+    let token = ctrl_c.clone();
     tokio::spawn(async move {
         if tokio::signal::ctrl_c().await.is_ok() {
-            flag.store(true, Ordering::Relaxed);
+            token.cancel();
         }
     });
-    is_interrupted
+    ctrl_c
 }
 
-/// Writes the stems into `folder`, and shows how far that is, behind `label`.
+/// Writes the stems, and shows how far that is, behind `label`.
 fn separate_with_progress(
     song: &Path,
-    folder: &Path,
+    outputs: Outputs<'_>,
     separator: &Separator,
     label: String,
-    is_interrupted: &AtomicBool,
+    ctrl_c: &CancellationToken,
 ) -> sound::Result<Option<Separated>> {
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
     let progress_line =
         ProgressLine { label, started: Instant::now(), is_terminal: std::io::stderr().is_terminal() };
     // The work goes on while the callback returns true.
-    sound::separate_file(song, folder, separator, threads, |blocks_done, block_count| {
-        let stop = is_interrupted.load(Ordering::Relaxed);
+    sound::separate_file_into(song, outputs, separator, threads, |blocks_done, block_count| {
+        let stop = ctrl_c.is_cancelled();
         if stop || blocks_done == block_count {
             progress_line.clear();
         } else {
@@ -180,12 +222,9 @@ fn separate_with_progress(
 }
 
 /// Puts the song's name before the message, if the song is to blame.
-fn error_with_song_name(error: sound::Error, song_name: &str) -> Error {
-    use sound::Error::{Damaged, NotAudio, TooLong};
-    let is_about_song = matches!(error, NotAudio(_) | Damaged(_) | TooLong(_));
-    let Error(mut failure) = error.into();
-    if is_about_song {
-        failure.message = format!("{song_name}: {}", failure.message);
+fn error_with_song_name(Error(mut failure): Error, song: &Path) -> Error {
+    if matches!(failure.code, Code::Damaged | Code::TooLarge) {
+        failure.message = format!("{}: {}", song.display(), failure.message);
     }
     Error(failure)
 }

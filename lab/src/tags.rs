@@ -28,6 +28,7 @@ pub fn may_be_sound(start: &[u8]) -> bool {
     let formats: [(usize, &[u8]); 7] =
         [(0, b"ID3"), (0, b"fLaC"), (0, b"OggS"), (4, b"ftyp"), (8, b"WAVE"), (8, b"AIFF"), (8, b"AIFC")];
     formats.iter().any(|(position, magic)| start.get(*position..).is_some_and(|rest| rest.starts_with(magic)))
+        || start.starts_with(&crate::song_conversion::MATROSKA_MAGIC)
         || start.windows(3).any(is_mpeg_frame)
 }
 

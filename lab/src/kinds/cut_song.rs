@@ -16,15 +16,17 @@ use tokio::task::JoinHandle;
 use super::JobContext;
 use super::separate::{CutSong, FRAME_BYTES};
 use crate::error::{self, Result, internal};
+use crate::song_conversion;
+use crate::studio::SongReader;
 
 /// How many blocks may be on their way to the service while the next one is read.
 const UPLOADS_MAX: usize = 4;
 
 /// Reads a song's file, which is stored in pieces with these hashes, and stores its blocks.
 pub(super) async fn cut_song(pieces: &[String], context: &JobContext) -> Result<CutSong> {
-    let mut song = context.studio.open_song(download_file(pieces, context).await?)?;
+    let (mut song, first_sound) = open_song(download_file(pieces, context).await?, context).await?;
     let mut uploads = BlockUploads { context, running: VecDeque::new(), hashes: Vec::new(), block_count: 0 };
-    let mut buffer = SoundBuffer { bytes: Vec::new(), first_frame: 0 };
+    let mut buffer = SoundBuffer { bytes: first_sound, first_frame: 0 };
     let frames = loop {
         let has_more = song.read(&mut buffer.bytes).await?;
         let frames_read = buffer.end_frame();
@@ -36,9 +38,6 @@ pub(super) async fn cut_song(pieces: &[String], context: &JobContext) -> Result<
             break frames_read;
         }
     };
-    if frames == 0 {
-        return Err(error::new(messages::Code::Damaged, "there is no sound in this file", ""));
-    }
     let note = (song.lost_pieces > 0)
         .then(|| format!("{} damaged pieces of the song were left out", song.lost_pieces));
     Ok(CutSong {
@@ -47,6 +46,29 @@ pub(super) async fn cut_song(pieces: &[String], context: &JobContext) -> Result<
         models_tag: context.studio.models_tag().map(str::to_owned),
         note,
     })
+}
+
+/// Starts to read a song, with the help of ffmpeg if that is needed. Returns the reader, and the first sound that it has read.
+async fn open_song(file: File, context: &JobContext) -> Result<(SongReader, Vec<u8>)> {
+    let refusal = match read_first_sound(file.try_clone()?, context).await {
+        Ok(opened) => return Ok(opened),
+        Err(refusal) => refusal,
+    };
+
+    let flac = tempfile::tempfile()?;
+    song_conversion::convert(file, &flac, refusal).await?;
+    read_first_sound(flac, context).await
+}
+
+async fn read_first_sound(file: File, context: &JobContext) -> Result<(SongReader, Vec<u8>)> {
+    song_conversion::check_container(&file)?;
+
+    let mut song = context.studio.open_song(file)?;
+    let mut sound = Vec::new();
+    if !song.read(&mut sound).await? {
+        return Err(error::new(messages::Code::Damaged, "there is no sound in this file", ""));
+    }
+    Ok((song, sound))
 }
 
 /// Fetches the pieces of a file from the service into a temporary file.

@@ -85,3 +85,65 @@ fn the_tags_of_stems_are_read_back() {
     assert_eq!(tags.lines().collect::<BTreeSet<_>>(), ["ARTIST=A", "TITLE=Für Elise"].into());
     assert_eq!(output(&["metaflac", "--export-picture-to=-", stem]), cover);
 }
+
+/// The samples of a file, as ffmpeg reads them.
+fn samples_of(file: &Path) -> Vec<i32> {
+    let to_samples = ["-ar", "44100", "-f", "s16le", "-"];
+    let bytes = output_of(Command::new("ffmpeg").args(["-v", "error", "-i"]).arg(file).args(to_samples));
+    bytes.as_chunks().0.iter().map(|sample| i16::from_le_bytes(*sample).into()).collect()
+}
+
+#[test]
+fn a_mix_without_vocals_is_read_back() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("song.wav"), crate::music::wav_song(1.0)).unwrap();
+    std::fs::write(folder.path().join("mix.flac"), "mine").unwrap();
+
+    assert_eq!(run(folder.path(), &["song.wav", "--mix", "piano"]).status.code(), Some(2));
+    assert_eq!(run(folder.path(), &["song.wav", "-o", ".", "--mix", "bass"]).status.code(), Some(1));
+
+    let done = run(folder.path(), &["--mix", "Drums, bass,other,bass", "song.wav"]);
+    assert!(done.stdout.ends_with(b"wrote song-stems/mix.flac\n"), "{done:?}");
+
+    let read = |name| samples_of(&folder.path().join(format!("song-stems/{name}.flac")));
+    let [vocals, drums, bass, other, mix] = ["vocals", "drums", "bass", "other", "mix"].map(read);
+    assert!(vocals.iter().any(|sample| *sample != 0));
+    assert!((0..2 * 44_100).map(|at| drums[at] + bass[at] + other[at]).eq(mix));
+}
+
+/// Writes a tone of 0.6 s with a title in both containers of Opus, and returns the names of the files.
+pub fn write_opus_songs(folder: &Path) -> [&'static str; 2] {
+    let names = ["song.opus", "song.webm"];
+    for name in names {
+        let words = ["-v", "error", "-i", SONG, "-c:a", "libopus", "-metadata", "title=Für Elise", name];
+        output_of(Command::new("ffmpeg").args(words).current_dir(folder));
+    }
+    names
+}
+
+#[test]
+fn opus_and_webm_are_read_with_ffmpeg_but_a_playlist_is_not() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+
+    for name in write_opus_songs(folder.path()) {
+        let done = run(folder.path(), &[name, "--force", "--mix", "vocals,drums,bass,other"]);
+        assert!(done.status.success(), "{done:?}");
+
+        let mix = folder.path().join("song-stems/mix.flac");
+        let [expected, found] = [&folder.path().join(name), &mix].map(|file| samples_of(file));
+        assert_eq!(found.len(), expected.len());
+        assert!(found.iter().zip(expected).all(|(found, expected)| found.abs_diff(expected) <= 2));
+        assert_eq!(sound::Tags::of_file(std::fs::File::open(mix).unwrap()).get("TITLE"), Some("Für Elise"));
+    }
+
+    let playlist = format!("#EXTM3U\n#EXT-X-TARGETDURATION:1\n#EXTINF:1,\n{SONG}\n#EXT-X-ENDLIST\n");
+    std::fs::write(folder.path().join("list.m3u8"), playlist).unwrap();
+    let refused = run(folder.path(), &["list.m3u8"]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("not a song"), "{refused:?}");
+}
