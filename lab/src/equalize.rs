@@ -56,8 +56,13 @@ impl Equalize {
             let why = file.error.unwrap_or_else(|| "it was cancelled".into());
             return Err(error::new(Code::Damaged, format!("{}: {why}", self.from.display()), ""));
         };
-        let result = client.get(&format!("/files/{}/content", file.file_id)).await?.bytes().await?;
+        let mut result = client.get(&format!("/files/{}/content", file.file_id)).await?.bytes().await?;
         let out = self.out.unwrap_or_else(|| default_out(&self.from, result_name));
+        if result_name.ends_with(".jpg")
+            && out.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("png"))
+        {
+            result = convert_to_png(&result).await?;
+        }
         std::fs::write(&out, result).map_err(|error| {
             let hint = "the service still has the result; choose another file with -o";
             error::new(Code::Denied, format!("cannot write {}: {error}", out.display()), hint)
@@ -68,6 +73,13 @@ impl Equalize {
         }
         Ok(())
     }
+}
+
+/// The service answers a photo with a JPEG, but a file that the user has named `.png` must be a PNG.
+async fn convert_to_png(jpeg: &[u8]) -> Result<Vec<u8>> {
+    let picture = decoder::Decoder::own().decode(jpeg).await.map_err(|error| error::explained(&error))?;
+    let png = codec::encode_file(codec::Media::Png, &picture.decoded.raster, &picture.decoded.metadata);
+    Ok(png.map_err(|error| error::explained(&error))?.bytes)
 }
 
 /// The file to write if the user has named none. Only the format is taken from the service's name for the result, as the service

@@ -2,7 +2,8 @@
 //!
 //! | tag | a worker has it |
 //! |---|---|
-//! | `gpu`, or any other word | by `--tags`; capitals do not matter |
+//! | any word | by `--tags`; capitals do not matter |
+//! | `gpu` | also by reporting a graphics processor |
 //! | `algorithm:NAME` | by `--algorithm` |
 //! | [`FRAMES`], [`FFMPEG`] | by itself |
 
@@ -11,12 +12,14 @@ use lab_client::AlgorithmCall;
 use messages::Code;
 
 use crate::error::{self, Result};
+use crate::rpc::MachineLoad;
 use crate::worker_list::WorkerInfo;
 
 /// The worker knows the jobs for pieces of clips and films, and the filter `background`. Those of the first release do not.
 pub const FRAMES: &str = "can:frames";
 /// The worker can read and write films.
 pub const FFMPEG: &str = "can:ffmpeg";
+const GPU: &str = "gpu";
 pub const ALGORITHM: &str = "algorithm:";
 /// Most tags of a worker or a workload, and most algorithms of a worker.
 pub const TAGS_MAX: usize = 32;
@@ -55,6 +58,15 @@ pub fn parse_tags(text: &str) -> Result<Vec<String>> {
 
 fn in_one_spelling(tag: &str) -> String {
     tag.trim().to_lowercase()
+}
+
+/// The tags that a worker was given, and `gpu` if it reports a graphics processor.
+pub fn with_gpu_tag(given: &[String], load: &MachineLoad) -> Vec<String> {
+    let mut tags = given.to_vec();
+    if !load.gpus.is_empty() && !given.iter().any(|tag| in_one_spelling(tag) == GPU) {
+        tags.push(GPU.to_owned());
+    }
+    tags
 }
 
 /// All tags that a worker has for the queue.

@@ -72,6 +72,9 @@ pub struct Serve {
     /// Folder with your own models for taking songs apart (docs/sound.md), for the workers on this machine
     #[arg(long, value_name = "FOLDER")]
     models: Option<PathBuf>,
+    /// How long to keep trying a job at which all workers fail
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "1m")]
+    retry_time: Duration,
     /// File to write when the service is ready, with its address and process id as JSON
     #[arg(long, value_name = "FILE")]
     ready_file: Option<PathBuf>,
@@ -85,6 +88,7 @@ impl Serve {
         drop(Studio::new(self.models.as_deref()).await?);
         let (mut lab, location) = self.location.open(OpenedBy::Service).await?;
         lab.folders = self.images.map(Folders::open).transpose()?.map(Arc::new);
+        lab.retry_time = self.retry_time;
         let listener = TcpListener::bind(self.http).await.map_err(|error| {
             let hint = "another program may be using the port; for any free port, use --http 127.0.0.1:0";
             error::new(Code::Unreachable, format!("cannot listen on {}: {error}", self.http), hint)

@@ -5,7 +5,7 @@
 //! again. Bells can get lost.
 
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use jobs::{Db, DbError, Sql};
 use messages::Secret;
@@ -47,6 +47,8 @@ pub struct Lab {
     pub stopping: CancellationToken,
     /// Only with the option `--images`.
     pub folders: Option<Arc<Folders>>,
+    /// The time over which the attempts at a failing job are spread. `serve` sets it.
+    pub retry_time: Duration,
 }
 
 /// Makes the channel for bells. The second value is for the database, which calls it with the topic of each bell.
@@ -73,6 +75,7 @@ impl Lab {
             own_workers_token,
             stopping,
             folders: None,
+            retry_time: Duration::ZERO,
         };
         let db = Arc::clone(&lab.db);
         blocking(move || {

@@ -19,6 +19,8 @@ const SILENT_MS_MAX: i64 = 5_000;
 const FRESH_MS_MAX: i64 = 2_500;
 /// A row that nobody has refreshed for this many milliseconds is deleted.
 const ABANDONED_AFTER_MS: i64 = 3_600_000;
+/// After this many failures in a row a worker counts as sick, and no other worker leaves a job to it.
+pub const FAILURES_OF_SICK_WORKER: u32 = 3;
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.
 const MIGRATIONS: &[&str] = &[
@@ -52,6 +54,24 @@ pub struct WorkerInfo {
     /// Bytes of memory that its jobs may take together.
     #[serde(default)]
     pub memory_for_jobs: u64,
+    #[serde(flatten)]
+    pub tally: JobTally,
+}
+
+/// How a worker's jobs have ended since it connected.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct JobTally {
+    pub jobs_done: u64,
+    pub jobs_failed: u64,
+    /// The failures since its last result for which it may be to blame.
+    pub failures_in_a_row: u32,
+}
+
+impl JobTally {
+    pub fn is_sick(&self) -> bool {
+        self.failures_in_a_row >= FAILURES_OF_SICK_WORKER
+    }
 }
 
 /// Records that the worker with this id is connected now, how busy its machine is in percent, and how many bytes of memory it has
@@ -82,7 +102,7 @@ pub struct OtherWorker {
     pub last_job_ms: i64,
 }
 
-/// The workers other than `id` whose machines are at most `busy_max` percent busy.
+/// The healthy workers other than `id` whose machines are at most `busy_max` percent busy.
 pub fn less_busy(
     sql: &mut dyn Sql,
     id: &str,
@@ -94,6 +114,9 @@ pub fn less_busy(
     let mut others = Vec::new();
     for row in sql.query(select, &[id.into(), busy_max.into(), FRESH_MS_MAX.into()])? {
         let Ok(info) = serde_json::from_str::<WorkerInfo>(&row.text(1)?) else { continue };
+        if info.tally.is_sick() {
+            continue;
+        }
         let (name, memory, tags) = (row.text(0)?, row.int(3)? as u64, needs::tags_of(&info));
         others.push(OtherWorker {
             worker: queue::Worker { name, memory, tags, machine: String::new() },
@@ -116,6 +139,24 @@ pub fn list(sql: &mut dyn Sql) -> std::result::Result<Vec<WorkerInfo>, DbError> 
     let rows =
         sql.query("SELECT info FROM worker WHERE seen > now_ms() - $1 ORDER BY id", &[SILENT_MS_MAX.into()])?;
     Ok(rows.iter().filter_map(|row| serde_json::from_str(&row.text(0).ok()?).ok()).collect())
+}
+
+/// The connected workers as the queue would see them if they were idle.
+pub fn list_for_queue(sql: &mut dyn Sql) -> std::result::Result<Vec<queue::Worker>, DbError> {
+    let rows =
+        sql.query("SELECT id, info FROM worker WHERE seen > now_ms() - $1", &[SILENT_MS_MAX.into()])?;
+
+    let mut workers = Vec::new();
+    for row in rows {
+        let Ok(info) = serde_json::from_str::<WorkerInfo>(&row.text(1)?) else { continue };
+        workers.push(queue::Worker {
+            name: row.text(0)?,
+            memory: info.memory_for_jobs,
+            tags: needs::tags_of(&info),
+            machine: String::new(),
+        });
+    }
+    Ok(workers)
 }
 
 impl Lab {

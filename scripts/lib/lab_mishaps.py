@@ -34,7 +34,7 @@ class Lab:
         ready, end = self.folder / "mishaps-ready", time.monotonic() + PATIENCE
         ready.unlink(missing_ok=True)
         data = str(self.folder / "mishaps-data")
-        self.service = self.run("serve", "--http", self.address, "--workers", "0", "--data", data, "--ready-file", str(ready))
+        self.service = self.run("serve", "--http", self.address, "--workers", "0", "--retry-time", "1s", "--data", data, "--ready-file", str(ready))
         while not ready.exists():
             assert self.service.poll() is None and time.monotonic() < end, "the service did not start"
             time.sleep(0.02)
@@ -109,12 +109,36 @@ def removing(it: Browser, shots: str) -> None:
     it.until("it is removed after a yes", f"!{ROW}")
 
 
+def failing_worker(it: Browser, shots: str) -> None:
+    assert it.eval("document.querySelector('.failures .bad').innerText").endswith("(worker attic <b>)")
+    it.until("the header tells of a failing worker", "document.querySelector('#workers').innerText.startsWith('2 workers (1 failing)')")
+    assert not it.eval("document.querySelector('#worker-list').checkVisibility()")
+
+    it.click("#workers")
+    cells = "[...document.querySelectorAll('#worker-list:not([hidden]) .bad > *')].map(cell => cell.innerText)"
+    # The preview and the two pictures have had three rounds each.
+    it.until("the table names it, with its jobs", f"{cells}.slice(0, 4).join('|') === 'attic <b>|0 of 1|0|9 (9 in a row)'")
+    it.shoot(shots, "workers")
+
+
+def webm_files(it: Browser, folder: Path) -> None:
+    song, video = str(folder / "tune.webm"), str(folder / "video.webm")
+    with_sound = ["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "sine=duration=1"]
+    subprocess.run([*with_sound, song], check=True)
+    subprocess.run([*with_sound, "-f", "lavfi", "-i", "color=size=16x16:duration=1", video], check=True)
+
+    it.choose("#files", [video, song])
+    it.until("a WebM without pictures is a song", "document.querySelectorAll('#songs .part').length === 4")
+    assert it.eval("[...document.querySelectorAll('#songs h2')].map(title => title.innerText)") == ["tune"]
+
+
 def trying_again(it: Browser, shots: str, lab: Lab, pictures: list[str]) -> None:
     mended = lab.folder / "mended"
-    lab.worker("--algorithm", f"""copy=sh -c 'test -e "$0" && cp "$1" "$2"' '{mended}' {{input}} {{output}}""")
+    lab.worker("--worker-name", "attic <b>", "--algorithm", f"""copy=sh -c 'test -e "$0" && cp "$1" "$2"' '{mended}' {{input}} {{output}}""")
     it.until("a worker's algorithm is listed", "document.querySelector('#filter option[value=copy]')")
     start(it, "copy:", pictures[:2])
     it.until("what was given up says so", f"{ROW}?.innerText.includes('2 failed') && document.querySelectorAll('.failures .bad').length === 2")
+    failing_worker(it, shots)
     it.width(390, 844, 2)
     it.until("nothing wider than a phone", NARROW)
     it.shoot(shots, "given-up-phone")
@@ -193,6 +217,7 @@ def main(browser: str, program: str, work: str, shots: str, *pictures: str) -> N
         removing(it, shots)
         trying_again(it, shots, lab, list(pictures))
         backgrounds(it, shots, Path(work))
+        webm_files(it, Path(work))
         it.heard()
         lost_service(it, shots, lab)
         # The browser itself notes each request that fails.

@@ -51,6 +51,11 @@ def listen(it, shots, files, path):
     length, loudest = it.eval_later(heard)
     assert length == 20 and loudest > 0.05, (length, loudest)
     print("  ok: the mix can be downloaded")
+    karaoke = "[...document.querySelectorAll('.player > a')].find(a => a.innerText === 'Without vocals')"
+    assert it.eval(f"{karaoke}.href").endswith("/mix.flac?drums=100&bass=100&other=100")
+    length, loudest = it.eval_later(heard.replace("document.querySelector('.player > a')", karaoke))
+    assert length == 20 and loudest > 0.05, (length, loudest)
+    print("  ok: so can the song without its vocals")
     it.click(".play")
     it.until("it plays", "document.querySelector('#songs .where input').valueAsNumber > 0.3")
     it.until("what it plays is heard", "document.querySelector('#songs li').player.level() > 0.01")

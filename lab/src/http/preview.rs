@@ -79,12 +79,20 @@ async fn filter_picture(
         is_awaited: true,
     };
     lab.store_picture(options, file).await?;
-    let no_worker_in_time =
-        |_| error::new(Code::Busy, "no worker had time for a preview", "try again, or start another worker");
-    let ended = tokio::time::timeout(PREVIEW_TIMEOUT, wait_for_end(lab, account, &id)).await;
-    let file = ended.map_err(no_worker_in_time)??;
+    let Ok(ended) = tokio::time::timeout(PREVIEW_TIMEOUT, wait_for_end(lab, account, &id)).await else {
+        return Err(why_no_preview(lab, workload.to_owned()).await);
+    };
+    let file = ended?;
     let why = file.error.unwrap_or_else(|| "there is no preview".into());
     let result =
         file.result_id.ok_or_else(|| error::new(Code::Damaged, why, "try another picture or filter"))?;
     picture_answer(lab, account.to_owned(), result, headers).await
+}
+
+/// The error for a preview that was not made in time. A job that fails is tried for longer than its user waits.
+async fn why_no_preview(lab: &Lab, workload: String) -> error::Error {
+    match lab.run(move |sql| jobs::queue::error_before_retry(sql, &workload)).await {
+        Ok(Some(why)) => error::new(Code::Damaged, why, "try another picture or filter"),
+        _ => error::new(Code::Busy, "no worker had time for a preview", "try again, or start another worker"),
+    }
 }

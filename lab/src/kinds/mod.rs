@@ -139,6 +139,12 @@ pub fn find_job_function(name: &str) -> Option<JobFunction> {
     picture_jobs.chain(song_jobs).find_map(|(kind, run_job)| (kind == name).then_some(run_job))
 }
 
+/// Whether one worker may succeed at a job of this kind that another cannot do at all. Each has its own programs for algorithms,
+/// and only some have ffmpeg for songs.
+pub fn depends_on_worker(kind: &str) -> bool {
+    [algorithm::KIND.name, separate::KIND.name].contains(&kind)
+}
+
 impl PictureTask {
     /// Makes a job of this task, for a worker that has its tags, knows its recipe, and has this much memory free.
     fn new_job(&self, kind: &str, position: JobPosition, memory: u64, input: &impl Serialize) -> Job {
@@ -167,9 +173,19 @@ fn to_json(value: impl Serialize) -> Value {
     serde_json::to_value(value).unwrap_or_default()
 }
 
-/// The file format of a still result. A JPEG stays one, unless the result has transparency; anything else becomes PNG.
+/// The file format of a still result: JPEG where an album would write one, and otherwise PNG. A JPEG also stays one if an
+/// algorithm has answered with 16 bits.
 fn result_media(source: Media, raster: &filters::Raster) -> Media {
-    if source == Media::Jpeg && !raster.channels.has_alpha() { Media::Jpeg } else { Media::Png }
+    let has_8_bits = matches!(raster.samples, filters::Samples::U8(_));
+    let is_photo = match source {
+        Media::Jpeg => true,
+        Media::Png | Media::Gif | Media::Webp | Media::Bmp | Media::Tiff => false,
+        // HEIC and camera RAW.
+        _ => has_8_bits,
+    };
+    let fits_jpeg = !raster.channels.has_alpha() && u16::try_from(raster.width.max(raster.height)).is_ok();
+
+    if is_photo && fits_jpeg { Media::Jpeg } else { Media::Png }
 }
 
 /// The name of a result's file: `scan.jpg` becomes `scan-EQUALIZED.jpg` or `scan-blur-2.jpg`.
@@ -204,6 +220,22 @@ fn recipe_for_file_name(recipe: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_result_is_a_jpeg_where_an_album_writes_one() {
+        use filters::{Channels, Raster, Samples};
+
+        for source in [Media::Jpeg, Media::Heic, Media::Dng, Media::Cr3, Media::Png, Media::Webp, Media::Tiff]
+        {
+            for channels in [Channels::Rgb, Channels::Rgba] {
+                let raster = Raster::new(1, 1, channels, Samples::U8(vec![9; channels.count()])).unwrap();
+                let version = codec::encode_version(&raster, source, &codec::Metadata::default()).unwrap();
+
+                let expected = if version.media == Media::Jpeg { Media::Jpeg } else { Media::Png };
+                assert_eq!(result_media(source, &raster), expected, "{source:?}");
+            }
+        }
+    }
 
     #[test]
     fn names_of_results_are_valid_on_every_disk() {

@@ -14,8 +14,20 @@ const PIECE_SECONDS = 6;
 const AHEAD_SECONDS = 9;
 // The loudest that a slider can make a stem, in percent.
 const PERCENT_MAX = 150;
+// How much of the start of a WebM file is searched for its list of tracks, in bytes.
+const WEBM_HEAD_BYTES = 65536;
 
-export const isSong = file => file.type.startsWith('audio/') || /\.(mp3|flac|wav|og[ga]|m4a|aac|aiff?)$/i.test(file.name);
+/**
+ * A WebM can be a film or a song, and its name does not tell. The names of the codecs in its list of tracks do.
+ * @param {File} file
+ */
+export async function isSong(file) {
+  if (!/\.webm$/i.test(file.name)) return file.type.startsWith('audio/') || /\.(mp3|flac|wav|og[ga]|opus|weba|mka|m4a|aac|aiff?)$/i.test(file.name);
+
+  const head = await file.slice(0, WEBM_HEAD_BYTES).text().catch(() => '');
+  return /A_(OPUS|VORBIS)/.test(head) && !/V_(VP[89]|AV1|MPEG)/.test(head);
+}
+
 const formatTime = seconds => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`;
 
 // Uploads a song, shows the progress, and has the song taken apart.
@@ -158,7 +170,12 @@ class Player {
       return makeElement('div', { className: 'part' }, makeElement('span', { textContent: stem }), slider, percentText, solo, makeElement('span', { className: 'links' }, ...links));
     });
     this.mix = makeElement('a', { download: `${title} (mix).wav`, textContent: 'Download this mix' });
-    return makeElement('div', { className: 'player' }, makeElement('div', { className: 'where' }, this.button, this.seek, this.time), ...lines, this.mix);
+    const withoutVocals = makeElement('a', {
+      href: `${path('mix', 'flac')}?drums=100&bass=100&other=100`,
+      download: `${title} (mix).flac`,
+      textContent: 'Without vocals',
+    });
+    return makeElement('div', { className: 'player' }, makeElement('div', { className: 'where' }, this.button, this.seek, this.time), ...lines, this.mix, withoutVocals);
   }
 
   // How loud a stem is heard now, in percent.

@@ -4,6 +4,7 @@ import { backgroundFile, markBackground, offerBackgrounds, previewWithBackground
 import { LostService, askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError, showRefusal } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
 import { listStyles, markStyle } from './styles.js';
+import { showWorkers } from './workers.js';
 import { refreshWorkloads } from './workloads.js';
 
 // Longest side of the picture that is sent for a preview, in pixels.
@@ -77,9 +78,13 @@ byId('filter').addEventListener('change', () => writeRecipe());
 byId('recipe').addEventListener('change', tryRecipe);
 
 // Uploads the songs among the files at once. Pictures and films wait for Start.
-function takeFiles(files) {
-  [...files].filter(isSong).forEach(uploadSong);
-  chosenPictures = [...files].filter(file => !isSong(file));
+async function takeFiles(files) {
+  const pictures = [];
+  for (const file of [...files]) {
+    if (await isSong(file)) uploadSong(file);
+    else pictures.push(file);
+  }
+  chosenPictures = pictures;
   // Without this the browser would report no change when the same song is chosen again.
   if (!chosenPictures.length) byId('files').value = '';
   byId('start').disabled = !chosenPictures.length;
@@ -169,10 +174,7 @@ async function refresh() {
   if (!sessionStorage.getItem('token')) return false;
   byId('enter').hidden = true;
   document.querySelector('main').hidden = byId('leave').hidden = false;
-  const jobs = workers.reduce((sum, worker) => sum + worker.running_jobs.length, 0);
-  byId('workers').textContent = workers.length
-    ? `${workers.length === 1 ? '1 worker' : `${workers.length} workers`}, ${jobs === 1 ? '1 job' : `${jobs} jobs`} running`
-    : 'no worker has connected yet';
+  showWorkers(workers);
   return (await Promise.all([refreshWorkloads(), refreshSongs()])).includes(true);
 }
 

@@ -15,6 +15,7 @@ import { byId, loadJson, makeElement, requestButton } from './common.js';
  * @property {number} frames
  * @property {number} frames_done
  * @property {string | null} waiting_for
+ * @property {string | null} retrying_after
  *
  * @typedef {{file_id: string, name: string, result_id: string, result_name: string, error: string | null}} LabFile
  */
@@ -82,6 +83,7 @@ class Row {
       frames && `${framesDone} of ${frames} frames`,
       status === 'cancelled' && 'cancelled',
       waitingFor && `waiting for ${waitingFor}`,
+      workload.retrying_after && `will try again: ${workload.retrying_after}`,
     ].filter(Boolean).join(' · ');
     this.bar.hidden = !isAtWork(workload);
     this.bar.value = (done + failed + framesDone / (frames || 1)) / (images || 1);

@@ -64,6 +64,8 @@ pub struct WorkloadState {
     frames_done: i64,
     /// The worker that its jobs need, if none such is connected.
     waiting_for: Option<String>,
+    /// The error of a job that waits for another attempt.
+    retrying_after: Option<String>,
 }
 
 /// Whether a description lists the ids of the results. They can be 100,000.
@@ -162,7 +164,17 @@ fn describe(
         failed,
     };
     let waiting_for = wanted.iter().find_map(|needs| needs::missing_worker(needs, workers));
-    Ok(WorkloadState { workload, recipe, tags, done, frames: count(4)?, frames_done: count(5)?, waiting_for })
+    let retrying_after = if jobs.waiting > 0 { queue::error_before_retry(sql, id)? } else { None };
+    Ok(WorkloadState {
+        workload,
+        recipe,
+        tags,
+        done,
+        frames: count(4)?,
+        frames_done: count(5)?,
+        waiting_for,
+        retrying_after,
+    })
 }
 
 /// Cancels the work that is not done yet. With `forget`, also removes the workload and its pictures.

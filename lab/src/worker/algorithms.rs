@@ -15,6 +15,7 @@ use tokio::io::AsyncReadExt as _;
 use tokio::process::{ChildStderr, Command};
 
 use super::TOKEN_VARIABLE;
+use super::guard::Guard;
 use crate::error::{self, Result, internal};
 use crate::needs::TAGS_MAX;
 
@@ -26,6 +27,9 @@ const SHELLS: [&str; 7] = ["sh", "bash", "dash", "ash", "ksh", "zsh", "fish"];
 const MESSAGES_BYTES_MAX: usize = 2_000;
 /// Longest line of them that the user sees, in characters.
 const MESSAGE_CHARS_MAX: usize = 300;
+/// The exit code by which a program says that the text or the picture is wrong, so that it is not asked again. It is `EX_DATAERR`
+/// of sysexits.h.
+const REFUSED: i32 = 65;
 
 #[derive(Clone, Debug)]
 pub struct Algorithm {
@@ -139,6 +143,7 @@ impl Algorithms {
         let algorithm = algorithm.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
         algorithm.check_text(&call.text)?;
         let folder = tempfile::Builder::new().prefix("calotype-lab-").tempdir()?;
+        let mut guard = Guard::start(folder.path())?;
         let (input, output) = (folder.path().join("input.png"), folder.path().join("output.png"));
         tokio::fs::write(&input, png).await?;
         let values = [(INPUT, input.as_os_str()), (OUTPUT, output.as_os_str()), (TEXT, call.text.as_ref())];
@@ -147,6 +152,7 @@ impl Algorithms {
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
         let mut child = command.spawn().map_err(|error| internal(format!("cannot start {name}: {error}")))?;
         let group = ProcessGroup(child.id().and_then(|id| Pid::from_raw(id as i32)));
+        guard.watch(&child).await?;
         let messages = last_message(child.stderr.take());
         let wait = async {
             let status = child.wait().await;
@@ -158,11 +164,14 @@ impl Algorithms {
             tokio::time::timeout(self.time_max, async { tokio::join!(wait, messages) }).await
         else {
             let why = format!("{name} was stopped after {}", humantime::format_duration(self.time_max));
-            // By this code it is not tried again.
+            // By this code it is not tried again on this worker.
             return Err(error::new(Code::TooLarge, why, ""));
         };
         let (status, message) = (status?, message.replace(&format!("{}/", folder.path().display()), ""));
         match tokio::fs::metadata(&output).await {
+            _ if status.code() == Some(REFUSED) => {
+                Err(error::new(Code::Usage, format!("{name} refuses this{message}"), ""))
+            }
             _ if !status.success() => Err(internal(format!("{name} failed ({status}){message}"))),
             Ok(file) if file.len() > store::BLOB_BYTES_MAX => {
                 Err(error::new(Code::TooLarge, format!("{name} wrote a file of {} bytes", file.len()), ""))

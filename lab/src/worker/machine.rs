@@ -1,13 +1,17 @@
 //! Measures how busy the machine is. This works on Linux only. Elsewhere all numbers are 0 but that of the processor cores.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
+use tokio::sync::watch;
+
+use super::container::{self, Memory};
 use crate::rpc::{Gpu, MachineLoad};
 
 /// How often the graphics processors are asked. It starts a program each time.
 const GPU_INTERVAL: Duration = Duration::from_secs(10);
 /// How long that program may take.
-const GPU_TIMEOUT: Duration = Duration::from_secs(3);
+const GPU_TIMEOUT: Duration = Duration::from_secs(30);
 /// Shortest time over which the processors are measured. Linux counts their time in hundredths of a second.
 const MEASURED_MIN: Duration = Duration::from_millis(100);
 /// Memory for jobs where it is not known how much is free, in bytes. The largest picture needs as much.
@@ -17,9 +21,8 @@ const ASSUMED_MEMORY: u64 = 4 << 30;
 pub struct LoadMeter {
     last_times: ProcessorTimes,
     last_measured_at: Instant,
-    gpus: Vec<Gpu>,
-    /// When the graphics processors were last asked.
-    gpus_asked_at: Option<Instant>,
+    /// The last answer about the graphics processors. Asking can take seconds, so a task of its own does that.
+    gpus: watch::Receiver<Vec<Gpu>>,
 }
 
 /// The times of all processors together since Linux was started, in its clock ticks.
@@ -30,33 +33,40 @@ struct ProcessorTimes {
 
 impl LoadMeter {
     pub fn new() -> LoadMeter {
-        LoadMeter {
-            last_times: ProcessorTimes::read(),
-            last_measured_at: Instant::now(),
-            gpus: Vec::new(),
-            gpus_asked_at: None,
-        }
+        let (sender, gpus) = watch::channel(Vec::new());
+        tokio::spawn(keep_asking_gpus(sender));
+
+        LoadMeter { last_times: ProcessorTimes::read(), last_measured_at: Instant::now(), gpus }
     }
 
-    pub async fn measure(&mut self) -> MachineLoad {
-        if self.gpus_asked_at.is_none_or(|asked_at| asked_at.elapsed() > GPU_INTERVAL) {
-            self.gpus = ask_gpus().await;
-            self.gpus_asked_at = Some(Instant::now());
-        }
+    /// Measures as soon as enough time has passed to tell how busy the processors are.
+    pub async fn wait_and_measure(&mut self) -> MachineLoad {
         tokio::time::sleep(MEASURED_MIN.saturating_sub(self.last_measured_at.elapsed())).await;
+        self.measure()
+    }
+
+    /// Only reads counters of the kernel, so a beat never waits for it.
+    pub fn measure(&mut self) -> MachineLoad {
         self.last_measured_at = Instant::now();
         let times = ProcessorTimes::read();
         let passed = times.total.saturating_sub(self.last_times.total).max(1);
         let cpu = (100 * times.busy.saturating_sub(self.last_times.busy) / passed).min(100) as u8;
         self.last_times = times;
+
         let memory_info = std::fs::read_to_string("/proc/meminfo").unwrap_or_default();
-        let memory_bytes = parse_memory_bytes(&memory_info, "MemTotal:");
+        let of_machine = Memory {
+            total: parse_memory_bytes(&memory_info, "MemTotal:"),
+            free: parse_memory_bytes(&memory_info, "MemAvailable:"),
+        };
+        let groups = std::fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+        let memory = container::within_limits(of_machine, &groups, Path::new("/sys/fs/cgroup"));
+
         MachineLoad {
             cores: std::thread::available_parallelism().map_or(1, usize::from),
             cpu,
-            memory_bytes,
-            memory_used_bytes: memory_bytes.saturating_sub(parse_memory_bytes(&memory_info, "MemAvailable:")),
-            gpus: self.gpus.clone(),
+            memory_bytes: memory.total,
+            memory_used_bytes: memory.total.saturating_sub(memory.free),
+            gpus: self.gpus.borrow().clone(),
         }
     }
 }
@@ -94,13 +104,26 @@ fn parse_memory_bytes(memory_info: &str, name: &str) -> u64 {
     kibibytes.unwrap_or(0) << 10
 }
 
+/// Asks for as long as somebody listens. If no answer comes in time, the last one stays, and with it the worker's tag `gpu`.
+async fn keep_asking_gpus(gpus: watch::Sender<Vec<Gpu>>) {
+    while !gpus.is_closed() {
+        if let Ok(answer) = tokio::time::timeout(GPU_TIMEOUT, ask_gpus()).await {
+            gpus.send_replace(answer);
+        }
+        tokio::time::sleep(GPU_INTERVAL).await;
+    }
+}
+
 /// Asks `nvidia-smi`, which comes with NVIDIA's driver. Other graphics processors are not listed.
 async fn ask_gpus() -> Vec<Gpu> {
     let query = tokio::process::Command::new("nvidia-smi")
         .args(["--query-gpu=name,utilization.gpu", "--format=csv,noheader,nounits"])
         .kill_on_drop(true)
         .output();
-    let Ok(Ok(output)) = tokio::time::timeout(GPU_TIMEOUT, query).await else { return Vec::new() };
+    let output = match query.await {
+        Ok(output) if output.status.success() => output,
+        _ => return Vec::new(),
+    };
     let text = String::from_utf8_lossy(&output.stdout);
     let parse_gpu = |line: &str| {
         let (name, busy) = line.rsplit_once(',')?;

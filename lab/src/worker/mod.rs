@@ -1,12 +1,14 @@
 //! The command `calotype-lab worker`. It connects to a service (`connect.rs`), runs the jobs that it gets
 //! (`running_jobs.rs`), and reports every second how busy the machine is (the *beat*). When the connection ends, it
-//! connects again. At SIGINT or SIGTERM it gives its jobs back and ends.
+//! connects again. At SIGINT, SIGTERM or SIGHUP it gives its jobs back and ends.
 //!
 //! Pictures and songs are read in child processes, so that a broken file cannot crash the worker. [`Decoder`] starts those
 //! for pictures, and [`Studio`] those for songs.
 
 pub mod algorithms;
 mod connect;
+mod container;
+mod guard;
 pub mod local;
 mod machine;
 mod running_jobs;
@@ -22,7 +24,7 @@ use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use lab_client::Client;
 use messages::Code;
-use tokio::signal::unix::{SignalKind, signal};
+use platform::signals::{Signal, Signals, outlasts_terminal};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Message as WsMessage;
 use tokio_util::sync::CancellationToken;
@@ -57,7 +59,8 @@ pub struct Worker {
     /// Name to show in the service's status (default: this machine's name)
     #[arg(long, value_name = "NAME")]
     worker_name: Option<String>,
-    /// Labels of this worker. A workload that asks for tags goes only to workers that have them all
+    /// Labels of this worker. A workload that asks for tags goes only to workers that have them all. One with an NVIDIA card has
+    /// the tag gpu by itself
     #[arg(long, value_name = "TAG,TAG", value_delimiter = ',')]
     tags: Vec<String>,
     /// How many jobs to run at once (default: one for each processor)
@@ -112,13 +115,18 @@ impl Worker {
     /// Returns a token that is cancelled when this worker is to end.
     fn stop_when_told(&self) -> Result<CancellationToken> {
         let stop = CancellationToken::new();
-        for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
-            let (mut signal, stop) = (signal(kind)?, stop.clone());
-            tokio::spawn(async move {
-                signal.recv().await;
-                stop.cancel();
-            });
+
+        let mut kinds = Signals::STOP.to_vec();
+        if !outlasts_terminal() {
+            kinds.push(Signal::TerminalClosed);
         }
+        let mut signals = Signals::listen(&kinds)?;
+        let stop_at_signal = stop.clone();
+        tokio::spawn(async move {
+            signals.received().await;
+            stop_at_signal.cancel();
+        });
+
         if self.until_stdin_ends {
             let stop = stop.clone();
             // Not a task: when the program ends, the runtime would wait for the read to return.
@@ -136,7 +144,8 @@ impl Worker {
         let mut has_warned = false;
         let mut load_meter = LoadMeter::new();
         loop {
-            let connect = async { self.connect_to_service(context, load_meter.measure().await).await };
+            let connect =
+                async { self.connect_to_service(context, load_meter.wait_and_measure().await).await };
             match stop.run_until_cancelled(connect).await {
                 None => return Ok(()),
                 Some(Ok((mut socket, welcome))) => {
@@ -192,7 +201,7 @@ async fn run_jobs(
                 _ => return Ok(()),
             },
             answer = running.next_answer() => answer,
-            _ = beat.tick() => Some(Message::notification("beat", load_meter.measure().await)),
+            _ = beat.tick() => Some(Message::notification("beat", load_meter.measure())),
         };
         if let Some(message) = outgoing {
             let sent = socket.send(WsMessage::text(message.to_json())).await;

@@ -3,6 +3,9 @@
 //! loop (`mod.rs`) receives and sends these messages.
 
 use std::collections::HashMap;
+use std::io::Write as _;
+use std::sync::LazyLock;
+use std::sync::mpsc::{SyncSender, sync_channel};
 
 use messages::Code;
 use serde::Deserialize as _;
@@ -12,6 +15,9 @@ use tokio::task::{AbortHandle, JoinSet};
 use crate::error::{Error, Result, internal};
 use crate::kinds::{self, JobContext};
 use crate::rpc::{Message, RunParams};
+
+/// Most lines about failed jobs that wait to be printed. Further ones are dropped.
+const UNPRINTED_LINES_MAX: usize = 256;
 
 /// The running jobs. They are stopped when this is dropped.
 #[derive(Default)]
@@ -78,6 +84,8 @@ impl RunningJobs {
         Some(match result {
             Ok(output) => Message::result(request.id, output),
             Err(Error(failure)) => {
+                print_failure(request.id.as_str().unwrap_or_default(), &failure.message);
+
                 // If the file or the recipe is to blame, another attempt would fail too.
                 let may_succeed_later =
                     ![Code::Usage, Code::NotAnImage, Code::TooLarge, Code::Damaged].contains(&failure.code);
@@ -85,4 +93,19 @@ impl RunningJobs {
             }
         })
     }
+}
+
+/// Prints on a thread of its own, as a paused terminal or a full pipe must not hold up the worker's beats.
+fn print_failure(job: &str, why: &str) {
+    static LINES: LazyLock<SyncSender<String>> = LazyLock::new(|| {
+        let (sender, lines) = sync_channel::<String>(UNPRINTED_LINES_MAX);
+        std::thread::spawn(move || {
+            for line in lines {
+                let _ = writeln!(std::io::stderr(), "{}", terminal::clean(&line));
+            }
+        });
+        sender
+    });
+
+    let _ = LINES.try_send(format!("job {job} failed: {why}"));
 }

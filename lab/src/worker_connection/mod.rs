@@ -10,6 +10,7 @@
 //! The worker has a *lease* on each of its jobs, which runs out after a few seconds unless the loop renews it. The worker
 //! shows that it is alive by sending a *beat* every second.
 
+mod health;
 mod queue_access;
 mod usage;
 
@@ -24,6 +25,7 @@ use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
+use self::health::Health;
 use self::usage::Usage;
 use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
@@ -47,6 +49,7 @@ struct WorkerConnection {
     /// What the worker has said about itself.
     hello: Hello,
     usage: Usage,
+    health: Health,
     /// Unique among all connections, also of workers with the same name. The queue accepts a result only from the id that
     /// has the lease.
     id: String,
@@ -82,6 +85,7 @@ pub async fn serve(lab: Lab, mut socket: WebSocket) {
         socket,
         hello,
         usage,
+        health: Health::default(),
         id,
         token,
         running,
@@ -91,7 +95,7 @@ pub async fn serve(lab: Lab, mut socket: WebSocket) {
     connection.run().await;
     let WorkerConnection { lab, hello, id, token, running, has_said_bye, .. } = connection;
     tracing::info!("worker {} has disconnected", hello.name);
-    release_jobs(&lab, id, running, has_said_bye || lab.stopping.is_cancelled()).await;
+    release_jobs(&lab, id, &hello.name, running, has_said_bye || lab.stopping.is_cancelled()).await;
     if let Err(error) = lab.logout(&token.0).await {
         tracing::warn!("{}", error.0);
     }
@@ -121,7 +125,14 @@ async fn receive_hello(socket: &mut WebSocket) -> Result<(serde_json::Value, Hel
 }
 
 /// Takes a worker that is gone off the list of workers, and frees the jobs that it was running.
-async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>, is_orderly_end: bool) {
+async fn release_jobs(
+    lab: &Lab,
+    id: String,
+    name: &str,
+    running: HashMap<String, Lease>,
+    is_orderly_end: bool,
+) {
+    let error = format!("worker {name} ended or fell silent while it had the job");
     let has_freed_jobs = lab.run(move |sql| {
         worker_list::remove(sql, &id)?;
         // A job that kills its workers gets only a few attempts. But the jobs that take a song apart into its voices run in a
@@ -129,7 +140,7 @@ async fn release_jobs(lab: &Lab, id: String, running: HashMap<String, Lease>, is
         let mut blameless =
             running.values().filter(|lease| is_orderly_end || songs::song_of_task(&lease.task).is_some());
         blameless.try_for_each(|lease| queue::give_back_job(sql, lease))?;
-        queue::release_worker(sql, &id)?;
+        queue::release_lost_worker(sql, &id, &error)?;
         Ok::<_, DbError>(!running.is_empty())
     });
     match has_freed_jobs.await {

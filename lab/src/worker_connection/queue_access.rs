@@ -5,8 +5,10 @@
 //! the service rings a *bell*, a notice to all services on the database. Its topic is [`NEW_JOBS`], or the id of a task
 //! that has ended.
 
+use std::time::Instant;
+
 use jobs::copies::copy_slow_job;
-use jobs::queue::{self, FailureOutcome, Lease, TakeRules, TakenJobs};
+use jobs::queue::{self, FailureOutcome, Lease, Retry, TakeRules, TakenJobs};
 use jobs::{DbError, Sql};
 use messages::Code;
 
@@ -17,7 +19,7 @@ use crate::error::{Error, Result};
 use crate::rpc::{Message, RunParams};
 use crate::state::NEW_JOBS;
 use crate::worker_list::{self, WorkerInfo};
-use crate::{needs, tasks};
+use crate::{kinds, needs, tasks};
 
 /// What a worker can take on at the moment.
 struct FreeCapacity {
@@ -26,6 +28,8 @@ struct FreeCapacity {
     jobs_max: usize,
     /// It runs no job at all.
     is_idle: bool,
+    /// It has failed several times in a row, a short while ago.
+    is_resting: bool,
     busy: Busy,
 }
 
@@ -42,7 +46,7 @@ impl WorkerConnection {
 
     /// Records the output of a job, and gives the worker new jobs. Both happen in one transaction.
     pub(super) async fn record_output(&mut self, lease: Lease, output: serde_json::Value) -> Result<()> {
-        let capacity = self.free_capacity();
+        let capacity = FreeCapacity { is_resting: false, ..self.free_capacity() };
         let finished_lease = lease.clone();
         let recorded = self.lab.run(move |sql| {
             let has_task_ended = tasks::accept_output(sql, &finished_lease, &output)?;
@@ -50,6 +54,7 @@ impl WorkerConnection {
         });
         match recorded.await {
             Ok((has_task_ended, taken)) => {
+                self.health.count_result();
                 // If the task has ended, tell those who wait for it. Otherwise the next stage may have begun: tell the workers.
                 self.lab.ring_bell(if has_task_ended { lease.task } else { NEW_JOBS.to_owned() });
                 self.hand_out(taken).await
@@ -70,13 +75,29 @@ impl WorkerConnection {
     pub(super) async fn record_failure(
         &mut self,
         lease: &Lease,
-        why: String,
+        mut why: String,
         may_succeed_later: bool,
     ) -> Result<()> {
+        let retry = if may_succeed_later {
+            Retry::Anywhere { within_ms: i64::try_from(self.lab.retry_time.as_millis()).unwrap_or(i64::MAX) }
+        } else if kinds::depends_on_worker(&lease.kind) {
+            Retry::Elsewhere
+        } else {
+            Retry::Never
+        };
+
+        if retry == Retry::Never {
+            self.health.count_bad_job();
+        } else {
+            self.health.count_failure(Instant::now());
+            why = format!("{why} (worker {})", self.hello.name);
+        }
+
         let task = lease.task.clone();
         let lease = lease.clone();
         let is_task_dead = self.lab.run(move |sql| {
-            let outcome = match queue::fail_job(sql, &lease, &why, may_succeed_later) {
+            let outcome = match queue::fail_job_among(sql, &lease, &why, retry, &worker_list::list_for_queue)
+            {
                 Err(queue::LeaseError::Late) => return Ok(false),
                 outcome => outcome?,
             };
@@ -119,13 +140,14 @@ impl WorkerConnection {
     fn info(&self) -> WorkerInfo {
         WorkerInfo {
             name: self.hello.name.clone(),
-            tags: self.hello.tags.clone(),
+            tags: needs::with_gpu_tag(&self.hello.tags, self.usage.load()),
             jobs_max: self.hello.jobs_max,
             running_jobs: self.running.values().map(|lease| lease.id.clone()).collect(),
             load: self.usage.load().clone(),
             algorithms: self.hello.algorithms.clone(),
             abilities: self.hello.abilities.clone(),
             memory_for_jobs: self.usage.memory_when_idle(self.reserved_memory()),
+            tally: self.health.tally().clone(),
         }
     }
 
@@ -147,6 +169,7 @@ impl WorkerConnection {
             },
             jobs_max: self.hello.jobs_max.saturating_sub(self.running.len()),
             is_idle: self.running.is_empty(),
+            is_resting: self.health.is_resting(Instant::now()),
             busy: self.usage.busy(),
         }
     }
@@ -172,9 +195,22 @@ impl WorkerConnection {
 /// Leases jobs to a worker, and notes in the records that their tasks have begun. On the way the queue may come across jobs
 /// that have no attempt left; their tasks are recorded as failed.
 fn take_jobs(sql: &mut dyn Sql, capacity: &FreeCapacity) -> Result<TakenJobs> {
-    let leave_to = better_workers(sql, &capacity.worker.name, capacity.busy)?;
+    let leave_to = if capacity.is_resting {
+        let however_busy = 100;
+        let healthy = worker_list::less_busy(sql, &capacity.worker.name, however_busy)?;
+        healthy.into_iter().map(|other| other.worker).collect()
+    } else {
+        better_workers(sql, &capacity.worker.name, capacity.busy)?
+    };
+
     let rules = TakeRules { leave_to: &leave_to, spare_expired_leases: true };
-    let mut taken = queue::take_jobs_by(sql, &capacity.worker, capacity.jobs_max, &rules)?;
+    let mut taken = queue::take_jobs_among(
+        sql,
+        &capacity.worker,
+        capacity.jobs_max,
+        &rules,
+        &worker_list::list_for_queue,
+    )?;
     for queue::DeadTask { task, error } in &taken.dead_tasks {
         tasks::record_failure(sql, task, error)?;
     }
@@ -212,7 +248,8 @@ mod tests {
             machine: name.into(),
         };
         let busy = Usage::new(Default::default(), 0).busy();
-        let idle = FreeCapacity { worker: worker("idle"), jobs_max: 1, is_idle: true, busy };
+        let idle =
+            FreeCapacity { worker: worker("idle"), jobs_max: 1, is_idle: true, is_resting: false, busy };
         for (tag, copies) in tags.iter().zip([0, 1]) {
             let taken = db.run(|sql| {
                 let needs = queue::Needs { memory: 0, tags: vec![tag.clone()] };

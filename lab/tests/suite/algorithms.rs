@@ -129,11 +129,11 @@ async fn the_text_is_one_argument_and_a_program_has_only_so_much_time() {
     let text = "Süd's \"castle\"; $(echo a) `echo b` * {output} | c+d:e";
     assert_eq!(error_of(&format!("note:{text}")).await, "");
     assert_eq!(read("noted"), format!("3\n{text}\n"));
-    assert_eq!(error_of("note:--help").await, "the text for note must not begin with -");
-    assert_eq!(error_of("lazy").await, "lazy wrote no picture");
+    assert_eq!(error_of("note:--help").await, "the text for note must not begin with - (worker a)");
+    assert_eq!(error_of("lazy").await, "lazy wrote no picture (worker a)");
     assert!(error_of("scribble").await.starts_with("scribble wrote no whole picture"));
 
-    assert_eq!(error_of("hang").await, "hang was stopped after 1s");
+    assert_eq!(error_of("hang").await, "hang was stopped after 1s (worker b)");
     let child: u32 = read("child").trim().parse().expect("it ran only once");
     until("the end of the program's child", async || {
         let state = std::fs::read_to_string(format!("/proc/{child}/stat")).unwrap_or_default();

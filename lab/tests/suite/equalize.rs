@@ -144,3 +144,18 @@ async fn a_worker_that_dies_in_the_middle_is_replaced() {
     .await;
     assert!(decoded(&bytes(&ann, &format!("{path}/content")).await) == filtered(&source, "equalize"));
 }
+
+#[test]
+fn a_heic_comes_back_as_a_jpeg_unless_a_png_is_named() {
+    let heic = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/420.heic");
+    let service = Service::start(1, &[]);
+    let result_of = |words: &[&str], name: &str| {
+        let mut command = std::process::Command::new(crate::service::PROGRAM);
+        command.args(["equalize", heic, "--service", &service.address]).args(words);
+        crate::readers::output_of(command.env("XDG_CONFIG_HOME", service.path()).current_dir(service.path()));
+        std::fs::read(service.path().join(name)).unwrap()
+    };
+
+    assert!(result_of(&[], "420-EQUALIZED.jpg").starts_with(b"\xff\xd8"));
+    assert!(result_of(&["-o", "even.png"], "even.png").starts_with(b"\x89PNG"));
+}

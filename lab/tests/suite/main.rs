@@ -10,6 +10,7 @@ mod bodies;
 mod classic;
 mod clips;
 mod compose;
+mod diffusion;
 mod ending;
 mod equalize;
 mod films;
@@ -30,5 +31,6 @@ mod separate;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;
 mod service;
+mod sick_workers;
 #[path = "../../../scripts/lib/skip.rs"]
 mod skip;

@@ -9,7 +9,7 @@ use sound::{Frame, Joiner, STEMS, Separator};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::classic::send_request;
-use crate::service::{Service, bytes as bytes_at, until};
+use crate::service::{Running, Service, bytes as bytes_at, until, worker_command, workers_are};
 
 const RATE: f64 = 44_100.0;
 
@@ -250,6 +250,35 @@ async fn files_that_are_no_songs_are_refused_with_a_reason() {
     assert!(failed["error"].as_str().unwrap().contains("song"), "{failed}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn opus_and_webm_find_the_worker_that_has_ffmpeg() {
+    if !crate::readers::are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+    let separate = async |name: &str| {
+        let id = upload_song(&ann, &std::fs::read(service.path().join(name)).unwrap()).await;
+        ann.post(&format!("/music/{id}"), "application/json", b"").await.unwrap();
+        (id, wait_for_end(&ann, id).await)
+    };
+    let names = crate::separate::write_opus_songs(service.path());
+
+    let _bare = Running(worker_command(&service.address, "bare", &[]).env("PATH", "").spawn().unwrap());
+    let (_, refused) = separate(names[0]).await;
+    assert!(refused["error"].as_str().unwrap().ends_with("is not installed (worker bare)"), "{refused}");
+
+    let _whole = service.worker("whole", &[]);
+    workers_are(&ann, 2).await;
+    for name in names {
+        let (id, song) = separate(name).await;
+        assert_eq!(song["status"], "done", "{song}");
+
+        let wav = bytes_at(&ann, &format!("/music/{id}/mix.wav")).await;
+        assert!((wav.len() as f64 / 4.0 / RATE - 0.6).abs() < 0.01, "{name}: {} bytes", wav.len());
+    }
+}
+
 /// A fake worker, which sends the answers that the test wants.
 struct FakeWorker(tokio_tungstenite::WebSocketStream<tokio::net::TcpStream>);
 
@@ -308,7 +337,7 @@ async fn a_block_that_fails_three_times_ends_its_song_alone() {
         fake_worker.send(json!({ "id": job, "error": error })).await;
     }
     let failed = wait_for_end(&ann, bad).await;
-    assert_eq!((&failed["status"], &failed["error"]), (&json!("failed"), &json!("no luck")));
+    assert_eq!((&failed["status"], &failed["error"]), (&json!("failed"), &json!("no luck (worker fake)")));
     drop(fake_worker);
     let _honest = service.worker("honest", &[]);
     ann.post(&format!("/music/{good}"), "application/json", b"").await.unwrap();

@@ -197,7 +197,6 @@ impl HeldJob {
         HeldJob { folder: tempfile::tempdir().unwrap(), workload, file }
     }
 
-    /// Its program ends when the folder does, as a killed worker cannot end it.
     fn option(&self) -> String {
         let script = r#": >"$0/begun"; while [ -e "$0" ] && [ ! -e "$0/go" ]; do command -p sleep 0.05; done; command -p cp "$1" "$2""#;
         format!("--algorithm=hold=sh -c '{script}' {} {{input}} {{output}}", self.folder.path().display())

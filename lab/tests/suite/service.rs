@@ -69,12 +69,16 @@ impl Service {
     ) -> Service {
         let ready = folder.path().join("ready");
         let http: &[&str] = if words.contains(&"--http") { &[] } else { &["--http", "127.0.0.1:0"] };
+        // No test waits a minute for a job to be given up. A release that is being recorded may not know this option.
+        let retries_soon = program() == PROGRAM && !words.contains(&"--retry-time");
+        let retry_time: &[&str] = if retries_soon { &["--retry-time", "400ms"] } else { &[] };
         // `a_full_disk_refuses_and_loses_nothing` limits the size of files. The signal for that is ignored, so that the service
         // gets an error as on a full disk, and is not killed.
         let process = Command::new("sh")
             .args(["-c", r#"trap '' XFSZ; exec "$0" "$@""#, &program()])
             .arg("serve")
             .args(http)
+            .args(retry_time)
             .args(["--workers", &workers.to_string(), "--ready-file"])
             .arg(&ready)
             .arg("--data")
@@ -104,7 +108,7 @@ impl Service {
     }
 
     pub fn worker(&self, name: &str, words: &[&str]) -> Running {
-        // A worker that is killed leaves its temporary files behind.
+        // A worker that is killed may leave temporary files behind.
         Running(worker_command(&self.address, name, words).env("TMPDIR", self.path()).spawn().unwrap())
     }
 
@@ -123,7 +127,7 @@ pub fn worker(address: &str, name: &str, words: &[&str]) -> Running {
     Running(worker_command(address, name, words).spawn().unwrap())
 }
 
-fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
+pub fn worker_command(address: &str, name: &str, words: &[&str]) -> Command {
     let mut command = Command::new(program());
     command.args(["worker", "--controller", address, "--worker-name", name]).args(words);
     command.stdout(Stdio::null()).stderr(Stdio::null());
