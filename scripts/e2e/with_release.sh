@@ -94,6 +94,35 @@ late_preview() {
   held "with a preview that was made later the digests are equal, and no sync waits for it"
 }
 
+# apart USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+apart() {
+  local photo
+  photo="$(picture green.bmp 0 255 0)"
+  old does "$2" add-image "$photo"
+  meet new "$1" old "$2"
+
+  new does "$1" offline
+  old does "$2" remove-image green.bmp
+  new does "$1" add-image "$photo"
+  new does "$1" online
+  meet new "$1" old "$2"
+  old does "$2" rate-image green.bmp 1
+  held "an add that was made offline wins over the old program's removal"
+
+  # Today's door and the released node, and the other way round.
+  new does "$2" status
+  old does "$1" status
+  if ! "$released" get-images --help | grep -q -e '--rating'; then
+    new as "$2" remove-image --rating ..1 >"$WORLD/answer.json" || true
+    grep -q 'too old for one of the flags' "$WORLD/answer.json" || fail "--rating was not refused: $(cat "$WORLD/answer.json")"
+    held "the released node refuses a flag that it does not know"
+  fi
+  old does "$2" rate-image green.bmp none
+  meet new "$1" old "$2"
+  new does "$1" remove-image green.bmp
+  meet new "$1" old "$2"
+}
+
 # links OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST: the owner ends a link that the other has published.
 links() {
   local id
@@ -148,6 +177,7 @@ share() {
     held "the old program keeps a version with another background, and does not call it false"
   fi
   if "$released" publish --help >/dev/null 2>&1; then links "$@"; fi
+  if [ "$a" = new ]; then apart "$owner" "$guest"; else apart "$guest" "$owner"; fi
   if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
   if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
   if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use crate::world::set_ups::files_in;
 use crate::world::terminal::Person;
 use crate::world::{World, wait_for};
 
@@ -58,7 +59,7 @@ fn a_vault_gets_nothing_while_offline_and_unsent_changes_are_not_called_sent() {
     alice.ok(&["offline"]);
     alice.ok(&["add-image", "a.bmp"]);
     alice.ok(&["say", "--album", "private", "hello"]);
-    let count_packs = || std::fs::read_dir(world.path("stick/packs")).map_or(0, Iterator::count);
+    let count_packs = || files_in(&world.path("stick/packs"));
     wait_for("a refused visit", || {
         alice.json(&["status"])["vaults"].to_string().contains("this peer is offline").then_some(())
     });
