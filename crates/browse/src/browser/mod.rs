@@ -85,6 +85,8 @@ pub struct Browser {
     pub(crate) close_up: CloseUp,
 
     pub(crate) list: List,
+    /// Whether the command has chosen only some photos of the album.
+    pub(crate) is_narrowed: bool,
     /// The lists to which Escape leads back from a search or a stack, and how they were shown.
     former_lists: Vec<(List, View)>,
     /// The number of the last request for a page, and whether that page is still awaited.
@@ -134,6 +136,7 @@ impl Browser {
             zoom: 0,
             close_up: CloseUp::default(),
             list: List::new(Scope::All),
+            is_narrowed: false,
             former_lists: Vec::new(),
             page_serial: 0,
             awaits_page: false,
@@ -175,6 +178,12 @@ impl Browser {
         self.window = window;
         self.display = display;
         self.scroll_to_cursor();
+    }
+
+    /// Says whether the command has chosen only some photos. An empty list then does not mean an empty album.
+    #[doc(hidden)]
+    pub fn set_narrowed(&mut self, is_narrowed: bool) {
+        self.is_narrowed = is_narrowed;
     }
 
     /// Has the screen say how to see the photos sharp.

@@ -57,6 +57,7 @@ impl Browser {
             _ if !self.list.has_page() => "",
             Scope::Search(_) => "Nothing found. / searches again, and Esc shows all photos.",
             Scope::Stack(_) => "These files were removed. Esc goes back.",
+            Scope::All if self.is_narrowed => "No photo matches. /browse alone shows the whole album.",
             Scope::All => {
                 "No photos here yet. Those that members add appear at once; to add yours, press q and use /addImage."
             }

@@ -77,6 +77,8 @@ pub async fn run(
     // The first page is read before the terminal is touched, so that a wrong name fails as in any command.
     let mut album = BrowsedAlbum::new(control.clone(), sheet);
     let mut browser = Browser::new(window_size(), Display::of_terminal(ui.out.has_color()));
+    browser.set_narrowed(!album.sheet.which.names.is_empty() || album.sheet.which.select.narrows());
+
     let request = browser.take_page_request().expect("a new browser has no page");
     let page: SheetPage =
         ask_with_progress(album.page_request(&request), control, ui, stop).await?.try_into()?;

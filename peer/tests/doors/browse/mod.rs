@@ -254,3 +254,20 @@ fn a_joined_emoji_in_a_caption_stays_one() {
     sees(&mut alice, "by alice");
     assert!(String::from_utf8_lossy(&alice.bytes).contains(CAPTION));
 }
+
+#[test]
+fn an_album_is_sorted_out_by_its_ratings() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    add_photos(&world, 3);
+
+    let mut alice = browse(&world, "alice", &["--rating", "none"]);
+    sees(&mut alice, "1 of 3");
+    types_and_sees(&mut alice, "152", "no longer in this list");
+
+    let mut alice = browse(&world, "alice", &["--rating", "..2"]);
+    sees(&mut alice, "1 of 2");
+    types_and_sees(&mut alice, "axy", "removed 2 images");
+    sees(&mut alice, "No photo matches");
+    assert_eq!(world.home("alice").names(), ["1.bmp"]);
+}

@@ -37,6 +37,9 @@ fn world_with_photo() -> (World, Vec<Up>) {
 fn world_with_profile(icc: Option<Vec<u8>>) -> (World, Vec<Up>) {
     let world = World::new();
     let peers = world.trip(&["alice"]);
+    if let Some(icc) = &icc {
+        std::fs::write(world.path("a.icc"), icc).unwrap();
+    }
 
     let samples = filters::Samples::U8(photo_pixels());
     let raster = filters::Raster::new(WIDTH as u32, HEIGHT as u32, filters::Channels::Rgb, samples).unwrap();
@@ -181,8 +184,13 @@ fn asking_the_terminal_costs_no_key_and_leaves_no_answer() {
 /// The samples that ImageMagick makes of a file with these options. It applies colour profiles by Little CMS.
 fn converted(world: &World, name: &str, options: &[&str]) -> Vec<u8> {
     std::fs::write(world.path("srgb.icc"), ColorProfile::new_srgb().encode().unwrap()).unwrap();
+
+    // libpng warns of the profiles that moxcms writes, or drops them, as they are not padded. So the photo's comes from a file.
+    let input =
+        if name == "a.png" { vec!["-quiet", name, "-strip", "-profile", "a.icc"] } else { vec![name] };
+
     let mut convert = Command::new("convert");
-    output_of(convert.current_dir(world.path(".")).arg(name).args(options).args(["-depth", "8", "rgb:-"]))
+    output_of(convert.current_dir(world.path(".")).args(input).args(options).args(["-depth", "8", "rgb:-"]))
 }
 
 fn is_close(one: &[u8], other: &[u8], difference_max: u8) -> bool {
