@@ -294,10 +294,11 @@ fn images_are_added_as_people_name_them() {
         (7, &"partial".into(), &"4.bmp".into()),
         "{part}"
     );
-    // Exactly three words, of which the second is a hash and the third a number; else they are paths.
+    // Exactly three words, of which the second is no path and the third a number; else they are paths.
     let hash = "ab".repeat(32);
     home.ok(&["add-image", "later.jpg", &hash, "12"]);
-    assert_eq!(home.run(&["add-image", "later.jpg", &hash[1..], "12"], "").code, 4);
+    assert_eq!(home.run(&["add-image", "later.jpg", &hash[1..], "twelve"], "").code, 4);
+    assert_eq!(home.run(&["add-image", "4.bmp", "missing.bmp", "12"], "").code, 7);
     // Its bytes are not here: the others are written, and it is named.
     let run = home.run(&["export", "out"], "");
     assert_eq!((run.code, run.out.starts_with("wrote 6 files to ")), (7, true), "{run:?}");
