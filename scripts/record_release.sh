@@ -36,7 +36,7 @@ python3 scripts/lib/flags.py "$program" >"$releases/$commit/flags.txt"
 # In this order: the second test looks at the homes that the first one leaves.
 for test in every_call_ends_as_it_did_and_its_json_has_the_same_keys old_homes_open_whole_and_go_on; do
   CALOTYPE_RECORD_RELEASE="$commit" CALOTYPE_RECORD_PROGRAM="$program" \
-    cargo test --package calotype --test suite --test slow -- "::$test" --nocapture
+    cargo test --package calotype --test slow -- "::$test" --nocapture
 done
 du -sh "$releases/$commit"
 

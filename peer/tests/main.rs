@@ -9,7 +9,6 @@ mod contract {
     mod bad;
     mod calls;
     mod docs;
-    mod promises;
     mod readme;
     mod redact;
     mod tour;
@@ -17,9 +16,6 @@ mod contract {
 }
 
 mod doors {
-    mod cli;
-    mod config;
-    mod names;
     mod prompt;
 
     mod gallery {

@@ -5,4 +5,5 @@
 
 mod offers;
 mod papers;
+mod promises;
 mod wording;

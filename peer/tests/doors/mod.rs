@@ -3,6 +3,8 @@
 //! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod browse;
+mod cli;
+mod config;
 mod demo;
 mod demo_gallery;
 mod everyday;
@@ -11,6 +13,7 @@ mod follow;
 mod gallery;
 mod help;
 mod many_lines;
+mod names;
 #[cfg(target_os = "linux")]
 mod notices;
 mod service;

@@ -2,6 +2,7 @@
 
 use crate::released::play::play;
 use crate::released::stage::{Stage, run};
+use crate::released::stored::{QUICK_RELEASE, check_homes};
 use crate::released::{read, recorded, releases, settle};
 
 /// Every spelling, flag and named value is understood. `--help` stands last in each line, so nothing is done.
@@ -44,5 +45,14 @@ fn every_call_ends_as_it_did_and_its_json_has_the_same_keys() {
             answers.keep_what_is_alike(&play(&Stage::new(&release), &calls));
         }
         settle(&release, "calls.json", &answers);
+    }
+}
+
+#[test]
+fn old_homes_open_whole_and_go_on() {
+    for release in releases() {
+        if recorded().is_some() || !release.ends_with(QUICK_RELEASE) {
+            check_homes(&release);
+        }
     }
 }

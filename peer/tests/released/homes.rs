@@ -1,35 +1,11 @@
-//! Today's program opens what each release has stored.
+//! Today's program opens the homes of one release. `calls.rs` has the other releases.
 
-use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::path::Path;
 
-use crate::released::play::play;
-use crate::released::stage::Stage;
-use crate::released::{read, recorded, releases, settle};
+use crate::released::RELEASES;
+use crate::released::stored::{QUICK_RELEASE, check_homes};
 
-/// Names and bytes of the files in a folder.
-fn files(folder: &Path) -> BTreeMap<OsString, Vec<u8>> {
-    let entries = std::fs::read_dir(folder).unwrap().map(Result::unwrap);
-    entries.map(|entry| (entry.file_name(), std::fs::read(entry.path()).unwrap())).collect()
-}
-
-/// The release's homes and central are opened: everything in them is shown as the release showed it. Then two of the homes meet,
-/// and what is new in one comes to the other.
 #[test]
-fn old_homes_open_whole_and_go_on() {
-    for release in releases() {
-        let look = || {
-            let stage = Stage::new(&release);
-            stage.unpack(&release.join("homes"));
-            let answers = play(&stage, &read(&release.join("looks.txt")));
-            assert_eq!(files(&stage.path("exported-now")), files(&stage.path("exported")));
-            answers
-        };
-        let mut answers = look();
-        if recorded().is_some() {
-            answers.keep_what_is_alike(&look());
-        }
-        settle(&release, "looks.json", &answers);
-    }
+fn the_homes_of_a_release_open_whole_and_go_on() {
+    check_homes(&Path::new(RELEASES).join(QUICK_RELEASE));
 }

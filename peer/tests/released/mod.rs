@@ -28,6 +28,7 @@ mod moving;
 mod phone;
 pub mod play;
 pub mod stage;
+pub mod stored;
 mod web_space;
 
 use std::path::{Path, PathBuf};
@@ -35,7 +36,7 @@ use std::path::{Path, PathBuf};
 use answers::Answers;
 
 /// Where the releases are.
-const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
+pub const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 /// Names the folder of a release that is to be written, instead of being compared.
 const RECORD: &str = "CALOTYPE_RECORD_RELEASE";
 
