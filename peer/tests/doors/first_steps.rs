@@ -51,6 +51,8 @@ fn the_next_line_is_the_password_and_never_chat() {
     let failing = format!("/login bob\n{PASSWORD}\n/register a b\n{PASSWORD}\n{PASSWORD}\n");
     let run = home.run(&["--keep-going"], &format!("{failing}/login alice\n{PASSWORD}\nhello\n"));
     assert!(run.code == 3 && run.out.contains("logged in as alice"), "{run:?}");
+    let run = home.run(&[], &format!("/changePassword\n{PASSWORD}\n{PASSWORD}\n{PASSWORD}s\n"));
+    assert!(run.code == 2 && run.err.contains("the two passwords differ"), "{run:?}");
     let chat = home.ok(&["chat"]);
     assert!(chat.contains("hello") && !chat.contains(PASSWORD), "{chat}");
 

@@ -101,8 +101,8 @@ pub enum AfterQuestion {
     /// They are chat, as anywhere else.
     #[default]
     Nothing,
-    /// This answer may be repeated, as the prompt demands of a new password.
-    Repetition(Secret),
+    /// This answer may be repeated. The prompt demands that of a new password, so after one another text is a typing error.
+    Repetition { answer: Secret, is_new: bool },
     /// The command has failed, or has not waited for its answer. The lines are skipped.
     UnusedAnswers,
     /// The account was made with a generated password before the next line had come. An answer replaces that password.
@@ -147,7 +147,8 @@ impl Script<'_> {
 
         let code = match (answers.last(), &new_user) {
             (Some(answer), _) => {
-                self.after_question = AfterQuestion::Repetition(answer.clone());
+                let is_new = matches!(&question.if_answered, Ok(DoorTask::NeedsPassword { command, .. }) if command.sets_new_password());
+                self.after_question = AfterQuestion::Repetition { answer: answer.clone(), is_new };
                 self.run_answered(question.if_answered, &answers, ui).await
             }
             (None, Some(user)) if may_generate => {
@@ -172,8 +173,14 @@ impl Script<'_> {
     /// Deals with a line that still belongs to the last question, and returns its exit code. Returns `None` for any other line.
     pub(super) async fn run_rest_of_answer(&mut self, line: &str, ui: &Ui) -> Option<u8> {
         match std::mem::take(&mut self.after_question) {
-            AfterQuestion::Nothing => None,
-            AfterQuestion::Repetition(answer) => (answer.0 == line).then_some(0),
+            AfterQuestion::Repetition { answer, .. } if answer.0 == line => Some(0),
+            AfterQuestion::Nothing | AfterQuestion::Repetition { is_new: false, .. } => None,
+            AfterQuestion::Repetition { is_new: true, .. } => {
+                as_answer(line)?;
+                let message = "the two passwords differ, and the first one was set";
+                let hint = "if this line is meant as chat, begin it with /say";
+                Some(report_failure(ui, &Failure::new(Code::Usage, message, hint)))
+            }
             AfterQuestion::UnusedAnswers => {
                 as_answer(line)?;
                 self.after_question = AfterQuestion::UnusedAnswers;
@@ -185,7 +192,7 @@ impl Script<'_> {
             }
             AfterQuestion::LateAnswer => {
                 let answer = as_answer(line)?;
-                self.after_question = AfterQuestion::Repetition(answer.clone());
+                self.after_question = AfterQuestion::Repetition { answer: answer.clone(), is_new: true };
 
                 let file = self.invocation.settings.home.value.join(node::household::FIRST_PASSWORD);
                 let command =
