@@ -21,32 +21,31 @@ pub use node::view::{CommentEntry, ImageEntry, Rating};
 // that several of them share.
 pub use crate::account::Session;
 pub use crate::account::new_device::RecoveredAccount;
+pub use crate::account::recovering::{MissingPhotos, VaultRecovery};
 pub use crate::account::returning::AlbumSearch;
 pub use crate::albums::about::{AboutAlbum, AlbumPart, ChangedAlbum};
 pub use crate::albums::entering::EnteredAlbum;
-pub use crate::command::Access;
+pub use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
+pub use crate::changes::notes::{NamedNote, Notes};
+pub use crate::command::{Access, Result};
+pub use crate::common::holders::Holder;
 pub use crate::copying::CopiedImages;
-pub use crate::dates::typed::TakenChoice;
-pub use crate::find::all_albums::ALL_ALBUMS;
-pub use crate::find::camera_facts::{Place, PlaceAndCamera};
+pub use crate::entrances::announcements::Publication;
 pub use crate::find::found::{FoundImage, FoundImages};
 pub use crate::find::ranking::Indexed;
-pub use crate::history::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames};
-pub use crate::history::notes::{NamedNote, Notes};
-pub use crate::image_choice::ImageChoice;
+pub use crate::images::turning::turned;
 pub use crate::notes::source::CameFrom;
 pub use crate::notes::writing::NotedImages;
+pub use crate::outsiders::Withheld;
+pub use crate::outsiders::left_out::LeftOut;
 pub use crate::people::membership::{GivenRole, Membership};
+pub use crate::printing::done::DoneMessage;
+pub use crate::printing::json_line::SCHEMA;
 pub use crate::registry::types::*;
 pub use crate::registry::{Reply, Request};
-pub use crate::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
-pub use crate::sharing::announcements::Publication;
-pub use crate::sharing::outsiders::Withheld;
-pub use crate::ui::done::DoneMessage;
-pub use crate::vaults::recovering::{MissingPhotos, VaultRecovery};
-
-/// A result whose failure says what is wrong, why, and what to do next.
-pub type Result<T, E = Failure> = std::result::Result<T, E>;
-
-/// Format version of the JSON that scripts see. It rises if a field goes or changes its meaning, not for a new one.
-pub const SCHEMA: u32 = 1;
+pub use crate::selection::all_albums::ALL_ALBUMS;
+pub use crate::selection::camera_facts::{Place, PlaceAndCamera};
+pub use crate::selection::image_choice::ImageChoice;
+pub use crate::selection::page_image::PageImage;
+pub use crate::selection::select::{FilterChoice, PlaceChoice, SelectFlags, Sort};
+pub use crate::selection::typed_dates::TakenChoice;

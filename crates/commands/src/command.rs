@@ -6,13 +6,15 @@ use std::future::Future;
 
 use messages::{Code, Failure};
 
-use crate::api::Result;
+use crate::printing::page::Page;
+use crate::registry::{Reply, Request};
+use crate::selection::select::SelectFlags;
 use node::ProgressSender;
 use node::run::Handle;
 use terminal::Paint;
 
-use crate::api::{Reply, Request, SelectFlags};
-use crate::ui::Page;
+/// A result whose failure says what is wrong, why, and what to do next.
+pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
 /// Who sends a request, from the least trusted to the most. Each may do all that those before it may. The user's role in the album
 /// is checked besides.
@@ -116,7 +118,7 @@ pub trait Command: Into<Request> + Send + Sized {
 /// Says in an `impl Command` which field has the flags that select images. `--place` needs to know.
 macro_rules! selects_by {
     ($($field:ident).+) => {
-        fn selection(&mut self) -> Option<(Option<&str>, &mut $crate::api::SelectFlags)> {
+        fn selection(&mut self) -> Option<(Option<&str>, &mut $crate::selection::select::SelectFlags)> {
             Some((self.album.as_deref(), &mut self.$($field).+))
         }
     };

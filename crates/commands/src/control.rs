@@ -12,24 +12,21 @@
 //! Hanging up cancels the request.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
+use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
+use node::{self, RunningNode, Sockets};
 use platform::local;
 use platform::private::UserId;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio_util::sync::CancellationToken;
 
-use crate::api::{Answer, AtPlace, Code, Failure, Notice, Progress, Reply, Request, RequestLine, Result};
+use crate::command::Result;
 use crate::extension::AddedFlags;
-use crate::ui::Ui;
-use node::{self, RunningNode, Sockets};
+use crate::registry::{Reply, Request};
+use crate::selection::at_place::AtPlace;
 
 /// How much is read from the socket at once: about as much as the system keeps for it.
 const READ_BYTES: usize = 128 << 10;
-/// How long the node's process may be suspended before a command says so.
-const SUSPENDED_GRACE: Duration = Duration::from_secs(1);
-/// How often a command checks whether that process runs again.
-const SUSPENDED_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Reaches the node of a home. It looks for the socket anew each time, because the socket may have moved.
 #[derive(Debug, Clone)]
@@ -83,28 +80,6 @@ impl Control {
     pub async fn suspended_process(&self) -> Option<u32> {
         let stream = self.connect().await.ok()?;
         local::other_process(&stream).filter(|process_id| platform::process::is_suspended(*process_id))
-    }
-
-    /// Waits until the node's process runs, if it is suspended. After a moment it says so. If a person is there it fails instead,
-    /// since they may need this very terminal to type `fg`.
-    pub async fn wait_while_suspended(&self, ui: &Ui) -> Result<()> {
-        let Some(process_id) = self.suspended_process().await else { return Ok(()) };
-        let continued = || async {
-            while platform::process::is_suspended(process_id) {
-                tokio::time::sleep(SUSPENDED_CHECK_INTERVAL).await;
-            }
-        };
-        if tokio::time::timeout(SUSPENDED_GRACE, continued()).await.is_ok() {
-            return Ok(());
-        }
-
-        let failure = suspended_failure(process_id);
-        if ui.has_person {
-            return Err(failure);
-        }
-        ui.print_message(&format!("waiting, because {}: {}\n", failure.message, failure.hint));
-        continued().await;
-        Ok(())
     }
 
     /// Sends a request, reports progress, and returns the reply. Dropping the future cancels the request.

@@ -119,7 +119,7 @@ impl PlannedEdit {
             move || Ok(LargeEdit::sign(&seen, author.ok_or(EditError::NoUser)?, wish)?.with_origin(origin));
         let command = blocking(sign).await.map_err(edit_failure)?.write(node, turn, files, check).await?;
         // The edit is stored, so a node that ends just now is no failure. `log` makes a missing summary itself.
-        let _ = crate::history::summaries::summarise(node, id, command).await;
+        let _ = crate::changes::summaries::summarise(node, id, command).await;
         Ok(Some(command))
     }
 

@@ -8,14 +8,15 @@ use std::time::{Duration, Instant};
 
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::DoorTask;
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
-use crate::control::Control;
+use crate::cli::names::Spelling;
+use crate::control::{Control, suspended_failure};
 use crate::missing_home;
-use crate::names::Spelling;
-use crate::notices::JobNotices;
+use crate::printing::page::render_reply;
+use crate::registry::DoorTask;
 use crate::settings::{Origin, Settings};
-use crate::ui::{Ui, render_reply};
+use crate::system::notices::JobNotices;
+use crate::ui::Ui;
 use node::{self, RunningNode};
 
 /// How long to wait for another process that has locked the home.
@@ -32,6 +33,10 @@ const LEAVE_MS: u64 = 2_000;
 const SILENT_WAIT: Duration = Duration::from_secs(3);
 /// How long the end of a command waits for a notice about a failing job to be delivered.
 const NOTICE_WAIT: Duration = Duration::from_secs(5);
+/// How long the node's process may be suspended before a command says so.
+const SUSPENDED_GRACE: Duration = Duration::from_secs(1);
+/// How often a command checks whether that process runs again.
+const SUSPENDED_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A connection to the node.
 pub struct Host {
@@ -69,7 +74,7 @@ impl Host {
                     warn_other_central(&running, settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),
-                        notifier: crate::start_notifier(&running, settings),
+                        notifier: crate::system::notices::start_notifier(&running, settings),
                         job_notices: Some(JobNotices::new(running.handle(), settings)),
                         own_node: Some(running),
                         stand_in: None,
@@ -184,6 +189,30 @@ impl Host {
     }
 }
 
+impl Control {
+    /// Waits until the node's process runs, if it is suspended. After a moment it says so. If a person is there it fails instead,
+    /// since they may need this very terminal to type `fg`.
+    pub async fn wait_while_suspended(&self, ui: &Ui) -> Result<()> {
+        let Some(process_id) = self.suspended_process().await else { return Ok(()) };
+        let continued = || async {
+            while platform::process::is_suspended(process_id) {
+                tokio::time::sleep(SUSPENDED_CHECK_INTERVAL).await;
+            }
+        };
+        if tokio::time::timeout(SUSPENDED_GRACE, continued()).await.is_ok() {
+            return Ok(());
+        }
+
+        let failure = suspended_failure(process_id);
+        if ui.has_person {
+            return Err(failure);
+        }
+        ui.print_message(&format!("waiting, because {}: {}\n", failure.message, failure.hint));
+        continued().await;
+        Ok(())
+    }
+}
+
 /// For `up`, which makes a missing home since an account may be brought into it while it runs.
 pub fn warn_if_home_is_missing(settings: &Settings) {
     let home = &settings.home.value;
@@ -202,9 +231,10 @@ pub async fn start_node(settings: &Settings, lock_wait: Duration) -> Result<Runn
     let last_computer = store::Home::computer_using(home);
     let is_on_network = || platform::disk::network_file_system(home).is_some();
 
-    crate::sharing::published::answering::set_strip_gps(settings.strip_gps.value);
+    crate::published::answering::set_strip_gps(settings.strip_gps.value);
     let mut start = std::pin::pin!(async {
-        let running = crate::start(settings.node_config(lock_wait), settings.start_choices()).await?;
+        let running =
+            crate::registry::start(settings.node_config(lock_wait), settings.start_choices()).await?;
         running.use_router(settings.router());
         Ok(running)
     });
@@ -228,7 +258,7 @@ fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {
         for vault in report.vaults.iter().filter(|vault| vault.error.is_some()) {
             ui.print_message(&format!("not all is in the vault {}\n", crate::vaults::state_line(vault)));
         }
-        ui.print_message(&crate::names::respell(&report.other_problems_note(), ui.spelling));
+        ui.print_message(&crate::cli::names::respell(&report.other_problems_note(), ui.spelling));
     }
 }
 

@@ -10,128 +10,110 @@
 //! 3. The door sends the request over a local socket ([`control`]), and the node runs it (`command.rs`).
 //! 4. The door prints the reply ([`ui`]).
 //!
-//! Each folder has the commands of one feature, and what they share. `images/rate_image.rs` is a short command to read first.
+//! `images/rate_image.rs` is a short command to read first.
+//!
+//! # The order of the folders
+//!
+//! The crate has three floors. At the bottom is what commands share. Above it, each feature has a folder with its commands. On top
+//! is what knows all commands. A folder may import only from those that stand before it in this table:
+//!
+//! | floor | folders |
+//! |---|---|
+//! | bottom: the core | `prelude`, `command`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `extension` |
+//! | bottom: on the core | `control`, `common`, `outsiders`, `entrances` |
+//! | features: an album's content | `albums`, `notes`, `dates`, `images`, `copying`, `editing`, `find`, `viewing` |
+//! | features: copies and members | `vaults`, `keep`, `account`, `people` |
+//! | features: sharing | `browsers`, `tv`, `guests`, `published`, `phones` |
+//! | features that gather from many | `purge`, `history`, `backup`, `web`, `system`, `quitting` |
+//! | top | `api`, `registry`, `cli`, `page_command`, `ui`, `host`, `missing_home`, `service`, `sharing` |
+//!
+//! The parts of the core may also use each other, and so may those of the top. All may use the enums in `registry` that carry
+//! every command: `Request`, `Reply`, and `DoorTask` with its parts `PasswordCommand` and `LocalAnswer`.
+//!
+//! If a feature needs something from a later one, move that down. Import it from where it lives: [`api`] and the re-exports in this
+//! file belong to the top. `peer/tests/tidy/floors.rs` reads the table, and checks all code but the tests.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-use crate::api::Result;
 pub use page::languages;
 pub use terminal::Color;
 
 mod account;
 mod albums;
 pub mod api;
+mod arguments;
 pub mod backup;
+mod browsers;
+mod changes;
 mod cli;
 mod command;
+mod common;
 pub mod control;
 mod copying;
 mod dates;
 mod editing;
 pub mod edits;
+mod entrances;
 #[doc(hidden)]
 pub mod extension;
 mod find;
+mod guests;
 mod history;
 pub mod host;
 mod images;
 mod keep;
 mod missing_home;
 mod notes;
+mod outsiders;
+mod page_command;
 mod people;
+mod phones;
 mod prelude;
+mod printing;
 mod progress;
+mod published;
 mod purge;
+mod quitting;
 mod registry;
 pub mod rights;
+mod selection;
+pub mod service;
 pub mod settings;
 pub mod sharing;
 mod system;
+mod tv;
 pub mod ui;
 mod vaults;
+mod viewing;
 mod web;
 
-// Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
+// The paths by which other crates know these. Within this crate, each is imported from the folder where it lives.
 pub use account::RECOVERY_WORDS_HEADING;
-use account::{
-    approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
-    revoke_device, set_name,
-};
-use albums::{
-    create_album, delete_album, describe_album, enter_album, leave_album, list, quit_album, rename_album,
-    set_cover,
-};
-pub use cli::{aliases, bare, command_line, names, paths, usage};
-use cli::{check, door_task, parse, when};
-use copying::{copy_image, move_image};
-use dates::{set_date, timeline};
+pub use arguments::paths;
+pub use cli::{aliases, bare, command_line, completions, man, names, usage};
 pub use editing::apply;
-use editing::{compare, filter, filters, preview, recipe_names, stage, stage_made, stage_video, verify};
-use find::faces::{index_faces, list_faces, name_faces};
-use find::{at_place, duplicates, index, keep_best, places, search, similar};
-use history::{get_or_set, last_change, log, restore, seen, trash, undo, why};
-pub use images::show::{load_recipe, turned};
-use images::{
-    add_image, browse_album, export, export_follow, export_web, get_images, get_metadata, image_choice, open,
-    rate_image, remove_image, save, select, show, watch_folder,
-};
-use keep::{borrow, delete_set_aside, free_space, holders, pin, storage, unpin};
-use naming::{
-    forbid_faces, forget_person, hide_person, list_people, merge_people, name_person, rename_person,
-    split_person, unname_person,
-};
-use notes::{
-    caption, comment, comments, info, naming, rename_image, set_place, set_top, tag, tags, turn, untag,
-};
-use people::{
-    add_user, chat, held, invite, invites, join, last_copies, members, remove_chat, remove_user, say,
-    set_role, verify_user,
-};
-use purge::{empty_trash, expiry, purge_images, purges};
-use registry::extended;
-use sharing::published::answering::{list_answers, publish_for_answers};
-use sharing::published::{change_link, list_published, publish, view_link, web_space};
-use sharing::{
-    add_received, admit_guest, album_folder, browsers, connect, connections, guest_link, guest_links,
-    guest_proxy, guest_talk, tv,
-};
-use sharing::{feeders, sent_files};
+pub use images::turning::turned;
 pub use system::notices::start_notifier;
-use system::{
-    at_prompt, block, complete, config, doctor, health, household, net, notices, offline, online, peers,
-    prompt, shutdown, status, sync, transfers, unblock, unsent, watch,
-};
-pub use system::{central, completions, demo, fsck, man, service, up};
-use vaults::{add_library, add_vault, for_household, invite_link, list_vaults, remove_vault, trust_vault};
+pub use system::{central, demo, fsck, up};
+pub use viewing::show::load_recipe;
 pub use web::gallery;
-use web::{add_uploads, browse, gallery_acts, page_command, page_find, stored_files};
 
-pub use cli::{
-    Cli, GlobalFlags, NodeFlags, ProcessFlags, PromptCommand, PromptLine, Replication, ShellCommand,
-};
-pub use door_task::{
-    Context, DoorTask, LocalAnswer, Newcomer, OwnerProof, PasswordCommand, PasswordSource,
-    RecoveryWordsSource,
-};
-pub use parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
+pub use arguments::check::did_you_mean;
+pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
+pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
+pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 #[doc(hidden)]
-pub use parse::{parse_line_with_flags, parse_shell_with_flags};
-pub use registry::{CommonCommand, start};
-
-/// A hint with the known name that is most like what was typed; `otherwise` if none is.
-pub fn did_you_mean(typed: &str, known_names: &[String], otherwise: &str) -> String {
-    match terminal::nearest(typed, known_names) {
-        Some(nearest_name) => format!("did you mean {nearest_name}?"),
-        None => otherwise.to_owned(),
-    }
-}
+pub use cli::parse::{parse_line_with_flags, parse_shell_with_flags};
+pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
+pub use registry::door_task::Newcomer;
+pub use registry::{CommonCommand, DoorTask, LocalAnswer, PasswordCommand, start};
 
 /// Checks the name of a new account; returns it in normal form.
 /// Errors: `usage` or `too_large`, with what is wrong with the name.
-pub fn new_user_name(text: &str) -> Result<String> {
-    check::new_user_name(text)
+pub fn new_user_name(text: &str) -> api::Result<String> {
+    arguments::check::new_user_name(text)
 }
 
 /// Whether a text has an invitation link in it, which is a secret.

@@ -9,8 +9,8 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use crate::DoorTask;
 use crate::api::{Code, Failure, Request, Result};
+use crate::registry::DoorTask;
 use crate::settings::Settings;
 
 /// Whether nothing is at this path, or only an empty folder, as a mount point is.

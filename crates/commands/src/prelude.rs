@@ -19,16 +19,19 @@ pub use serde::{Deserialize, Serialize};
 pub use terminal::table::{lay_out_rows, left, right};
 pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 
-pub use crate::api::{Reply, Request, Result};
-pub(crate) use crate::check;
+pub(crate) use crate::arguments::check;
+pub use crate::arguments::check::did_you_mean;
+pub use crate::arguments::context::Context;
+pub use crate::arguments::paths;
 pub(crate) use crate::command::selects_by;
-pub use crate::command::{Access, Command, Show};
+pub use crate::command::{Access, Command, Result, Show};
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
-pub use crate::ui::done::reply_done;
-pub use crate::ui::widths::*;
-pub use crate::ui::{Page, page_with_next};
-pub use crate::{Context, DoorTask, PasswordCommand, did_you_mean, paths, rights};
+pub use crate::printing::done::reply_done;
+pub use crate::printing::page::{Page, page_with_next};
+pub use crate::printing::widths::*;
+pub use crate::registry::{DoorTask, PasswordCommand, Reply, Request};
+pub use crate::rights;
 
 /// Fewest digits of an id or a key that can stand for the whole.
 pub const DIGITS_MIN: usize = 6;

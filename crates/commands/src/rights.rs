@@ -155,3 +155,9 @@ pub fn describe_role(role: &str) -> &'static str {
         _ => "may do what this version of calotype does not know",
     }
 }
+
+/// Whether the user waits to be let in by a link that allows adding.
+pub(crate) fn will_contribute(node: &Node, album: &Album) -> bool {
+    let link = node.user().and_then(|me| node.handle.vaults.awaited_link(album, &me));
+    link.is_some_and(|link| link.stated.fact.role >= Role::Contributor)
+}

@@ -1,7 +1,7 @@
 //! Everything that the album program needs from the operating system beyond the portable part of `std` and `tokio`.
 //!
 //! Functions are named for what the caller wants, so that another system can do it in its own way. They are tested on Linux
-//! and in Wine. `peer/tests/tidy.rs` keeps such calls out of the other crates.
+//! and in Wine. `peer/tests/tidy` keeps such calls out of the other crates.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

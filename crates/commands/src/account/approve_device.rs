@@ -11,13 +11,13 @@ use ::central::proto::{Bytes, MailboxKind, SealedBox};
 use crdt::id::Digest;
 use node::code::device::{self, ApprovalOutcome};
 use node::code::invite_words::{self, SpokenCode};
-use node::reach;
+use node::reach::{self, Network};
 use rand::RngCore as _;
 use tokio::sync::oneshot;
 
-use crate::account::{client_with_session, own_account, unseal_root_key, with_password};
-use crate::api::Network;
-use crate::people::codes;
+use crate::account::client_with_session;
+use crate::common::codes;
+use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// How long a code for a machine works: enough to walk to the other room.

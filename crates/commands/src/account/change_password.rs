@@ -15,10 +15,11 @@ use crdt::keys::KeyPair;
 use node::account::{Account, PasswordChange};
 use node::recovery;
 
-use crate::account::{CENTRAL_WAIT, own_account, unseal_root_key, with_password};
-use crate::escrow::put_in_escrow;
+use crate::account::CENTRAL_WAIT;
+use crate::account::escrow::put_in_escrow;
+use crate::arguments::context::{OwnerProof, PasswordSource, RecoveryWordsSource};
+use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
-use crate::{OwnerProof, PasswordSource, RecoveryWordsSource};
 
 /// Change the password of your account
 ///

@@ -4,7 +4,7 @@
 
 use crdt::keys::Certificate;
 
-use crate::account::own_account;
+use crate::common::password::own_account;
 use crate::prelude::*;
 
 /// How long to wait for the central. After that the answer has what is known here.

@@ -8,7 +8,8 @@ use clap::ValueEnum;
 use crdt::keys::KeyPair;
 use node::account::{Account, escrow};
 
-use crate::account::{CENTRAL_WAIT, client_with_session, own_account, unseal_root_key, with_password};
+use crate::account::{CENTRAL_WAIT, client_with_session};
+use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// Choose whether name and password are enough to log in on a new machine

@@ -25,7 +25,7 @@ use zeroize::Zeroizing;
 
 use crate::account::CENTRAL_WAIT;
 use crate::account::new_device::adopt_account;
-use crate::people::codes;
+use crate::common::codes;
 use crate::prelude::*;
 
 /// How long the new machine waits for the other one's answers.

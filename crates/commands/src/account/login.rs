@@ -9,9 +9,8 @@ use node::account::{Account, escrow};
 use node::sign_in;
 
 use crate::account::new_device::adopt_account;
-use crate::account::{
-    CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, login_failure, with_password,
-};
+use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, login_failure};
+use crate::common::password::with_password;
 use crate::prelude::*;
 
 /// Log in to your account

@@ -1,4 +1,4 @@
-//! Parts that the commands about an account share: the reply after a login, the recovery words, and the use of the password.
+//! Parts that the commands about an account share: the reply after a login, and the recovery words.
 //!
 //! An account is a root key, which certifies the user's devices. The home (calotype's data folder) has it sealed: encrypted
 //! with the password. The 24 recovery words encode the same key. The central is the server that keeps the accounts, and a
@@ -14,6 +14,7 @@ pub(crate) mod login;
 pub(crate) mod logout;
 pub(crate) mod new_device;
 pub(crate) mod recover;
+pub(crate) mod recovering;
 pub(crate) mod recovery_words;
 pub(crate) mod register;
 pub(crate) mod returning;
@@ -21,12 +22,11 @@ pub(crate) mod revoke_device;
 pub(crate) mod set_name;
 
 use ::central::{Client, ClientError};
-use crdt::keys::KeyPair;
 use node::account::{Account, EMBEDDED};
 use node::reach::is_loopback;
 use node::{recovery, sign_in};
-use unicode_normalization::UnicodeNormalization as _;
 
+use crate::common::password::unseal_root_key;
 use crate::prelude::*;
 
 /// How long a command waits for any answer of the central.
@@ -148,49 +148,6 @@ pub async fn keep_confirmed_account(node: &Handle, account: Account, password: S
     }
 }
 
-/// Does something that needs the password of an existing account. Tries each spelling in which the password may have been
-/// set.
-pub async fn with_password<F>(password: Secret, attempt: impl Fn(Secret) -> F) -> Result<Reply>
-where
-    F: Future<Output = Result<Reply>>,
-{
-    let has_zeros = password.0.contains('\0');
-    let mut first_failure = None;
-    for spelling in spellings(&password.0) {
-        match attempt(spelling).await {
-            // The password was wrong, and the central allows another attempt: otherwise it would say how long to wait.
-            Err(failure) if failure.code == Code::Auth && failure.retry_after_ms.is_none() => {
-                first_failure = first_failure.or(Some(failure));
-            }
-            result => return result,
-        }
-    }
-    let first_failure = first_failure.expect("each password has a spelling that was tried");
-    Err(match has_zeros {
-        true => {
-            Failure { hint: "is it from a file in UTF-16? Save that as UTF-8".to_owned(), ..first_failure }
-        }
-        false => first_failure,
-    })
-}
-
-/// The texts that may be the password, the likeliest first.
-///
-/// New passwords are in NFC, without the byte-order mark that editors put at the start of a file (RFC 8265, section
-/// 4.2). Earlier releases took the text as it came: from macOS that may be NFD, and from Windows the mark may belong to
-/// it.
-fn spellings(typed: &str) -> Vec<Secret> {
-    let text = typed.trim_start_matches('\u{feff}');
-    let mut secrets = Vec::new();
-    for spelling in [text.nfc().collect(), text.nfd().collect(), text.to_owned(), typed.to_owned()] {
-        let spelling = Secret(spelling);
-        if !secrets.contains(&spelling) {
-            secrets.push(spelling);
-        }
-    }
-    secrets
-}
-
 /// The failure for a login that the central refused. Too many wrong passwords count as `auth`, like one wrong password.
 pub fn login_failure(error: ClientError) -> Failure {
     let failure = central::client_failure(error);
@@ -200,39 +157,9 @@ pub fn login_failure(error: ClientError) -> Failure {
     }
 }
 
-/// Unseals the account's root key with the password.
-pub async fn unseal_root_key(account: &Account, password: &Secret) -> Result<KeyPair> {
-    let (account, password) = (account.clone(), password.clone());
-    blocking(move || account.unseal_root(&password.0)).await
-}
-
 /// The connection with the central, after opening a session on it. The node opens one too, but may not be done yet.
 pub async fn client_with_session(node: &Handle, account: &Account) -> Result<Client> {
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
     client.resume(&account.certificate, &account.device()).await.map_err(central::client_failure)?;
     Ok(client)
-}
-
-/// The account of this home.
-/// Errors: `auth` if it has none.
-pub async fn own_account(node: &Handle) -> Result<Account> {
-    node.with(|node| node.account.clone()).await?.ok_or_else(|| edit_failure(EditError::NoUser))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_password_has_few_spellings() {
-        let check = |typed: &str, expect: &[&str]| {
-            let found: Vec<String> = spellings(typed).iter().map(|secret| secret.0.clone()).collect();
-            assert_eq!(found, expect, "{}", typed.escape_unicode());
-        };
-        check("secret", &["secret"]);
-        check("\u{feff}secret", &["secret", "\u{feff}secret"]);
-        check("caf\u{e9}", &["caf\u{e9}", "cafe\u{301}"]);
-        check("cafe\u{301}", &["caf\u{e9}", "cafe\u{301}"]);
-        check("\u{e9}e\u{301}", &["\u{e9}\u{e9}", "e\u{301}e\u{301}", "\u{e9}e\u{301}"]);
-    }
 }

@@ -28,7 +28,7 @@ pub struct RecoveredAccount {
     pub search: Option<AlbumSearch>,
     /// Present if the albums came from vaults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub vault: Option<crate::api::VaultRecovery>,
+    pub vault: Option<crate::account::recovering::VaultRecovery>,
 }
 
 impl RecoveredAccount {

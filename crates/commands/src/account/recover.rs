@@ -8,14 +8,14 @@ use crdt::keys::KeyPair;
 use node::account::Account;
 use node::recovery;
 
-use crate::RecoveryWordsSource;
 use crate::account::CENTRAL_WAIT;
+use crate::account::change_password::{ChangePassword, RootKeySource};
 use crate::account::new_device::adopt_account;
+use crate::account::recovering::FoundVaults;
 use crate::account::returning::search_albums;
-use crate::api::{ChangePassword, RootKeySource};
+use crate::arguments::context::RecoveryWordsSource;
 use crate::prelude::*;
 use crate::vaults::PlaceFlags;
-use crate::vaults::recovering::FoundVaults;
 
 /// Bring your account back on this machine by its 24 recovery words
 ///
@@ -137,7 +137,7 @@ async fn set_password_here(
     password: Secret,
     progress_sender: &ProgressSender,
 ) -> Result<bool> {
-    let account = crate::account::own_account(node).await?;
+    let account = crate::common::password::own_account(node).await?;
     let typed = password.clone();
     if blocking(move || account.is_password(&typed.0)).await {
         return Ok(true);

@@ -3,7 +3,8 @@
 
 use node::recovery;
 
-use crate::account::{own_account, recovery_words_text, unseal_root_key, with_password};
+use crate::account::recovery_words_text;
+use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// Show the 24 words that bring this account back when all its devices are lost

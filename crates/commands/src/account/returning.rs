@@ -1,12 +1,12 @@
 //! Has the node search for this user's albums at their members (`node::returning`), waits a while for them, and says what the
 //! user can do if none came. `recover` ends with this, and so does `join` with a code that gives albums back.
 
+use messages::Progress;
 use node::{reach, returning};
 use tokio::time::{Instant, sleep};
 
 use crate::account::new_device::RecoveredAccount;
 use crate::albums::entering::knows_own_role;
-use crate::api::Progress;
 use crate::prelude::*;
 
 /// How long to wait for a first member's device. In the local network it takes about 3 s.
@@ -78,7 +78,7 @@ impl AlbumSearch {
                 format!("still on the way: {albums}; keep calotype running here: calotype up\n")
             }
         };
-        let (user, until) = (quote_if_needed(user), crate::people::codes::expiry_text(&self.until));
+        let (user, until) = (quote_if_needed(user), crate::common::codes::expiry_text(&self.until));
         if self.local_network {
             notes.push_str(&format!(
                 "until {until}, missing albums come by themselves when calotype runs here and at a member's in this network; \

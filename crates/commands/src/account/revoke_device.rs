@@ -7,9 +7,11 @@ use crdt::id::Incarnation;
 use crdt::keys::Revocation;
 use rand::RngCore as _;
 
-use crate::account::{CENTRAL_WAIT, own_account, unseal_root_key, with_password};
-use crate::devices::LIST_WAIT;
-use crate::last_copies::{LastCopy, last_copies_warning};
+use crate::account::CENTRAL_WAIT;
+use crate::account::devices::LIST_WAIT;
+use crate::common::named::find_device;
+use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
@@ -126,47 +128,6 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
         })
     };
     node.with(build_reply).await
-}
-
-/// Finds the other device of this account that a label, or the first digits of a key, mean. It may be revoked already.
-pub(crate) fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<PublicKey> {
-    let digits = label_or_digits.to_ascii_lowercase();
-    let is_match = |device: &PublicKey, label: Option<&str>| {
-        label == Some(label_or_digits) || (digits.len() >= DIGITS_MIN && device.hex().starts_with(&digits))
-    };
-    let devices: Vec<PublicKey> = node
-        .my_devices()
-        .filter(|(device, known_device)| is_match(device, known_device.label.as_deref()))
-        .map(|(device, _)| *device)
-        .collect();
-    let own_device = node.device();
-    match devices[..] {
-        [device] => Ok(device),
-        [] if own_device.is_some_and(|own_device| is_match(&own_device, Some(&node.config.device_name))) => {
-            Err(Failure::new(
-                Code::Usage,
-                format!("{label_or_digits} is the device that you are using"),
-                "revoke it on another of your devices; delete the home here if you give the machine away",
-            ))
-        }
-        [] => Err(Failure::new(
-            Code::NotFound,
-            format!("you have no other device {label_or_digits:?}"),
-            "/devices lists them",
-        )),
-        _ => {
-            let keys: Vec<String> = devices.iter().map(|device| device.hex()[..8].to_owned()).collect();
-            Err(Failure::new(
-                Code::Ambiguous,
-                format!(
-                    "{} of your devices are called {label_or_digits:?}: {}",
-                    devices.len(),
-                    keys.join(", ")
-                ),
-                "name one by the first digits of its key",
-            ))
-        }
-    }
 }
 
 impl Show for RevokedDevice {

@@ -34,7 +34,8 @@ impl AboutAlbum {
 
     /// All of it, in whole lines.
     pub(crate) fn lines(&self) -> String {
-        let description = self.description.iter().flat_map(|text| crate::images::entries::word_lines(text));
+        let description =
+            self.description.iter().flat_map(|text| crate::selection::entries::word_lines(text));
         self.marks().chain(description).map(|line| format!("  {line}\n")).collect()
     }
 

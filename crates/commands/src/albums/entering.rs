@@ -6,8 +6,8 @@
 
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::images::twins;
 use crate::prelude::*;
+use crate::selection::twins;
 
 /// How long to wait for the album's history, and for the news that this user was let in.
 pub const ENTER_WAIT: Duration = Duration::from_secs(5);

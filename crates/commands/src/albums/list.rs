@@ -5,9 +5,9 @@ use node::view::{NamedAlbum, pick_album_here};
 
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
-use crate::images::twins;
+use crate::entrances::announcements::{Publication, links_text};
 use crate::prelude::*;
-use crate::sharing::announcements::{Publication, links_text};
+use crate::selection::twins;
 
 /// List the albums you may enter
 ///
@@ -86,7 +86,7 @@ impl List {
 }
 
 /// Finds the album that a label means among the [`known_albums`].
-pub(super) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
+pub(crate) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
     let albums = known_albums(node).into_iter().filter_map(|entry| {
         let id = AlbumId::from_hex(&entry.album_id)?;
         Some(NamedAlbum { id, name: entry.name, owner: entry.owner })

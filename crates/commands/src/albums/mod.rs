@@ -1,4 +1,4 @@
-//! Commands about an album as a whole: they list, create, enter, leave, rename, describe, quit and delete albums.
+//! Commands about an album as a whole: they list, create, enter, leave, rename, describe and delete albums.
 
 pub(crate) mod about;
 pub(crate) mod create_album;
@@ -8,7 +8,6 @@ pub(crate) mod enter_album;
 pub(crate) mod entering;
 pub(crate) mod leave_album;
 pub(crate) mod list;
-pub(crate) mod quit_album;
 pub(crate) mod rename_album;
 pub(crate) mod set_cover;
 

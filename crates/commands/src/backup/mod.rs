@@ -8,8 +8,8 @@ pub use restore::RestoreBackup;
 
 use std::ffi::OsString;
 
+use crate::common::covering;
 use crate::prelude::*;
-use crate::system::household::covering;
 
 /// Most lacking images that are named for one album and reason; `--json` has all.
 const NAMES_SHOWN: usize = 10;

@@ -7,9 +7,9 @@ use std::path::Path;
 
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
 
+use crate::common::covering;
 use crate::prelude::*;
 use crate::settings::{Settings, fits_any_machine};
-use crate::system::household::covering;
 
 /// Fill an empty home from a backup
 ///

@@ -8,9 +8,10 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
+use terminal::clean;
+
 use crate::api::{Code, Failure};
-use crate::ui::clean;
-use crate::{command_line, names};
+use crate::cli::{command_line, names};
 
 /// A command that was typed without its slash.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,9 +42,9 @@ pub fn recognise(line: &str) -> Option<BareCommand> {
     let with_rest = |command: String| format!("{command} {rest}").trim_end().to_owned();
     if !*of_prompt {
         let command_line = with_rest(format!("calotype {name}"));
-        let parsed = crate::parse_shell(command_line::split(&command_line).ok()?);
+        let parsed = crate::cli::parse::parse_shell(command_line::split(&command_line).ok()?);
         // To clap a request for help is an error too, but such a line is a command that parses.
-        if parsed.is_err_and(|error| !crate::usage::is_answer(&error)) {
+        if parsed.is_err_and(|error| !crate::cli::usage::is_answer(&error)) {
             return None;
         }
         let chat_line = Some(format!("/say {line}"));
@@ -105,7 +106,8 @@ impl BareCommand {
         // The line is more likely a command if it parses as one, or if the command's name has several words: nobody
         // begins a sentence with "getImages".
         let is_command = self.name.contains('-')
-            || words.is_some_and(|words| words.is_ok_and(|words| crate::parse_line(words).is_ok()));
+            || words
+                .is_some_and(|words| words.is_ok_and(|words| crate::cli::parse::parse_line(words).is_ok()));
         let command_line = Some(self.command_line).filter(|line| line.starts_with('/'));
         let lines = if is_command { [self.chat_line, command_line] } else { [command_line, self.chat_line] };
         lines.into_iter().flatten().collect()
@@ -126,7 +128,9 @@ fn commands_by_folded_name() -> &'static HashMap<String, (String, bool)> {
     COMMANDS.get_or_init(|| {
         let mut by_name = HashMap::new();
         // The prompt comes last: of a command that both have, its entry stays.
-        for (parser, of_prompt) in [(crate::shell_parser(), false), (crate::prompt_parser(), true)] {
+        for (parser, of_prompt) in
+            [(crate::cli::parse::shell_parser(), false), (crate::cli::parse::prompt_parser(), true)]
+        {
             for command in parser.get_subcommands() {
                 let name = command.get_name();
                 // Short aliases such as `add` are left out, so that "add me too" is chat in a script.
@@ -183,7 +187,9 @@ mod tests {
 
     #[test]
     fn every_command_is_known() {
-        for (parser, begin) in [(crate::shell_parser(), "calotype "), (crate::prompt_parser(), "/")] {
+        for (parser, begin) in
+            [(crate::cli::parse::shell_parser(), "calotype "), (crate::cli::parse::prompt_parser(), "/")]
+        {
             for command in parser.get_subcommands() {
                 let name = command.get_name();
                 assert_eq!(command_named(name), Some(name));

@@ -8,7 +8,7 @@ use messages::{Code, Failure};
 use platform::names::Style;
 
 use crate::api::Result;
-use crate::bare::{self, BareCommand};
+use crate::cli::bare::{self, BareCommand};
 
 /// What a line at the prompt or in a script is.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -44,7 +44,7 @@ pub fn prompt_command_names() -> &'static [String] {
     use clap::CommandFactory as _;
     static NAMES: std::sync::OnceLock<Vec<String>> = std::sync::OnceLock::new();
     NAMES.get_or_init(|| {
-        crate::PromptLine::command().get_subcommands().map(|c| c.get_name().to_owned()).collect()
+        crate::cli::PromptLine::command().get_subcommands().map(|c| c.get_name().to_owned()).collect()
     })
 }
 

@@ -7,10 +7,10 @@ use std::sync::{LazyLock, Mutex, PoisonError};
 use clap::{CommandFactory, FromArgMatches};
 
 use super::aliases::{self, with_aliases};
-use super::dashed_words;
+use crate::arguments::dashed_words;
+use crate::cli::names::{self, Spelling};
+use crate::cli::{Cli, PromptLine};
 use crate::extension::AddedFlags;
-use crate::names::Spelling;
-use crate::{Cli, PromptLine, names};
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
@@ -30,12 +30,12 @@ where
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let mut arguments = words.split_off(words.len().min(1));
     dashed_words::protect(&mut arguments, Cli::command);
-    super::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
+    crate::arguments::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
     let matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
-        Err(error) if !crate::usage::is_answer(&error) => {
+        Err(error) if !crate::cli::usage::is_answer(&error) => {
             with_aliases(shell_parser()).try_get_matches_from(&words)
         }
         result => result,
@@ -62,7 +62,7 @@ where
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(prompt_parser())));
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
-    super::recipe_words::spell_out(&mut words, built_prompt_parser);
+    crate::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;

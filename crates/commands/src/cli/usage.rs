@@ -6,8 +6,8 @@ use super::plain_words::plain_words;
 use super::suggest::Suggester;
 use super::suggest::opposites::are_opposite_flags;
 use crate::api::{Code, Failure};
-use crate::names::{self, Spelling};
-use crate::parse::parser_for;
+use crate::cli::names::{self, Spelling};
+use crate::cli::parse::parser_for;
 
 /// As [`failure`], with a better hint where the whole line shows what was meant. `words` are those after the program's name.
 pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling) -> Failure {
@@ -134,7 +134,7 @@ fn command_with_wrong_subcommand(error: &clap::Error) -> Option<&'static clap::C
     let text = error.render().to_string();
     let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: "))?;
     let name = usage.strip_prefix("calotype ").unwrap_or(usage).split(' ').next()?;
-    crate::prompt_command(name).filter(|command| command.has_subcommands())
+    crate::cli::parse::prompt_command(name).filter(|command| command.has_subcommands())
 }
 
 fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) -> Failure {
@@ -192,11 +192,11 @@ mod tests {
 
     fn shell(words: &[&str]) -> Failure {
         let words = std::iter::once("calotype").chain(words.iter().copied());
-        failure(&crate::parse_shell(words).unwrap_err(), Spelling::Shell)
+        failure(&crate::cli::parse::parse_shell(words).unwrap_err(), Spelling::Shell)
     }
 
     fn prompt(words: &[&str]) -> Failure {
-        failure(&crate::parse_line(words).unwrap_err(), Spelling::Slash)
+        failure(&crate::cli::parse::parse_line(words).unwrap_err(), Spelling::Slash)
     }
 
     #[test]

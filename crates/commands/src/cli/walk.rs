@@ -1,10 +1,11 @@
 //! Tests that go through all commands: each has help and an example, and can be parsed in both spellings.
 //! `peer/tests/contract/docs.rs` compares them with docs/reference.md.
 
-use crate::names::{Spelling, prompt_command_names, to_camel_case};
-use crate::ui::Paint;
+use terminal::Paint;
+
+use crate::cli::names::{Spelling, prompt_command_names, to_camel_case};
+use crate::cli::parse::{parse_line, parse_shell, prompt_parser, shell_parser};
 use crate::ui::help::HelpPages;
-use crate::{parse_line, parse_shell, prompt_parser, shell_parser};
 
 /// Words with which each command can be parsed, without the command's own name.
 fn example_arguments(name: &str) -> &'static [&'static str] {
@@ -99,8 +100,8 @@ fn every_command_has_help_and_an_example_that_parses() {
             let example = &example.collect::<Vec<_>>().join(" ");
             match example.strip_prefix('/') {
                 Some(_) => {
-                    let Ok(crate::command_line::TypedLine::Command(words)) =
-                        crate::command_line::read(example)
+                    let Ok(crate::cli::command_line::TypedLine::Command(words)) =
+                        crate::cli::command_line::read(example)
                     else {
                         panic!("{example}")
                     };
@@ -108,7 +109,7 @@ fn every_command_has_help_and_an_example_that_parses() {
                     assert_eq!(words[0], to_camel_case(&name));
                 }
                 None => {
-                    let words = crate::command_line::split(example).unwrap();
+                    let words = crate::cli::command_line::split(example).unwrap();
                     parse_shell(&words).unwrap_or_else(|e| panic!("{example}: {e}"));
                     assert!(words.contains(&name), "{example}");
                 }
@@ -131,9 +132,9 @@ fn the_top_level_help_leads_with_commands() {
     for example in examples.lines() {
         // An explanation follows after two spaces.
         let typed = example.trim().split("  ").next().unwrap().split(" | ").next().unwrap();
-        parse_shell(crate::command_line::split(typed).unwrap())
+        parse_shell(crate::cli::command_line::split(typed).unwrap())
             .map(drop)
-            .or_else(|e| if crate::usage::is_answer(&e) { Ok(()) } else { Err(e) })
+            .or_else(|e| if crate::cli::usage::is_answer(&e) { Ok(()) } else { Err(e) })
             .unwrap();
     }
     insta::assert_snapshot!(help);

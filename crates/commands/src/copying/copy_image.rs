@@ -1,8 +1,8 @@
 //! `copy-image`: puts images into another album too.
 
 use super::ImagesAndAlbum;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
+use crate::selection::image_choice::ImageChoice;
 
 /// Put images into another album too
 ///

@@ -12,13 +12,14 @@ use crdt::ImageView;
 use crdt::fact::Image;
 use node::stacks::Reach;
 
-use crate::image_choice::ImageChoice;
+use crate::changes::effects::RemovedEntry;
+use crate::common::transfers;
+use crate::entrances::announcements::{Publication, audience_line};
 use crate::images::adding::stored_files;
+use crate::images::remove_image::{Removal, left_note, require_right_to_remove};
 use crate::prelude::*;
-use crate::remove_image::{Removal, RemovedEntry, left_note, require_right_to_remove};
-use crate::select::{NoStacksFlag, SelectFlags};
-use crate::sharing::announcements::{Publication, audience_line};
-use crate::transfers;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// The arguments of both commands.
 #[derive(Debug, Args)]

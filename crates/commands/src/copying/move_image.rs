@@ -1,8 +1,8 @@
 //! `move-image`: copies images to another album, and then removes them from this one.
 
 use super::ImagesAndAlbum;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
+use crate::selection::image_choice::ImageChoice;
 
 /// Move images to another album
 ///

@@ -92,7 +92,7 @@ pub(super) fn people<'a>(
     for file in files {
         for (person, area) in people.people_in(file).into_iter().filter(|(person, _)| !person.is_hidden) {
             let Ok(name) = note::tag(&person.name) else { continue };
-            naming.bring(&name, *file, area).map_err(crate::naming::too_many)?;
+            naming.bring(&name, *file, area).map_err(crate::notes::naming::too_many)?;
         }
     }
     Ok(naming.into_notes())

@@ -2,4 +2,3 @@
 
 pub(crate) mod set_date;
 pub(crate) mod timeline;
-pub(crate) mod typed;

@@ -5,11 +5,11 @@ use jiff::Span;
 use jiff::civil::DateTime;
 use node::stacks::Reach;
 
-use super::typed::{first_moment, parse_date};
-use crate::image_choice::ImageChoice;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
-use crate::select::{NoStacksFlag, SelectFlags};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
+use crate::selection::typed_dates::{first_moment, parse_date};
 
 /// Length of `YYYY-MM-DD`.
 const DAY_LENGTH: usize = 10;

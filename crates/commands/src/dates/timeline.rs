@@ -1,10 +1,10 @@
 //! `timeline`: counts an album's images by the year and the month in which they were taken.
 
-use crate::find::all_albums::{AllAlbumsFlag, Meant, Shelf};
-use crate::images::entries::heads;
-use crate::images::twins::glances_once;
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
+use crate::selection::entries::heads;
+use crate::selection::select::{SelectFlags, StackFlags};
+use crate::selection::twins::glances_once;
 
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];

@@ -92,7 +92,7 @@ impl Show for ApplyReport {
         };
         let unsure = match &self.location_unsure[..] {
             [] => String::new(),
-            parts => crate::ui::unremoved_place_note(std::slice::from_ref(&self.path), parts),
+            parts => crate::printing::page::unremoved_place_note(std::slice::from_ref(&self.path), parts),
         };
         let Self { width, height, .. } = self;
         let (path, recipe, size) =

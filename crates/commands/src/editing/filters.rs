@@ -2,8 +2,8 @@
 
 use ::filters::Choice;
 
-use crate::LocalAnswer;
 use crate::prelude::*;
+use crate::registry::LocalAnswer;
 
 /// List the filters and their parameters
 ///

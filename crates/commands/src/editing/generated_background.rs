@@ -78,7 +78,7 @@ impl BackgroundWish {
         }
 
         require_right_to_add(node, Some(id.hex())).await?;
-        crate::system::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
+        crate::common::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
         let _ = progress_sender.try_send(Progress::new("generating a background", 0, 1, "nothing"));
 
         let lab = Lab::open(node, lab_url, Order::Algorithm(self.call.clone())).await?;

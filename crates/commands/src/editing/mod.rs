@@ -1,13 +1,11 @@
 //! Commands that filter images, check and compare the results, and run the stage.
 
 pub mod apply;
-pub(crate) mod compare;
 pub(crate) mod filter;
 pub(crate) mod filters;
 mod generated_background;
 pub(crate) mod lab;
 mod nobody;
-pub(crate) mod preview;
 pub(crate) mod recipe_names;
 pub(crate) mod stage;
 pub(crate) mod stage_made;

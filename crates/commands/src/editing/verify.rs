@@ -60,10 +60,10 @@ impl Command for Verify {
             };
             let source_view = album.images_of_blob(&version.source).into_iter().next();
             let source_name = source_view.map(|source| source.name);
-            if !crate::transfers::is_within_reach(node, &version.source) {
+            if !crate::common::transfers::is_within_reach(node, &version.source) {
                 let (source, name) = (source_name.as_deref().unwrap_or("its source"), view.name);
                 let message = format!("{source} is not downloaded yet, and {name} is made of it");
-                let hint = crate::holders::holders_hint(node, &version.source);
+                let hint = crate::common::holders::holders_hint(node, &version.source);
                 return Err(Failure::new(Code::NotFound, message, hint));
             }
             Ok((album.name().to_owned(), view, version, source_name))
@@ -71,11 +71,11 @@ impl Command for Verify {
         let (album, view, version, source_name) = node.read_snapshot(find_version).await??;
         let hash = view.image.hash;
         let source_text = source_name.as_deref().unwrap_or("its source");
-        crate::transfers::require(node, version.source, source_text, progress_sender).await?;
+        crate::common::transfers::require(node, version.source, source_text, progress_sender).await?;
         let background = version.recipe.parse::<filters::Recipe>().ok().and_then(|it| it.background_file());
         for blob in background.map(BlobHash).into_iter().chain([hash]) {
             if node.with(move |node| node.engine.is_left_out(&blob)).await? {
-                crate::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
+                crate::common::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
             }
         }
         let mut verdict = VersionVerdict {

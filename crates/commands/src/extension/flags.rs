@@ -5,7 +5,7 @@ use clap::error::ErrorKind;
 use serde::{Deserialize, Serialize};
 
 use super::rating::{self, RatingChoice};
-use crate::api::Request;
+use crate::registry::Request;
 
 /// The added flags of one typed command. A flag that was not given is not sent, so that only a node which would have to obey it
 /// refuses it.

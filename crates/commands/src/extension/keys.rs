@@ -1,11 +1,13 @@
 //! The JSON keys that replies got after their structs were released, and the envelope in which they reach a door.
 
+use messages::Failure;
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
-use crate::api::{Failure, Reply};
 use crate::command::Show;
-use crate::ui::{Page, json};
+use crate::printing::json_line;
+use crate::printing::page::Page;
+use crate::registry::Reply;
 
 /// The added keys of one reply. `--json` prints those that are set after the reply's own.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -57,7 +59,7 @@ impl AddedKeys {
     /// Adds these keys to a line with one JSON object.
     pub(crate) fn add_to_json(&self, line: String) -> String {
         // The line of the keys is `{"schema":1,KEYS}`, and has no comma if none is set.
-        let own_line = json::to_line(self);
+        let own_line = json_line::to_line(self);
 
         match (line.strip_suffix("}\n"), own_line.split_once(',')) {
             (Some(beginning), Some((_, keys))) => format!("{beginning},{keys}"),

@@ -5,12 +5,12 @@ use std::collections::{HashMap, HashSet};
 use crdt::ImageView;
 use node::find::duplicates::{self, Compared};
 
-use super::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
 use super::undecided::{self, UndecidedPair};
-use crate::image_choice::ImageChoice;
-use crate::images::entries::{day_text, heads, rating_text, remarks};
 use crate::prelude::*;
-use crate::select::{SelectFlags, stack_remark};
+use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
+use crate::selection::entries::{day_text, heads, rating_text, remarks};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{SelectFlags, stack_remark};
 
 /// List the photos that are in the album more than once
 ///

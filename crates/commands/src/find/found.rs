@@ -2,12 +2,12 @@
 
 use node::find::words::{Explanation, Reading};
 
-use super::all_albums::{Meant, Shelf};
 use super::ranking::{Hit, Indexed, Ranking};
-use crate::get_images::{Images, image_table_with};
-use crate::images::entries::ListPart;
+use crate::images::get_images::{Images, image_table_with};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::all_albums::{Meant, Shelf};
+use crate::selection::entries::ListPart;
+use crate::selection::select::SelectFlags;
 
 /// Has the keys of `get-images`, and some more.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

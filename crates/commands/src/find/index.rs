@@ -9,7 +9,7 @@ use node::find::content;
 use node::find::index::{self, Coverage, Kind};
 use runner::{Files, Route};
 
-use crate::api::IndexFaces;
+use crate::find::faces::index_faces::IndexFaces;
 use crate::prelude::*;
 use crate::progress::report_progress;
 
@@ -196,10 +196,11 @@ pub(super) fn sources_of(model: &Files, route: &Route) -> Vec<String> {
 /// The album that is named, or else all; each with its name.
 fn choose_albums(node: &Node, label: Option<&str>) -> Result<Vec<(AlbumId, String)>> {
     let is_entered = |album: &&Album| album.has_genesis() && node.entered_albums.contains(&album.id());
-    let mut albums: Vec<&Album> = match label.filter(|label| *label != crate::api::ALL_ALBUMS) {
-        Some(_) => vec![node.album(label)?],
-        None => node.engine.albums().filter(is_entered).collect(),
-    };
+    let mut albums: Vec<&Album> =
+        match label.filter(|label| *label != crate::selection::all_albums::ALL_ALBUMS) {
+            Some(_) => vec![node.album(label)?],
+            None => node.engine.albums().filter(is_entered).collect(),
+        };
     albums.sort_by_key(|album| (Some(album.id()) != node.current_album, album.name()));
     Ok(albums.into_iter().map(|album| (album.id(), album.name().to_owned())).collect())
 }

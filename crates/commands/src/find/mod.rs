@@ -1,8 +1,5 @@
 //! Commands that find photos: by words, by what they show, by place, and the same photo twice. `node::find` does the work.
 
-pub(crate) mod all_albums;
-pub(crate) mod at_place;
-pub(crate) mod camera_facts;
 pub(crate) mod duplicates;
 pub(crate) mod faces;
 pub(crate) mod found;

@@ -1,13 +1,11 @@
 //! `places`: lists where the photos of an album were taken.
 
-use std::sync::Arc;
+use node::find::places;
 
-use node::find::index::Kind;
-use node::find::places::{self, Atlas};
-
-use super::all_albums::{AllAlbumsFlag, Meant};
-use crate::images::entries::heads;
 use crate::prelude::*;
+use crate::selection::all_albums::{AllAlbumsFlag, Meant};
+use crate::selection::at_place::read_atlas;
+use crate::selection::entries::heads;
 
 /// List the towns where photos were taken
 ///
@@ -71,21 +69,6 @@ impl Command for Places {
         let places = blocking(move || atlas.places()).await.into_iter().map(count).collect();
         Ok(Reply::Places(PlaceList { album, places, waiting }))
     }
-}
-
-/// Where an album's files are, once all positions have been read that can be; and of how many files that is not known.
-/// Errors: `partial` if the user stops it, so that no command acts on a part of a place.
-pub(super) async fn read_atlas(
-    node: &Handle,
-    meant: &Meant,
-    progress_sender: &ProgressSender,
-) -> Result<(Arc<Atlas>, u64)> {
-    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
-    if coverage.stopped {
-        let hint = "run it again; it goes on where it was";
-        return Err(Failure::new(Code::Partial, "stopped while the photos' places were read", hint));
-    }
-    Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
 }
 
 impl Show for PlaceList {

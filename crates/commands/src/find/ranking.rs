@@ -7,8 +7,8 @@ pub use node::find::content::Indexed;
 use node::find::index::Kind;
 use node::find::words::{self, Explanation, Fields};
 
-use super::all_albums::{Meant, Shelf};
 use crate::prelude::*;
+use crate::selection::all_albums::{Meant, Shelf};
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]

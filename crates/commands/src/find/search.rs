@@ -1,11 +1,11 @@
 //! `search`: finds images by their words and by what they show.
 
-use super::all_albums::{AllAlbumsFlag, Meant};
 use super::found;
 use super::ranking::{self, Query};
-use crate::cli::dashed_words;
+use crate::arguments::dashed_words;
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::all_albums::{AllAlbumsFlag, Meant};
+use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Find images by words, place, date and what they show
 ///

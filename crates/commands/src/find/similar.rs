@@ -1,10 +1,10 @@
 //! `similar`: finds the images that look like a given one.
 
-use super::all_albums::Meant;
 use super::found::{self, FoundImages};
 use super::ranking;
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::all_albums::Meant;
+use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Find images that show something like this one
 ///

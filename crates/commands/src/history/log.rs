@@ -4,12 +4,12 @@
 
 use crdt::history;
 
-use crate::history::arrivals::{fill_arrival_times, time_text};
-use crate::history::effects::{LogEntry, effects_text};
-use crate::history::history_reader::{HistoryReader, find_past_image};
-use crate::history::summaries::{self, Summary};
+use crate::changes::arrivals::{fill_arrival_times, time_text};
+use crate::changes::effects::{LogEntry, effects_text};
+use crate::changes::history_reader::{HistoryReader, find_past_image};
+use crate::changes::summaries::{self, Summary};
 use crate::prelude::*;
-use crate::select::{parse_count, users_named};
+use crate::selection::select::{parse_count, users_named};
 
 /// Show what happened, the newest first
 ///

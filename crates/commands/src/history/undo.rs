@@ -3,20 +3,22 @@
 //! A command here is an entry of the album's history: what one user did at one go. Undoing erases nothing. The album works
 //! out an edit with the opposite effect (a revision), and that is written as a new command, which can be undone in turn.
 
-use crdt::FactId;
 use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;
 use crdt::note::Field;
+use crdt::purge::Purge;
 use crdt::undo::{Left, UndoError};
+use crdt::{FactId, Revision};
 
-use crate::history::effects::{Effect, LogEntry, effects_text};
-use crate::history::history_reader::HistoryReader;
+use crate::changes::effects::{Effect, LogEntry, effects_text};
+use crate::changes::history_reader::HistoryReader;
+use crate::changes::without_copy::{WithoutCopy, ask_members};
+use crate::common::holders::LOST_HINT;
+use crate::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
 use crate::history::last_change::first_by_person;
-use crate::history::without_copy::{WithoutCopy, ask_members};
-use crate::image_choice::view_of_removed;
-use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
-use crate::sharing::announcements::{Publication, is_of_guest_link, replaced_edit_line};
+use crate::purge::call_back::require_right_and_time;
+use crate::selection::image_choice::view_of_removed;
 
 /// Length of a whole id, in hexadecimal digits.
 const ID_DIGITS: usize = 64;
@@ -86,7 +88,7 @@ impl Command for Undo {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        crate::copying::undoing::undo_with_other_half(node, self).await.map(Reply::Undone)
+        crate::history::undo_move::undo_with_other_half(node, self).await.map(Reply::Undone)
     }
 }
 
@@ -136,7 +138,7 @@ impl Undo {
 
     fn prepare(self, node: &Snapshot) -> Result<(Prepared, AlbumId, Wish)> {
         let (album, mut undo) = self.plan(node)?;
-        let purged_entries = crate::purge::call_back::check_undo(node, album, &mut undo.revision)?;
+        let purged_entries = check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
             why: match why {
                 Left::Gone if album.is_purged(&entry.id) => "purged",
@@ -371,4 +373,19 @@ impl Show for UndoReport {
             next: Some(next),
         }
     }
+}
+
+/// Checks the purges that an undo calls back. Takes the images that stay purged out of what it brings back, and returns them.
+fn check_undo(node: &Snapshot, album: &Album, undo: &mut Revision) -> Result<Vec<LeftEntry>> {
+    let removes: BTreeSet<_> = undo.removes.iter().copied().collect();
+    let (called_back, others): (Vec<Purge>, Vec<Purge>) =
+        album.purges().into_iter().partition(|purge| removes.contains(&purge.id));
+    let earlier_hint = "/undo ID takes back an earlier command; /log shows them";
+    require_right_and_time(node, album, &called_back)
+        .map_err(|failure| Failure { hint: format!("{}; {earlier_hint}", failure.hint), ..failure })?;
+    let purged: BTreeMap<_, _> = album.purged_by(&others).into_iter().map(|it| (it.id, it.image)).collect();
+    let left_images = undo.again.extract_if(.., |id| purged.contains_key(id)).map(|id| &purged[&id]);
+    Ok(left_images
+        .map(|it| LeftEntry { name: it.name.clone(), hash: it.hash.hex(), why: "purged".into() })
+        .collect())
 }

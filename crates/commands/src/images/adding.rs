@@ -77,7 +77,7 @@ pub(crate) async fn add_and_show(
         let album = album_here(node, id)?;
         let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
         let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
-        let mut notes = crate::set_top::notes_to_show(album, &stacks, shown);
+        let mut notes = crate::notes::set_top::notes_to_show(album, &stacks, shown);
         notes.extend(turns_of_sources(album, &versions));
         start_adding_with_words(node, id, versions, IfKnown::LeaveOut, notes)
     };

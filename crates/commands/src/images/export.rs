@@ -4,13 +4,13 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
-use crate::export_follow::Followed;
-use crate::export_web::{ExportWeb, WebPage};
+use crate::images::export_follow::Followed;
+use crate::images::export_web::{ExportWeb, WebPage};
 use crate::images::writing::{
     ArchiveWriter, FolderWriter, ImageToWrite, ImageWriter, images_to_write, write_images,
 };
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Write all images into a folder, byte for byte
 ///
@@ -240,7 +240,7 @@ impl Show for ExportReport {
                 &cleared.waiting,
                 "no longer exported, but it may be the last copy, or cannot be deleted now",
             )
-            + &crate::save::turned_note(self.turned);
+            + &crate::images::save::turned_note(self.turned);
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }
 }

@@ -2,7 +2,7 @@
 
 use crdt::story::Undos;
 
-use crate::export::{Export, ExportReport, chosen_images};
+use crate::images::export::{Export, ExportReport, chosen_images};
 use crate::images::writing::{Cleared, FollowedFolder, Leftover, write_images};
 use crate::prelude::*;
 
@@ -38,7 +38,7 @@ pub struct AwaitChange {
 impl Command for ExportRound {
     const ACCESS: Access = Access::Terminal;
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut crate::select::SelectFlags)> {
+    fn selection(&mut self) -> Option<(Option<&str>, &mut crate::selection::select::SelectFlags)> {
         self.export.selection()
     }
 

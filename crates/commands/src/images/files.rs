@@ -44,7 +44,7 @@ pub async fn find_local_image(
         })
     };
     let image = node.read_snapshot(find_image).await??;
-    crate::transfers::require(node, image.hash, &image.name, progress_sender).await?;
+    crate::common::transfers::require(node, image.hash, &image.name, progress_sender).await?;
     Ok(image)
 }
 

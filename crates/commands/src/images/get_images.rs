@@ -1,9 +1,9 @@
 //! `get-images`: lists the images of an album with their ratings.
 
-use crate::find::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
-use crate::images::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
 use crate::prelude::*;
-use crate::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
+use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
+use crate::selection::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
+use crate::selection::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
 
 /// List the images with their day and average rating
 ///

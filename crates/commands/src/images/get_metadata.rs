@@ -3,10 +3,10 @@
 use node::view::describe;
 
 use crate::albums::about::AboutAlbum;
-use crate::find::camera_facts::{self, PlaceAndCamera};
-use crate::images::entries::{ListPart, hold_note, rating_text, remarks};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::camera_facts::{self, PlaceAndCamera};
+use crate::selection::entries::{ListPart, hold_note, rating_text, remarks};
+use crate::selection::select::SelectFlags;
 
 /// Lines that one image takes on the screen at most.
 const LINES_PER_IMAGE: usize = 6;

@@ -1,8 +1,8 @@
 //! `rate-image`: gives images 0 to 5 stars, or takes this user's rating back.
 
-use crate::image_choice::{ImageChoice, means_one_image};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::{ImageChoice, means_one_image};
+use crate::selection::select::SelectFlags;
 
 /// Rate images with 0 to 5 stars
 ///

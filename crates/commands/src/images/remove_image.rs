@@ -5,10 +5,11 @@ use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use node::stacks::{self, Reach, Stacks};
 
-use crate::image_choice::{ImageChoice, means_one_image, removed_image_named, view_of_removed};
-use crate::images::twins;
+use crate::changes::effects::RemovedEntry;
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::image_choice::{ImageChoice, means_one_image, removed_image_named, view_of_removed};
+use crate::selection::select::{SelectFlags, StackFlags};
+use crate::selection::twins;
 
 /// Remove images from the album, for all members
 ///
@@ -88,12 +89,6 @@ pub struct RemovedImages {
     /// Names of their twins and of the files of their stacks that stay, because the user may not remove them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RemovedEntry {
-    pub name: String,
-    pub hash: String,
 }
 
 impl Command for RemoveImage {

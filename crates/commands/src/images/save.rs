@@ -7,13 +7,13 @@ use node::blobs::{discard_if_damaged, reporting_bytes};
 use node::stacks::{self, Reach};
 use store::BlobError;
 
-use crate::export::ExportReport;
-use crate::image_choice::{ImageChoice, means_one_image};
+use crate::images::export::ExportReport;
 use crate::images::file_names::file_name_of_one;
 use crate::images::files::{LocalImage, find_local_image, write_failure};
 use crate::images::writing::{FolderWriter, create_folder, images_to_write, write_images};
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::image_choice::{ImageChoice, means_one_image};
+use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Save images to a file or into a folder, byte for byte
 ///

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use node::import::FailedFile;
 
-use crate::add_image::{AddImage, AddedImages, FoundBy};
+use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::adding::require_right_to_add;
 use crate::prelude::*;
 

@@ -1,7 +1,7 @@
 //! Fetches an original for the gallery, which is about to send it to a browser.
 
+use crate::common::transfers;
 use crate::prelude::*;
-use crate::transfers;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Borrow {

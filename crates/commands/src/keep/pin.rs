@@ -1,8 +1,8 @@
 //! `pin`: keeps originals on this machine, whatever the album's setting and the limit say.
 
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// Always keep these originals on this machine
 ///

@@ -56,7 +56,8 @@ impl Arguments {
             (Some(setting @ (StorageSetting::Trust | StorageSetting::Distrust)), _) => {
                 let trusted = setting == StorageSetting::Trust;
                 return Ok(DoorTask::Ask(
-                    crate::api::TrustVault { album: context.album(), name: value, trusted }.into(),
+                    crate::vaults::trust_vault::TrustVault { album: context.album(), name: value, trusted }
+                        .into(),
                 ));
             }
             (Some(StorageSetting::Limit), text) => Some(StorageChange::Limit(

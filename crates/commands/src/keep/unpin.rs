@@ -1,9 +1,9 @@
 //! `unpin`: takes back what `pin` did.
 
-use crate::api::Pin;
-use crate::image_choice::ImageChoice;
+use crate::keep::pin::Pin;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// Let pinned originals be freed again
 ///

@@ -4,7 +4,7 @@ use crdt::note::Field;
 
 use super::writing::{checked_words, images_and_text, write_notes};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::select::SelectFlags;
 
 /// Say something about an image
 ///

@@ -2,9 +2,9 @@
 
 use node::view::{CommentEntry, comment_entries};
 
-use crate::images::entries::word_lines;
 use crate::prelude::*;
-use crate::select::parse_count;
+use crate::selection::entries::word_lines;
+use crate::selection::select::parse_count;
 
 /// Show the comments on an image
 ///

@@ -4,7 +4,6 @@
 pub(crate) mod caption;
 pub(crate) mod comment;
 pub(crate) mod comments;
-pub(crate) mod info;
 pub(crate) mod naming;
 pub(crate) mod rename_image;
 pub(crate) mod set_place;

@@ -6,9 +6,9 @@ use node::import::IMAGE_ENDINGS;
 use node::stacks::Reach;
 
 use super::writing::write_notes;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::{NoStacksFlag, SelectFlags};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Rename images
 ///

@@ -6,9 +6,9 @@ use node::find::places::places_at;
 use node::stacks::Reach;
 
 use super::writing::write_notes;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::{NoStacksFlag, SelectFlags};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// How many places of one name the reply lists.
 const NAMED_MAX: usize = 4;

@@ -4,9 +4,9 @@ use crdt::note::{Field, Note};
 use node::stacks::{self, Stacks};
 
 use super::writing::write_notes;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// Show a version in the place of its original, or the original again
 ///

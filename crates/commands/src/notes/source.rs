@@ -12,13 +12,13 @@ pub struct CameFrom {
 }
 
 impl CameFrom {
-    pub(super) fn of(node: &Snapshot, album: &Album, file: &BlobHash, field: Field, value: &str) -> CameFrom {
+    pub(crate) fn of(node: &Snapshot, album: &Album, file: &BlobHash, field: Field, value: &str) -> CameFrom {
         let source = album.source(file, field, value);
         let by = album.noted_by(file, field).filter(|_| source == Source::Member);
         CameFrom { source, by: by.map(|user| node.name_of(&user)) }
     }
 
-    pub(super) fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let source = match self.source {
             Source::Member => return format!("set by {}", self.by.as_deref().unwrap_or("a member")),
             Source::File => "the file",

@@ -3,10 +3,11 @@
 use crdt::note::{Field, YES, is_same_tag};
 use node::stacks::Reach;
 
-use super::writing::{checked_tag, write_notes};
-use crate::image_choice::ImageChoice;
+use super::writing::write_notes;
+use crate::arguments::note_texts::checked_tag;
 use crate::prelude::*;
-use crate::select::{NoStacksFlag, SelectFlags};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Put a tag on images
 ///

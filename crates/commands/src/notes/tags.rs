@@ -1,8 +1,8 @@
 //! `tags`: lists the tags of an album.
 
-use crate::images::entries::heads;
-use crate::images::twins::glances_once;
 use crate::prelude::*;
+use crate::selection::entries::heads;
+use crate::selection::twins::glances_once;
 
 /// List the tags, and how many images have each
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -4,9 +4,9 @@ use crdt::note::Field;
 use node::stacks::Reach;
 
 use super::writing::write_notes;
-use crate::image_choice::ImageChoice;
 use crate::prelude::*;
-use crate::select::{NoStacksFlag, SelectFlags};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Turn images, without changing their files
 ///

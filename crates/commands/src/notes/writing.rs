@@ -2,14 +2,14 @@
 //! same reply.
 
 use crdt::ImageView;
-use crdt::name::NameError;
 use crdt::note::{self, Field, Note};
 
-use crate::history::notes::{NamedNote, Notes};
-use crate::image_choice::ImageChoice;
+use crate::arguments::note_texts::refusal;
+use crate::changes::notes::{NamedNote, Notes};
+use crate::entrances::announcements::{Publication, replaced_edit_line};
 use crate::prelude::*;
-use crate::select::SelectFlags;
-use crate::sharing::announcements::{Publication, replaced_edit_line};
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// The reply of a command that writes notes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -168,27 +168,6 @@ pub(crate) fn images_and_text(
 /// Checks a caption, a comment or a description, which `what` says; returns it in normal form.
 pub(crate) fn checked_words(what: &str, text: &str) -> Result<String> {
     note::words(text).map_err(|error| refusal(what, &error))
-}
-
-/// Checks a tag; returns it in normal form.
-pub(crate) fn checked_tag(text: &str) -> Result<String> {
-    note::tag(text).map_err(|error| refusal("tag", &error))
-}
-
-pub(crate) fn refusal(what: &str, error: &NameError) -> Failure {
-    match error {
-        NameError::TooLong { bytes, limit } => Failure::new(
-            Code::TooLarge,
-            format!("the {what} is too long: {bytes} bytes, at most {limit} are allowed"),
-            "write less; a letter with an accent takes two bytes",
-        ),
-        NameError::Character(control) => Failure::new(
-            Code::Usage,
-            format!("the {what} has the control character {}", control.escape_unicode()),
-            "leave it out",
-        ),
-        _ => Failure::new(Code::Usage, format!("the {what} is empty"), "write something"),
-    }
 }
 
 impl Show for NotedImages {

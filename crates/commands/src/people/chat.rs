@@ -1,9 +1,9 @@
 //! `chat`: shows the newest chat lines of an album. `remove_chat.rs` has its flag `--remove`.
 
+use crate::arguments::when;
+use crate::people::remove_chat::{OwnLines, RemoveChat};
 use crate::prelude::*;
-use crate::remove_chat::{OwnLines, RemoveChat};
-use crate::select::parse_count;
-use crate::when;
+use crate::selection::select::parse_count;
 
 /// Show the newest chat lines, or remove one of yours
 ///

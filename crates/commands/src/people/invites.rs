@@ -4,7 +4,7 @@
 use ::central::proto::MailboxState;
 use node::code::{own_codes, seats};
 
-use crate::people::codes::expiry_text;
+use crate::common::codes::expiry_text;
 use crate::prelude::*;
 
 /// Width to which names of members and albums are cut, in columns.
@@ -84,7 +84,7 @@ impl Command for Invites {
                     users,
                 }
             });
-            let invites = entries.chain(crate::invite_link::entries(node)).collect();
+            let invites = entries.chain(crate::people::invite_link::entries(node)).collect();
             Reply::Invites(InviteList { invites })
         };
         node.with(build_reply).await

@@ -1,6 +1,6 @@
 //! `members`: lists who is in the album.
 
-use crate::api::Publication;
+use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 
 /// Width of a date such as `2026-11-21`. A time that cannot be read is shown as it is, and may be longer.

@@ -6,9 +6,9 @@
 use std::cmp::Ordering;
 
 use clap::ValueEnum;
-use crdt::MemberView;
 
-use crate::last_copies::{LastCopy, last_copies_warning};
+use crate::common::named::find_member;
+use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
@@ -156,36 +156,6 @@ pub async fn change_role(
         membership.unread_vaults = unread_vaults;
     }
     Ok(reply)
-}
-
-/// Finds a member by the name that is shown, by the name that was stated when they were let in, or by the first digits
-/// of the id.
-pub(super) fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<MemberView> {
-    let members: Vec<MemberView> = album.members().filter(|member| member.role > Role::None).collect();
-    let mut matching: Vec<&MemberView> =
-        members.iter().filter(|member| node.name_of(&member.user) == name).collect();
-    if matching.is_empty() {
-        matching = members.iter().filter(|member| member.name == name).collect();
-    }
-    if matching.is_empty() && name.len() >= DIGITS_MIN {
-        let digits = name.to_ascii_lowercase();
-        matching = members.iter().filter(|member| member.user.hex().starts_with(&digits)).collect();
-    }
-    match matching[..] {
-        [member] => Ok(member.clone()),
-        [] => {
-            let names: Vec<String> = members.iter().map(|member| node.name_of(&member.user)).collect();
-            let hint = did_you_mean(name, &names, "/members lists them; /addUser lets somebody in");
-            let message = format!("no member {name:?} in {}", album.name());
-            Err(Failure::new(Code::NotFound, message, hint))
-        }
-        _ => {
-            let ids: Vec<String> = matching.iter().map(|member| member.user.hex()[..8].to_owned()).collect();
-            let message = format!("{} members are called {name:?}", ids.len());
-            let hint = format!("give the first digits of the one you mean: {}", ids.join(", "));
-            Err(Failure::new(Code::Ambiguous, message, hint))
-        }
-    }
 }
 
 impl Show for Membership {

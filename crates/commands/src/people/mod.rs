@@ -2,12 +2,11 @@
 
 pub(crate) mod add_user;
 pub(crate) mod chat;
-pub(crate) mod codes;
 pub(crate) mod held;
 pub(crate) mod invite;
+pub(crate) mod invite_link;
 pub(crate) mod invites;
 pub(crate) mod join;
-pub(crate) mod last_copies;
 pub(crate) mod members;
 pub(crate) mod membership;
 pub(crate) mod remove_chat;

@@ -1,6 +1,6 @@
 //! `remove-user`: removes a member from an album.
 
-use crate::last_copies::CutOff;
+use crate::keep::last_copies::CutOff;
 use crate::people::membership::change_role;
 use crate::prelude::*;
 

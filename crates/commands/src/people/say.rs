@@ -2,7 +2,7 @@
 
 use engine::limits::CHAT_BYTES_MAX;
 
-use crate::chat::ChatLine;
+use crate::people::chat::ChatLine;
 use crate::prelude::*;
 
 /// Send a chat line to all members

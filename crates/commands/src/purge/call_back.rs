@@ -7,11 +7,10 @@ use crdt::{Found, Revision};
 use node::run::LastCheck;
 use node::view::ambiguous_name_failure;
 
-use super::{purged_images, purged_named};
-use crate::image_choice::{ImageChoice, removed_image_named};
+use crate::changes::purged::{purged_images, purged_named};
 use crate::prelude::*;
-use crate::restore::Returning;
-use crate::undo::LeftEntry;
+use crate::purge::restore::Returning;
+use crate::selection::image_choice::{ImageChoice, removed_image_named};
 
 /// The purges of the images that `restore` is given by name; `None` if none of them is purged. Patterns never mean purged images.
 pub(crate) fn named_purges(
@@ -65,23 +64,8 @@ pub(crate) fn still_in_time(album: &Album, revision: &Revision) -> LastCheck {
     Box::new(move |node, _| require_right_and_time(node, album_here(node, id)?, &purges))
 }
 
-/// Checks the purges that an undo calls back. Takes the images that stay purged out of what it brings back, and returns them.
-pub(crate) fn check_undo(node: &Snapshot, album: &Album, undo: &mut Revision) -> Result<Vec<LeftEntry>> {
-    let removes: BTreeSet<_> = undo.removes.iter().copied().collect();
-    let (called_back, others): (Vec<Purge>, Vec<Purge>) =
-        album.purges().into_iter().partition(|purge| removes.contains(&purge.id));
-    let earlier_hint = "/undo ID takes back an earlier command; /log shows them";
-    require_right_and_time(node, album, &called_back)
-        .map_err(|failure| Failure { hint: format!("{}; {earlier_hint}", failure.hint), ..failure })?;
-    let purged: BTreeMap<_, _> = album.purged_by(&others).into_iter().map(|it| (it.id, it.image)).collect();
-    let left_images = undo.again.extract_if(.., |id| purged.contains_key(id)).map(|id| &purged[&id]);
-    Ok(left_images
-        .map(|it| LeftEntry { name: it.name.clone(), hash: it.hash.hex(), why: "purged".into() })
-        .collect())
-}
-
 /// Errors: `not_found` if a delay has passed; `denied`.
-fn require_right_and_time(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<()> {
+pub(crate) fn require_right_and_time(node: &Snapshot, album: &Album, purges: &[Purge]) -> Result<()> {
     let what = |purge: &Purge| {
         let name = album.names_of(&[purge.file].into()).into_values().next().unwrap_or_default();
         format!("{} purged {name}", node.name_of(&purge.user))

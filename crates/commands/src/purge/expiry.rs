@@ -1,6 +1,6 @@
 //! `trash --expire`: the owner lets the trash of an album expire, or ends that. `engine::purge` does the rest.
 
-use super::period;
+use crate::arguments::period;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -8,11 +8,11 @@ use engine::purge::{Progress, draft, plans_for_trash};
 use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
-use super::period;
 use super::purges::{DeviceState, device_rows, device_states};
-use crate::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::arguments::period;
 use crate::prelude::*;
-use crate::select::{SelectFlags, StackFlags};
+use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
+use crate::selection::select::{SelectFlags, StackFlags};
 
 /// How long the reply waits for the members' devices to confirm.
 const CONFIRM_WAIT: Duration = Duration::from_secs(2);
@@ -192,7 +192,7 @@ impl Command for Purge {
             let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
             let files =
                 purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
-            crate::sent_files::delete_purged(node, album, files.collect()).await?;
+            crate::phones::sent_files::delete_purged(node, album, files.collect()).await?;
             node::find::faces::tidy(node).await;
             purged.devices = delete_and_ask(node, album, command).await?;
         }
@@ -248,7 +248,9 @@ fn plan_chosen(
             Err(node::view::ambiguous_name_failure(name, views.iter().map(|it| it.name.clone()).collect()))
         }
         (Err(failure), _) if failure.code == Code::NotFound => {
-            match super::purged_named(&super::purged_images(album), name).first() {
+            match crate::changes::purged::purged_named(&crate::changes::purged::purged_images(album), name)
+                .first()
+            {
                 Some((_, name)) => {
                     let hint = "/purges tells which devices have deleted it";
                     Err(Failure::new(Code::Exists, format!("{name} is purged already"), hint))

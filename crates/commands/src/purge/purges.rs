@@ -4,11 +4,12 @@ use crdt::id::HeaderHash;
 use crdt::purge::Purge;
 use engine::purge::Progress;
 
-use super::{call_back, period};
-use crate::history::without_copy;
+use super::call_back;
+use crate::arguments::period;
+use crate::changes::effects::RemovedEntry;
+use crate::changes::without_copy;
 use crate::prelude::*;
-use crate::remove_image::RemovedEntry;
-use crate::select::parse_count;
+use crate::selection::select::parse_count;
 
 /// How long the list waits for the answers of linked devices.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);

@@ -10,8 +10,8 @@
 //! binds `$file` to `why`, `$Type` to `Story`, and `$InAlbum`, `$Ask` and `$Reply` to `Why`. From that the macro writes:
 //!
 //! ```text
-//! enum CommonCommand { …, Why(crate::why::Why), … }
-//! enum Request       { …, Why(crate::why::Why), … }
+//! enum CommonCommand { …, Why(why::Why), … }
+//! enum Request       { …, Why(why::Why), … }
 //! enum Reply         { …, Why(Story), … }
 //! match self         { …, Self::Why(request) => run_boxed(request, node, progress_sender).await, … }    in Request::run
 //! ```
@@ -34,7 +34,7 @@ macro_rules! commands {
         /// The public items of all files in the list. `api.rs` exports them.
         #[allow(ambiguous_glob_reexports, reason = "only this list asks for the `Arguments` of a command")]
         pub mod types {
-            $(pub use crate::$file::*;)*
+            $(pub use super::$file::*;)*
         }
 
         // 1. What people type.
@@ -43,9 +43,9 @@ macro_rules! commands {
         #[derive(Debug, Subcommand)]
         pub enum CommonCommand {
             $(
-                $($Typed(crate::$file::$Arguments),)?
-                $($Plain(crate::$file::$Plain),)?
-                $($InAlbum(crate::$file::$InAlbum),)?
+                $($Typed($file::$Arguments),)?
+                $($Plain($file::$Plain),)?
+                $($InAlbum($file::$InAlbum),)?
             )*
         }
 
@@ -71,25 +71,25 @@ macro_rules! commands {
         #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Request {$(
-            $($Ask(crate::$file::$Ask),)*
-            $($Change(crate::$file::$Change),)*
+            $($Ask($file::$Ask),)*
+            $($Change($file::$Change),)*
             $($Say,)*
         )*}
 
         // `.into()` wraps the struct of a request in its variant.
         $(
-            $(impl From<crate::$file::$Ask> for Request {
-                fn from(request: crate::$file::$Ask) -> Self {
+            $(impl From<$file::$Ask> for Request {
+                fn from(request: $file::$Ask) -> Self {
                     Self::$Ask(request)
                 }
             })*
-            $(impl From<crate::$file::$Change> for Request {
-                fn from(request: crate::$file::$Change) -> Self {
+            $(impl From<$file::$Change> for Request {
+                fn from(request: $file::$Change) -> Self {
                     Self::$Change(request)
                 }
             })*
-            $(impl From<crate::$file::$Say> for Request {
-                fn from(_: crate::$file::$Say) -> Self {
+            $(impl From<$file::$Say> for Request {
+                fn from(_: $file::$Say) -> Self {
                     Self::$Say
                 }
             })*
@@ -103,7 +103,7 @@ macro_rules! commands {
                 match self {$(
                     $(Self::$Ask(request) => run_boxed(request, node, progress_sender).await,)*
                     $(Self::$Change(request) => run_boxed(request, node, progress_sender).await,)*
-                    $(Self::$Say => run_boxed(crate::$file::$Say {}, node, progress_sender).await,)*
+                    $(Self::$Say => run_boxed($file::$Say {}, node, progress_sender).await,)*
                 )*}
             }
 
@@ -112,24 +112,24 @@ macro_rules! commands {
                 match self {$(
                     $(Self::$Ask(request) => request.access(),)*
                     $(Self::$Change(request) => request.access(),)*
-                    $(Self::$Say => crate::$file::$Say {}.access(),)*
+                    $(Self::$Say => $file::$Say {}.access(),)*
                 )*}
             }
 
             /// Whether Ctrl-C waits for the reply.
             pub fn is_awaited_after_stop(&self) -> bool {
                 match self {$(
-                    $(Self::$Ask(_) => crate::$file::$Ask::IS_AWAITED_AFTER_STOP,)*
-                    $(Self::$Change(_) => crate::$file::$Change::IS_AWAITED_AFTER_STOP,)*
-                    $(Self::$Say => crate::$file::$Say::IS_AWAITED_AFTER_STOP,)*
+                    $(Self::$Ask(_) => $file::$Ask::IS_AWAITED_AFTER_STOP,)*
+                    $(Self::$Change(_) => $file::$Change::IS_AWAITED_AFTER_STOP,)*
+                    $(Self::$Say => $file::$Say::IS_AWAITED_AFTER_STOP,)*
                 )*}
             }
 
             fn pauses_background_work(&self) -> bool {
                 match self {$(
-                    $(Self::$Ask(_) => crate::$file::$Ask::PAUSES_BACKGROUND_WORK,)*
-                    $(Self::$Change(_) => crate::$file::$Change::PAUSES_BACKGROUND_WORK,)*
-                    $(Self::$Say => crate::$file::$Say::PAUSES_BACKGROUND_WORK,)*
+                    $(Self::$Ask(_) => $file::$Ask::PAUSES_BACKGROUND_WORK,)*
+                    $(Self::$Change(_) => $file::$Change::PAUSES_BACKGROUND_WORK,)*
+                    $(Self::$Say => $file::$Say::PAUSES_BACKGROUND_WORK,)*
                 )*}
             }
 
@@ -148,7 +148,7 @@ macro_rules! commands {
                 match self {$(
                     $(Self::$Ask(request) => request.only_looks(),)*
                     $(Self::$Change(_) => false,)*
-                    $(Self::$Say => crate::$file::$Say {}.only_looks(),)*
+                    $(Self::$Say => $file::$Say {}.only_looks(),)*
                 )*}
             }
 

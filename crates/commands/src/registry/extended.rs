@@ -2,8 +2,8 @@
 
 use crate::extension::AddedFlags;
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
-use crate::find::at_place::AtPlace;
 use crate::prelude::*;
+use crate::selection::at_place::AtPlace;
 
 impl Command for Extended {
     const ACCESS: Access = Access::Terminal;

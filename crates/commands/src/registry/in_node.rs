@@ -11,7 +11,7 @@ use node::{ProgressSender, Requests, RunningNode};
 use super::{Reply, Request};
 use crate::api::{Code, Failure, Result};
 use crate::edits;
-use crate::images::short_names;
+use crate::registry::short_names;
 
 /// Starts a node that has these commands.
 ///
@@ -23,7 +23,7 @@ pub fn start(
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
     Box::pin(async move {
         let running = node::start_with::<Request>(config, start_choices).await?;
-        crate::sharing::published::keeper::start(running.handle().clone()).await;
+        crate::published::keeper::start(running.handle().clone()).await;
         Ok(running)
     })
 }

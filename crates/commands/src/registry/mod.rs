@@ -1,4 +1,4 @@
-//! The list of all commands. Each line names a file of this crate, and says what that file contributes.
+//! The list of all commands. Each line names a file of this crate, which is imported below, and says what that file contributes.
 //!
 //! A command passes through three enums. The macro `commands!` (`registry/enums.rs`) writes them from the list:
 //! 1. clap parses what a person typed into a [`CommonCommand`]: a command that the shell, the prompt and scripts have in common.
@@ -18,7 +18,7 @@
 //! A line has up to three parts, in this order.
 //!
 //! **How the command is typed.** A line without this part is for requests that the prompt or the gallery sends by itself, or for
-//! a command that only the shell has ([`crate::ShellCommand`]).
+//! a command that only the shell has ([`crate::cli::ShellCommand`]).
 //!
 //! | words | meaning |
 //! |---|---|
@@ -39,9 +39,12 @@
 
 #[macro_use]
 mod enums;
+pub(crate) mod door_task;
 pub(crate) mod extended;
 mod in_node;
+mod short_names;
 
+pub use door_task::{DoorTask, LocalAnswer, PasswordCommand};
 pub use in_node::start;
 
 // The code that `commands!` writes uses these names.
@@ -50,11 +53,54 @@ use node::ProgressSender;
 use node::run::Handle;
 use serde::{Deserialize, Serialize};
 
+use crate::account::{
+    approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
+    revoke_device, set_name,
+};
+use crate::albums::{
+    create_album, delete_album, describe_album, enter_album, leave_album, list, rename_album, set_cover,
+};
 use crate::api::*;
+use crate::arguments::context::Context;
+use crate::cli::names::Spelling;
+use crate::cli::watch;
 use crate::command::{Command as _, Show};
-use crate::names::Spelling;
+use crate::copying::{copy_image, move_image};
+use crate::dates::{set_date, timeline};
+use crate::editing::{apply, filter, filters, recipe_names, stage, stage_made, verify};
+use crate::find::faces::{index_faces, list_faces, name_faces};
+use crate::find::{duplicates, index, keep_best, places, search, similar};
+use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};
+use crate::history::{get_or_set, last_change, log, seen, undo, why};
+use crate::images::{
+    add_image, export, export_follow, export_web, get_images, get_metadata, info, rate_image, remove_image,
+    save, watch_folder,
+};
+use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
+use crate::notes::naming::{
+    forbid_faces, forget_person, hide_person, list_people, merge_people, name_person, rename_person,
+    split_person, unname_person,
+};
+use crate::notes::{caption, comment, comments, rename_image, set_place, set_top, tag, tags, turn, untag};
+use crate::people::{
+    add_user, chat, held, invite, invite_link, invites, join, members, remove_chat, remove_user, say,
+    set_role, verify_user,
+};
+use crate::phones::{add_received, album_folder, connect, connections, feeders, sent_files};
+use crate::published::answering::{list_answers, publish_for_answers};
+use crate::published::{change_link, list_published, publish, view_link, web_space};
+use crate::purge::{empty_trash, expiry, purge_images, purges, restore, trash};
+use crate::quitting::quit_album;
+use crate::selection::at_place;
+use crate::system::{
+    at_prompt, block, central, complete, config, doctor, fsck, health, household, net, notices, offline,
+    online, peers, prompt, send_to_vaults, shutdown, status, sync, unblock, unsent,
+};
 use crate::ui::json;
-use crate::{Context, DoorTask};
+use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
+use crate::viewing::{browse_album, compare, open, preview, show};
+use crate::web::{add_uploads, browse, gallery, gallery_acts, page_find, stored_files};
+use crate::{backup, browsers, page_command, tv};
 
 // The help lists the commands in this order.
 commands! {
@@ -172,7 +218,8 @@ commands! {
 
     // Vaults.
     add_vault: typed AddVault(Arguments) changes AddVault answers VaultAdded(AddedVault);
-    add_library: asks AddLibrary asks SendToVaults answers LibraryAdded(AddedLibrary);
+    add_library: asks AddLibrary answers LibraryAdded(AddedLibrary);
+    send_to_vaults: asks SendToVaults;
     for_household: asks PassOnVaults;
     list_vaults: in_album Vaults asks Vaults answers Vaults(VaultList);
     remove_vault: typed RemoveVault(Arguments) changes RemoveVault;

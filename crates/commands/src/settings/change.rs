@@ -7,14 +7,19 @@ use std::io::{self, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use messages::{Code, Failure};
 use serde::Serialize;
+use terminal::clean;
 use toml::de::DeTable;
 
 use super::file::{ConfigFile, read_text};
 use super::{Origin, Settings};
-use crate::api::{Code, Failure, Result};
-use crate::ui::{Page, clean};
-use crate::{Context, NodeFlags, ProcessFlags, did_you_mean, paths};
+use crate::arguments::check::did_you_mean;
+use crate::arguments::context::Context;
+use crate::arguments::flags::{NodeFlags, ProcessFlags};
+use crate::arguments::paths;
+use crate::command::Result;
+use crate::printing::page::Page;
 
 /// A change that was typed and is not written yet.
 #[derive(Debug, Clone, PartialEq)]

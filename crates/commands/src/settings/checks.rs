@@ -1,12 +1,13 @@
 //! Checks the settings whose values can be wrong: the central servers, the device's name, and the nodes through which the
 //! public DHT is entered. `Settings::read` calls each check with the value and its origin, which the failure names.
 
+use messages::{Code, Failure};
 use node::EMBEDDED;
 use node::more_centrals::MORE_MAX;
 use remote::ntfy::Topic;
 
 use super::Origin;
-use crate::api::{Code, Failure, Result};
+use crate::command::Result;
 
 /// Largest number of DHT nodes in the settings.
 pub(super) const DHT_NODES_MAX: usize = 32;
@@ -99,7 +100,7 @@ pub(super) fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<s
         toml::Value::Integer(number) => number.to_string(),
         other => other.type_str().to_owned(),
     };
-    crate::purge::period::parse(&text).map_err(|hint| {
+    crate::arguments::period::parse(&text).map_err(|hint| {
         Failure::new(Code::Usage, format!("{text:?} is no time for purge_delay ({origin})"), hint)
     })
 }

@@ -4,10 +4,12 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use messages::{Code, Failure};
 use serde::Deserialize;
+use terminal::Color;
 
-use crate::api::{Code, Failure, Result};
-use crate::{Color, Replication};
+use crate::arguments::flags::Replication;
+use crate::command::Result;
 
 /// The content of config.toml.
 #[derive(Debug, Default, Deserialize)]

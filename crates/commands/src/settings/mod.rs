@@ -21,12 +21,13 @@ use node::internet::open_port::RouterSettings;
 use node::watchdog::Pace;
 use node::{CentralChoice, EMBEDDED, StartChoices};
 use serde::Serialize;
+use terminal::Color;
 
 pub use self::change::{ChangedSetting, SettingChange};
 pub(crate) use self::file::fits_any_machine;
 pub use self::origin::{Origin, WithOrigin};
-use super::{Color, Replication};
-use crate::purge::period;
+use crate::arguments::flags::Replication;
+use crate::arguments::period;
 
 /// A setting as `config show` prints it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -205,8 +206,9 @@ mod tests {
 
     use super::checks::DHT_NODES_MAX;
     use super::*;
-    use crate::api::{Code, Result};
-    use crate::{NodeFlags, ProcessFlags};
+    use crate::arguments::flags::{NodeFlags, ProcessFlags};
+    use crate::command::Result;
+    use messages::Code;
 
     fn read(process: &ProcessFlags, file: Option<&str>, vars: &[(&str, &str)]) -> Result<Settings> {
         read_bytes(process, file.map(str::as_bytes), vars)

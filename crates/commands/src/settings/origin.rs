@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use crate::api::Result;
+use crate::command::Result;
 
 /// The value of a setting, and where it comes from.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -2,8 +2,10 @@
 
 use std::num::NonZeroU64;
 
+use messages::{Code, Failure};
+
 use super::Origin;
-use crate::api::{Code, Failure, Result};
+use crate::command::Result;
 
 /// Below this many bytes a second a chunk would take minutes, and peers would give up on it.
 const RATE_MIN: f64 = 10_000.0;

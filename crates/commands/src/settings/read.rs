@@ -15,8 +15,8 @@ use super::checks::{
 use super::file::{ConfigFile, OneOrSeveral};
 use super::rates::parse_rate;
 use super::{Origin, Settings, WithOrigin};
-use crate::api::Result;
-use crate::{NodeFlags, ProcessFlags};
+use crate::arguments::flags::{NodeFlags, ProcessFlags};
+use crate::command::Result;
 use platform::dirs::UserFolders;
 
 /// Four nodes, run by different people, through which other programs also enter the public DHT.

@@ -4,8 +4,10 @@
 //! that album (`Context::album`). The four here travel inside an [`AtPrompt`] instead. An older node refuses that, and the prompt
 //! then follows the current album.
 
-use crate::api::{List, Prompt, Status};
+use crate::albums::list::List;
 use crate::prelude::*;
+use crate::system::prompt::Prompt;
+use crate::system::status::Status;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AtPrompt {
@@ -54,7 +56,7 @@ impl Command for AtPrompt {
             PromptRequest::Prompt => Prompt::in_album(node, album).await,
             PromptRequest::Status => Status::in_album(node, album).await,
             PromptRequest::List => List::in_album(node, album).await,
-            PromptRequest::LeaveAlbum => crate::leave_album::close_album(node, album).await,
+            PromptRequest::LeaveAlbum => crate::albums::leave_album::close_album(node, album).await,
         }
     }
 }

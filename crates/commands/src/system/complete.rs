@@ -1,9 +1,9 @@
 //! Tab completion: the names of images, albums and members that begin with what was typed. The prompt asks for them
 //! when somebody presses Tab.
 
-use crate::images::twins::LaterTwins;
-use crate::list::known_albums;
+use crate::albums::list::known_albums;
 use crate::prelude::*;
+use crate::selection::twins::LaterTwins;
 
 /// Largest number of names in one answer. Nobody reads more, and readline counts its candidates in 16 bits.
 const NAMES_MAX: usize = 1_000;
@@ -63,8 +63,8 @@ impl Names {
             }
             NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),
-            NameKind::Tag => crate::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect(),
-            NameKind::Person => crate::naming::all_names(album()?),
+            NameKind::Tag => crate::notes::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect(),
+            NameKind::Person => crate::selection::person::all_names(album()?),
             NameKind::Member => album()?.members().map(|member| node.name_of(&member.user)).collect(),
             // They are no part of the album.
             NameKind::Place => Vec::new(),

@@ -2,9 +2,10 @@
 
 use clap::{Args, Subcommand};
 
-use crate::api::Result;
+use crate::arguments::context::Context;
+use crate::command::Result;
+use crate::registry::{DoorTask, LocalAnswer};
 use crate::settings::SettingChange;
-use crate::{Context, DoorTask, LocalAnswer};
 
 /// Show or change the settings
 ///

@@ -4,17 +4,17 @@ use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
+use node::vaults::{VaultState, VaultStatus};
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
-use crate::api::{VaultState, VaultStatus};
-use crate::health::{JobStatus, LibraryHealth, RiskKind, Safety, jobs};
-use crate::images::twins::LaterTwins;
+use crate::common::holders::LOST_HINT;
+use crate::common::transfers::{Amount, Transfers};
+use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
-use crate::keep::holders::LOST_HINT;
 use crate::prelude::*;
-use crate::sharing::announcements::{Publication, links_text};
-use crate::transfers::{Amount, Transfers};
+use crate::selection::twins::LaterTwins;
+use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, jobs};
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
@@ -223,7 +223,7 @@ impl Status {
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
-        let phones = crate::connections::warnings(node).await?;
+        let phones = crate::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
         let count = |node: &Snapshot| {
             let mut counts = CopyCounts::default();
@@ -280,7 +280,10 @@ impl Status {
                 phones,
                 safety: Some(safety),
                 jobs,
-                links: crate::list::known_albums(node).into_iter().flat_map(|album| album.links).collect(),
+                links: crate::albums::list::known_albums(node)
+                    .into_iter()
+                    .flat_map(|album| album.links)
+                    .collect(),
             }
         };
         let state = node.with(read_state).await?;

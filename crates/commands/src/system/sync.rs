@@ -4,21 +4,21 @@
 //! and then polls until all have the same album and each other's files, or until the time is up.
 
 use engine::Standing;
+use messages::Progress;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::jobs::JobKind;
 use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
-use crate::api::Progress;
-use crate::health::safety::count_copied_only_here;
-use crate::health::{JobStatus, jobs};
-use crate::keep::holders::LOST_HINT;
+use crate::arguments::when::parse_duration;
+use crate::common::holders::LOST_HINT;
+use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
 use crate::prelude::*;
-use crate::sharing::published::keeper;
-use crate::status::{StillLacking, to_send_text};
-use crate::transfers::{Amount, Transfers, is_pending};
+use crate::published::keeper;
+use crate::system::health::{JobStatus, jobs};
+use crate::system::status::{StillLacking, to_send_text};
+use crate::vaults::copies::count_copied_only_here;
 use crate::vaults::waiting::{self, Until};
-use crate::when::parse_duration;
 
 /// Time between two checks whether all have the same album. Each check is cheap.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -89,7 +89,7 @@ pub struct SyncReport {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub vaults: Vec<crate::api::VaultStatus>,
+    pub vaults: Vec<node::vaults::VaultStatus>,
     /// Ids of the album's published links that could not be brought up to date.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_links: Vec<String>,
@@ -390,10 +390,6 @@ struct SyncState {
     only_here: Amount,
 }
 
-pub(crate) fn has_other_members(node: &Snapshot, album: &Album) -> bool {
-    album.members().any(|member| member.role > Role::None && Some(member.user) != node.user())
-}
-
 fn read_state(node: &Snapshot, id: AlbumId) -> SyncState {
     // For each connected device of a member, whether its album is the same.
     let standing = node.engine.standing(&id);
@@ -501,8 +497,8 @@ mod tests {
     #[test]
     fn the_timeout_is_a_time_with_its_unit() {
         for (line, ms) in [(&["sync"][..], 30_000), (&["sync", "--timeout", "500ms"], 500)] {
-            let parsed = crate::parse_line(line).unwrap().command;
-            let crate::PromptCommand::Common(crate::CommonCommand::Sync(sync)) = parsed else {
+            let parsed = crate::cli::parse::parse_line(line).unwrap().command;
+            let crate::cli::PromptCommand::Common(crate::registry::CommonCommand::Sync(sync)) = parsed else {
                 panic!("{line:?}")
             };
             assert_eq!(sync.timeout_ms, ms);

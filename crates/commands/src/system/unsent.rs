@@ -63,7 +63,8 @@ impl Command for Unsent {
 /// The albums in which somebody waits for images: another member, or another linked device of this user.
 fn shared_albums(node: &Node) -> Vec<(AlbumId, String)> {
     let is_shared = |album: &&Album| {
-        crate::sync::has_other_members(node, album) || !node.engine.standing(&album.id()).is_empty()
+        crate::common::transfers::has_other_members(node, album)
+            || !node.engine.standing(&album.id()).is_empty()
     };
     node.engine.albums().filter(is_shared).map(|album| (album.id(), album.name().to_owned())).collect()
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::NodeFlags;
+use crate::arguments::flags::NodeFlags;
 
 /// Keep your albums up to date and in reach all the time, without a prompt
 ///

@@ -2,9 +2,10 @@
 //! fails if a kind has no sample.
 
 use super::samples::{HOSTILE_TEXT, failures, notices, replies};
-use super::{Paint, clean, failure, json, notice, render_reply};
+use super::{Paint, clean, failure, json, notice};
 use crate::api::{Code, Failure, News, Notice, Reply};
-use crate::names::Spelling;
+use crate::cli::names::Spelling;
+use crate::printing::page::render_reply;
 
 /// All replies as a person sees them: stdout, then stderr (`|`), then the suggested next step (`>`).
 fn pages(paint: Paint) -> String {

@@ -7,9 +7,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::samples::{HOSTILE_TEXT, failures, notices, replies};
-use super::{Paint, failure, fold, json, notice, render_reply};
+use super::{Paint, failure, fold, json, notice};
 use crate::api::{Code, Failure, News, Notice, Reply, Request};
-use crate::names::Spelling;
+use crate::cli::names::Spelling;
+use crate::printing::page::render_reply;
 
 /// Longest line that others can cause, in columns. Chat is excepted, as it is shown whole.
 const LINE_COLUMNS_MAX: usize = 2_500;

@@ -8,31 +8,12 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde::de::Error as _;
 
-use crate::LocalAnswer;
-use crate::api::{Answer, Code, Failure, Notice, Reply, SCHEMA};
+use crate::api::{Answer, Failure, Notice, Reply, SCHEMA};
+use crate::cli::names::{self, Spelling};
 use crate::control::ReadReply;
-use crate::names::{self, Spelling};
-use terminal::clean;
-
-/// A printed object.
-#[derive(Serialize)]
-struct Envelope<'a, T: Serialize> {
-    schema: u32,
-    #[serde(flatten)]
-    content: &'a T,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<Error<'a>>,
-}
-
-/// A failure as scripts see it.
-#[derive(Serialize)]
-struct Error<'a> {
-    code: Code,
-    message: &'a str,
-    hint: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    retry_after_ms: Option<u64>,
-}
+pub use crate::printing::json_line::to_line;
+use crate::printing::json_line::{Envelope, Error, envelope_line, escape};
+use crate::registry::LocalAnswer;
 
 #[derive(Serialize)]
 struct Script<'a> {
@@ -74,11 +55,6 @@ fn to_line_with_key<T: Serialize>(key: &str, value: &T) -> String {
     to_line(&BTreeMap::from([(key, value)]))
 }
 
-/// An object with the keys of `content`.
-pub fn to_line<T: Serialize>(content: &T) -> String {
-    envelope_line(Envelope { schema: SCHEMA, content, error: None })
-}
-
 /// An object with the keys of `content`, and a failure under the key `error`.
 pub fn to_line_with_failure<T: Serialize>(content: &T, failure: &Failure, spelling: Spelling) -> String {
     let error = Error {
@@ -88,12 +64,6 @@ pub fn to_line_with_failure<T: Serialize>(content: &T, failure: &Failure, spelli
         retry_after_ms: failure.retry_after_ms,
     };
     envelope_line(Envelope { schema: SCHEMA, content, error: Some(error) })
-}
-
-fn envelope_line<T: Serialize>(envelope: Envelope<'_, T>) -> String {
-    let mut text = escape(serde_json::to_string(&envelope).unwrap_or_default());
-    text.push('\n');
-    text
 }
 
 /// A reply with at least one key, as the line that [`Reply::json`] makes of it. The node has written that JSON already, so only the
@@ -124,27 +94,6 @@ impl ReadReply for WrittenReply {
         line.truncate(line.len() - "}}\n".len());
         Ok(Answer::Reply(WrittenReply(escape(line) + "\n")))
     }
-}
-
-/// Replaces characters that act on a terminal. In JSON they can only be inside strings, where an escape means the same.
-fn escape(json: String) -> String {
-    // A quick test for the usual case. serde_json has escaped all ASCII controls but DEL.
-    let is_plain = json.is_ascii() && !json.as_bytes().contains(&0x7f);
-    if is_plain || !json.contains(clean::is_control_or_invisible) {
-        return json;
-    }
-    let mut out = String::with_capacity(json.len() + 32);
-    for c in json.chars() {
-        if clean::is_control_or_invisible(c) {
-            let mut units = [0u16; 2];
-            for unit in c.encode_utf16(&mut units) {
-                out.push_str(&format!("\\u{unit:04x}"));
-            }
-        } else {
-            out.push(c);
-        }
-    }
-    out
 }
 
 #[cfg(test)]

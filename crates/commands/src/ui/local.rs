@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use super::{Page, Paint, clean, human};
-use crate::LocalAnswer;
+use super::{Paint, clean, human};
 use crate::command::Show as _;
+use crate::printing::page::Page;
+use crate::registry::LocalAnswer;
 use terminal::table::{lay_out_rows, left};
 
 pub(super) fn render(answer: &LocalAnswer, paint: Paint) -> Page {

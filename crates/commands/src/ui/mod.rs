@@ -4,29 +4,24 @@
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
-use crate::LocalAnswer;
 use crate::api::{Failure, Notice, Reply};
-use crate::names::{self, Spelling};
+use crate::cli::names::{self, Spelling};
+use crate::registry::LocalAnswer;
 
-pub(crate) mod done;
 pub mod failure;
 pub mod help;
 pub mod json;
-pub(crate) mod layout;
 mod local;
 pub mod notice;
 #[doc(hidden)]
 pub mod offers;
-mod page;
 pub mod picture;
 mod progress;
 mod screen;
-pub(crate) mod widths;
 
+pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use json::WrittenReply;
-pub use page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use progress::{Meter, progress_eraser};
-pub(crate) use screen::can_fill_screen;
 pub use screen::{Screen, lines_per_page, screen_columns};
 pub use terminal::{Paint, bytes, clean, fold, human, quote_if_needed, shorten, write_last_message};
 
@@ -51,7 +46,7 @@ pub struct Ui {
 
 impl Ui {
     /// Output to this process's stdout and stderr.
-    pub fn new(json: bool, spelling: Spelling, color: crate::Color) -> Self {
+    pub fn new(json: bool, spelling: Spelling, color: terminal::Color) -> Self {
         let var = |name: &str| std::env::var_os(name);
         Ui {
             json,

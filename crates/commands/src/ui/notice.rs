@@ -7,8 +7,8 @@ use terminal::as_argument;
 use super::offers::Scope;
 use super::{clean, human, shorten};
 use crate::api::{NamedNote, News, Notes, Notice};
-use crate::sharing::outsiders::WAITING_TAG;
-use crate::ui::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
+use crate::outsiders::WAITING_TAG;
+use crate::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
 /// Width to which names and recipes are cut, in columns.
 const NAME_COLUMNS: usize = 60;

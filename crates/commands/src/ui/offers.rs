@@ -10,9 +10,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use terminal::{as_argument, quote_if_needed};
 
-use crate::DoorTask;
 use crate::api::{Reply, Request};
 use crate::cli::names::{CommandName, commands_in};
+use crate::registry::DoorTask;
 
 /// The commands that get no `--album`: they are about no album or about all, or they always name theirs. Any other command gets the
 /// flag, which does no harm where it is not needed.

@@ -1,17 +1,14 @@
-//! The size of the terminal, and the screen on which a repeated command's pages replace each other (`/watch 2s /status`).
+//! The room that a page has, and the screen on which a repeated command's pages replace each other (`/watch 2s /status`).
 
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;
 
 use unicode_width::UnicodeWidthChar as _;
 
-use super::{Paint, Ui, human, render_reply};
+use super::{Paint, Ui, human};
 use crate::api::Reply;
-
-/// Columns and rows of the terminal on stdout; `None` if stdout is no terminal, or the terminal does not say.
-pub fn terminal_size() -> Option<(usize, usize)> {
-    platform::tty::size(io::stdout()).filter(|(columns, rows)| *columns > 0 && *rows > 0)
-}
+use crate::printing::page::render_reply;
+use crate::printing::terminal_size::{can_fill_screen, terminal_size};
 
 /// Columns of the terminal on stdout; `None` if a page may have any width.
 pub fn screen_columns() -> Option<usize> {
@@ -37,16 +34,6 @@ const LINES_MIN: usize = 4;
 /// Lines for a list on a terminal with this many rows.
 fn page_lines(rows: usize) -> usize {
     rows.saturating_sub(ROWS_LEFT_FREE).max(LINES_MIN)
-}
-
-/// Whether the terminal cannot move its cursor.
-pub fn is_dumb() -> bool {
-    std::env::var_os("TERM").is_none_or(|term| term.is_empty() || term == "dumb")
-}
-
-/// Whether stdout is a terminal that tells its size and can move its cursor.
-pub fn can_fill_screen() -> bool {
-    !is_dumb() && terminal_size().is_some()
 }
 
 /// The terminal's alternate screen. It is left when this is dropped.

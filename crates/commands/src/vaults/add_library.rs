@@ -10,10 +10,8 @@ use vault::LibraryMarker;
 use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
 use super::for_household;
 use super::second_place::SecondPlace;
-use super::waiting::{self, Until};
-use crate::api::SyncReport;
+use crate::common::covering;
 use crate::prelude::*;
-use crate::system::household::covering;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddLibrary {
@@ -50,10 +48,6 @@ pub struct AddedLibrary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub household: Vec<CoveredPerson>,
 }
-
-/// Waits until the vaults of all albums have what this machine is to send. For a node that ends with its command.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SendToVaults {}
 
 impl Command for AddLibrary {
     const ACCESS: Access = Access::Local;
@@ -172,7 +166,7 @@ pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<
 }
 
 /// The first of `folder`, `folder2` and so on that no vault elsewhere has as its name.
-pub(super) fn free_name(node: &Handle, place: &Place) -> String {
+pub(crate) fn free_name(node: &Handle, place: &Place) -> String {
     let others =
         node.vaults.all().into_iter().filter(|vault| !place.address.contains(&vault.place().address));
     let mut taken: BTreeSet<String> = others.map(|vault| vault.name()).collect();
@@ -285,23 +279,6 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
 
     told_albums.sort();
     Ok(told_albums)
-}
-
-impl Command for SendToVaults {
-    const ACCESS: Access = Access::Terminal;
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let albums: BTreeSet<AlbumId> = node.vaults.all().iter().map(|vault| vault.album()).collect();
-        let all = waiting::exchange_all(node, albums, Until::Sent, progress_sender).await?;
-
-        // All vaults of one place fail alike, and one line says it.
-        let mut named = BTreeSet::new();
-        let mut failed: Vec<_> = all.into_values().flatten().filter(|vault| vault.error.is_some()).collect();
-        failed.extend(for_household::send_for_people(node, progress_sender).await?);
-        failed.retain(|vault| named.insert(vault.library.clone().or(vault.place.clone())));
-
-        Ok(Reply::Synced(SyncReport { synced: failed.is_empty(), vaults: failed, ..SyncReport::default() }))
-    }
 }
 
 impl Show for AddedLibrary {

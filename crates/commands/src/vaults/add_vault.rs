@@ -8,7 +8,7 @@ use remote::Credentials;
 
 use super::PlaceFlags;
 use super::add_library::AddLibrary;
-use crate::account::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// Keep albums encrypted in a folder, a bucket or a share

@@ -2,13 +2,12 @@
 //! own albums there with its own keys.
 
 use node::household::{CoveredPerson, PersonsHome};
-use node::vaults::{Library, VaultStatus};
+use node::vaults::Library;
 
-use super::add_library::{AddLibrary, SendToVaults};
+use super::add_library::AddLibrary;
 use super::remove_vault::{ONLY_THERE, RemoveVault};
-use crate::api::SyncReport;
+use crate::common::covering;
 use crate::prelude::*;
-use crate::system::household::covering;
 
 /// Gives a new person's home the vaults for all albums that this one has. `household add` sends it to the first home.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -98,20 +97,4 @@ pub(super) async fn remove_for_people(
         }
     }
     Ok(names)
-}
-
-/// Waits until each person's home has sent all that it is to send. Returns the vaults that have failed.
-pub(super) async fn send_for_people(
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> Result<Vec<VaultStatus>> {
-    let mut failed = Vec::new();
-    for person in covering::people_of(node).await? {
-        // A home that does not answer was named when the vault was added.
-        let reply = covering::ask(&person, SendToVaults {}.into(), progress_sender).await;
-        if let Ok(report) = reply.and_then(SyncReport::try_from) {
-            failed.extend(report.vaults);
-        }
-    }
-    Ok(failed)
 }

@@ -2,14 +2,12 @@
 
 pub(crate) mod add_library;
 pub(crate) mod add_vault;
-pub(crate) mod arriving;
+pub(crate) mod copies;
 pub(crate) mod for_household;
-pub(crate) mod invite_link;
 pub(crate) mod list_vaults;
 pub(crate) mod reading_first;
-pub(crate) mod recovering;
 pub(crate) mod remove_vault;
-mod second_place;
+pub(crate) mod second_place;
 pub(crate) mod trust_vault;
 pub(crate) mod waiting;
 

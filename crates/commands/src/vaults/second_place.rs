@@ -32,7 +32,7 @@ fn is_same_folder(one: &std::path::Path, other: &std::path::Path) -> bool {
 }
 
 /// Gives a site an id of its own if it is a copy of a vault in use. If it replaces that vault instead, returns the old address.
-pub(super) async fn keep_both_if_copy(node: &node::run::Handle, site: &mut Site) -> Option<String> {
+pub(crate) async fn keep_both_if_copy(node: &node::run::Handle, site: &mut Site) -> Option<String> {
     let in_use = node.vaults.of(site.album).into_iter().find(|vault| vault.id == site.id)?;
     let old = in_use.place();
     if old.address == site.place().address {

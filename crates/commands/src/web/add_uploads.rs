@@ -3,7 +3,7 @@
 use node::import::FailedFile;
 use node::library::SentFolders;
 
-use crate::add_image::{AddImage, FoundBy};
+use crate::images::add_image::{AddImage, FoundBy};
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -32,7 +32,7 @@ pub struct AddedUploads {
     /// Paths of the files that may still tell their place, although that was to be removed.
     pub location_unsure: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub words_left_out: Vec<crate::add_image::LostWords>,
+    pub words_left_out: Vec<crate::images::add_image::LostWords>,
     pub failed: Vec<FailedFile>,
 }
 

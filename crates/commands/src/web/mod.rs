@@ -4,6 +4,5 @@ pub(crate) mod add_uploads;
 pub(crate) mod browse;
 pub mod gallery;
 pub(crate) mod gallery_acts;
-pub(crate) mod page_command;
 pub(crate) mod page_find;
 pub(crate) mod stored_files;

@@ -7,9 +7,9 @@ use node::keep;
 use store::CHUNK_BYTES;
 use tokio::time::{Instant, sleep};
 
-use crate::image_choice::view_of_removed;
+use crate::common::transfers::{POLL_INTERVAL, STALL_WAIT, is_expected, not_here};
 use crate::prelude::*;
-use crate::transfers::{POLL_INTERVAL, STALL_WAIT, is_expected, not_here};
+use crate::selection::image_choice::view_of_removed;
 
 /// Most files of one size that are listed although they have other names. Uncompressed pictures of one camera all have one size.
 const LOOKALIKES_MAX: usize = 8;

@@ -1,4 +1,4 @@
-// Before an album is shared: names the phones that feed it, and asks. `sharing/feeders.rs` has the same list for the shell.
+// Before an album is shared: names the phones that feed it, and asks. `phones/feeders.rs` has the same list for the shell.
 
 import { confirm } from "./dialogs.js";
 import { t } from "./language.js";

@@ -24,7 +24,7 @@ use self::vocabulary::{
     DELETING_WORDS, FILLERS, LIKE_VERBS, LISTING_VERBS, NOUNS, Noun, OTHER_WORDS, REMOVING_VERBS,
     SHOWING_VERBS, VAGUE_VERBS, has_word,
 };
-use crate::names;
+use crate::cli::names;
 
 /// Most commands that are suggested at once. A word that fits more of them says too little.
 const SUGGESTIONS_MAX: usize = 3;

@@ -14,11 +14,11 @@ use tokio::time::interval;
 
 use super::FailedVersion;
 use super::progress::{ImageProgress, RunProgress};
+use crate::common::transfers;
 use crate::editing::lab::{self, Lab};
 use crate::editing::together;
 use crate::editing::versions::make_version;
 use crate::prelude::*;
-use crate::transfers;
 
 /// Images that are filtered at the same time on this machine: two decoded images, as in an import.
 const IMAGES_AT_ONCE: usize = 2;

@@ -21,19 +21,19 @@ use node::together::{SharedWork, load_background};
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
-use crate::cli::recipe_words::strict_form;
+use crate::arguments::recipe_words::strict_form;
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::editing::nobody::sources_without_person;
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::extension::nobody_note;
-use crate::image_choice::looks_like_pattern;
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
 };
 use crate::prelude::*;
-use crate::select::{FilterChoice, SelectFlags};
+use crate::selection::image_choice::looks_like_pattern;
+use crate::selection::select::{FilterChoice, SelectFlags};
 
 pub use self::named::FilterNamed;
 pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
@@ -269,7 +269,7 @@ async fn find_source(
     progress_sender: &ProgressSender,
 ) -> Result<(String, Image)> {
     let view = node.read_snapshot(move |node| image_named(album_here(node, id)?, &name)).await??;
-    crate::transfers::require(node, view.image.hash, &view.name, progress_sender).await?;
+    crate::common::transfers::require(node, view.image.hash, &view.name, progress_sender).await?;
     Ok((view.name, view.image))
 }
 

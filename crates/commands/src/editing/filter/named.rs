@@ -5,9 +5,9 @@
 use crdt::ImageView;
 
 use super::{Filter, FilterAtLab, FilterMany};
-use crate::image_choice::{ImageChoice, means_one_image};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::{ImageChoice, means_one_image};
+use crate::selection::select::SelectFlags;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilterNamed {
@@ -49,7 +49,7 @@ impl Command for FilterNamed {
             return request.carry_out_boxed(node.clone(), progress_sender.clone()).await;
         }
 
-        let album_id = super::require_right_to_add(node, filter.album.clone()).await?;
+        let album_id = crate::images::adding::require_right_to_add(node, filter.album.clone()).await?;
         let choice = ImageChoice { names, select: filter.select };
         let find_images = move |node: &Snapshot| images_to_filter(node, album_here(node, album_id)?, &choice);
         let views = node.read_snapshot(find_images).await??;

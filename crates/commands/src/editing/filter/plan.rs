@@ -6,7 +6,7 @@ use crdt::ImageView;
 use super::making::NamedImages;
 use super::{FailedVersion, FilteredImages, KnownVersion};
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::select::SelectFlags;
 
 /// Finds the images that the command means, and returns those that are still to be filtered. The report has the others.
 pub(super) fn plan(
@@ -32,12 +32,12 @@ pub(super) fn plan(
     for view in selected {
         if let Some((name, hash)) = known_versions.get(&view.image.hash) {
             report.already.push(KnownVersion { source: view.name, name: name.clone(), hash: hash.hex() });
-        } else if !crate::transfers::is_within_reach(node, &view.image.hash) {
+        } else if !crate::common::transfers::is_within_reach(node, &view.image.hash) {
             report.failed.push(FailedVersion {
                 source: view.name,
                 code: Code::NotFound,
                 message: "not downloaded yet".to_owned(),
-                hint: crate::holders::holders_hint(node, &view.image.hash),
+                hint: crate::common::holders::holders_hint(node, &view.image.hash),
             });
         } else if hashes.insert(view.image.hash) {
             images.push((view.name, view.image));

@@ -2,9 +2,9 @@
 //! A *version* is the image that a recipe of filters makes of a *source* image.
 
 use crate::editing::together::{self, Share};
-use crate::images::entries::{unverifiable_mark, version_text};
 use crate::prelude::*;
-use crate::ui::failure;
+use crate::printing::page;
+use crate::selection::entries::{unverifiable_mark, version_text};
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilteredImage {
@@ -124,9 +124,7 @@ impl Show for FilteredImages {
         };
         let mut notes = together::shares_text(&self.shares);
         notes.extend(
-            self.failed
-                .iter()
-                .map(|failed| failure::item_line(&failed.source, &failed.message, &failed.hint)),
+            self.failed.iter().map(|failed| page::item_line(&failed.source, &failed.message, &failed.hint)),
         );
         let next = "/undo takes them all back, /getImages --filter any lists them";
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }

@@ -7,12 +7,11 @@
 use node::stage::{self, Refusal};
 
 use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
-use crate::api::{Filter, FilterAtLab, FilteredImage};
+use crate::editing::filter::{Filter, FilterAtLab, FilteredImage, add_version};
+use crate::editing::stage_made::store_shared_result;
 use crate::extension::AddedKeys;
-use crate::filter::add_version;
 use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::prelude::*;
-use crate::stage_made::store_shared_result;
 
 /// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`.
 pub(super) async fn keep_result(

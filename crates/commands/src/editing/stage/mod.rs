@@ -17,12 +17,12 @@ use tokio::time::{Instant, sleep};
 use self::keep::keep_result;
 use self::state::read_state;
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+use crate::arguments::when::parse_duration;
 use crate::editing::generated_background::BackgroundWish;
+use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::extension::AddedKeys;
 use crate::prelude::*;
-use crate::stage_video::{add_clip, is_video};
-use crate::when::parse_duration;
 
 /// How long `propose` waits for the right to propose, after it has asked for it.
 const TURN_WAIT: Duration = Duration::from_secs(3);
@@ -344,7 +344,11 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
         return Err(Failure::new(
             Code::NotFound,
             message,
-            crate::did_you_mean(own_words, &round.proposed, "/stage lists what was proposed"),
+            crate::arguments::check::did_you_mean(
+                own_words,
+                &round.proposed,
+                "/stage lists what was proposed",
+            ),
         ));
     }
     Ok(stage::MemberAct::Vote { round: round.number, recipe })

@@ -5,9 +5,9 @@
 use lab_client::AlgorithmCall;
 use messages::News;
 
+use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
 use crate::prelude::*;
-use crate::stage_made::StageMade;
 
 /// How many of those who wait for the right to propose are named.
 const NAMED_IN_QUEUE_MAX: usize = 5;

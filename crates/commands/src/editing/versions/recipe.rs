@@ -8,7 +8,7 @@ use decoder::explain::ExplainedError as _;
 use filters::{Draft, FilterError, Recipe, RecipeError};
 
 use super::read_image_bytes;
-use crate::apply::{explain_missing_background, explain_missing_style};
+use crate::editing::apply::{explain_missing_background, explain_missing_style};
 use crate::prelude::*;
 
 /// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
@@ -53,7 +53,7 @@ async fn decode_image(
     };
     let (hash, name) = node.read_snapshot(find_image).await??.map_err(explain_missing)?;
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
-    if let Err(failure) = crate::transfers::require(node, hash, &name, &progress_sender).await {
+    if let Err(failure) = crate::common::transfers::require(node, hash, &name, &progress_sender).await {
         let message = format!("{name} is needed for the recipe and not downloaded yet");
         return Err(Failure::new(Code::NotFound, message, failure.hint));
     }

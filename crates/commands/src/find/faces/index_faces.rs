@@ -3,7 +3,7 @@
 use ::faces::FACES_MAX;
 use node::find::faces::{self, FaceConsent, FaceCounts};
 
-use crate::index::{Index, IndexQuestion, remove_model};
+use crate::find::index::{Index, IndexQuestion, remove_model};
 use crate::prelude::*;
 
 /// A request of its own, since an older node would ignore a field and fetch the other model.

@@ -4,9 +4,9 @@ use node::find::faces::{self, FaceConsent, FaceCounts, OpenFace, SortedFaces};
 
 use super::index_faces::counts_line;
 use super::{find_album, known_name, no_such_faces};
-use crate::images::entries::heads;
-use crate::index::sources_of;
+use crate::find::index::sources_of;
 use crate::prelude::*;
+use crate::selection::entries::heads;
 
 /// Smaller groups are mostly passers-by.
 const GROUP_FACES_MIN: usize = 3;

@@ -4,8 +4,8 @@ pub(crate) mod index_faces;
 pub(crate) mod list_faces;
 pub(crate) mod name_faces;
 
-use crate::naming::person_named;
 use crate::prelude::*;
+use crate::selection::person::person_named;
 
 /// An album's id and name.
 async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, String)> {

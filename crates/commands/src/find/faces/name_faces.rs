@@ -5,7 +5,7 @@ use node::find::faces::{self, OpenFace, SortedFaces};
 use node::stacks::PhotoPeople;
 
 use super::{find_album, known_name, no_such_faces};
-use crate::naming::say_of_files;
+use crate::notes::naming::say_of_files;
 use crate::prelude::*;
 
 /// Name groups of faces, or confirm suggestions

@@ -13,11 +13,12 @@ pub use self::inheritance::Gain;
 use self::inheritance::{Inheritance, Origins};
 use super::duplicates::{GroupChoice, unseen_note};
 use super::undecided::{self, UndecidedPair};
-use crate::image_choice::ImageChoice;
+use crate::changes::effects::RemovedEntry;
+use crate::images::remove_image::require_right_to_remove;
+use crate::outsiders::is_edited;
 use crate::prelude::*;
-use crate::remove_image::{RemovedEntry, require_right_to_remove};
-use crate::select::SelectFlags;
-use crate::sharing::outsiders::is_edited;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// Keep the best copy of duplicates, and move the others to the trash
 ///
@@ -293,7 +294,9 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
 
     let selects =
         |gain: &Gain| matches!(gain, Gain::Stars | Gain::Date | Gain::Place | Gain::Tags | Gain::People);
-    let is_published = crate::api::Publication::following(node, album).iter().any(|link| !link.is_guest_link);
+    let is_published = crate::entrances::announcements::Publication::following(node, album)
+        .iter()
+        .any(|link| !link.is_guest_link);
     let may_join_links = is_published && kept_groups.iter().any(|group| group.gained.iter().any(selects));
 
     let album = album.name().to_owned();

@@ -9,7 +9,7 @@ use terminal::table::Cell;
 
 use super::{Actor, Cost, Element, OrSet, RawDot};
 use crate::prelude::*;
-use crate::ui::layout::{Layout, WRITER_NAME_COLUMNS, width};
+use crate::printing::layout::{Layout, WRITER_NAME_COLUMNS, width};
 
 /// Width of an element's value, in columns, if the width of the screen is not known.
 const VALUE_COLUMNS: usize = 60;

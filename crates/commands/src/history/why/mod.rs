@@ -12,9 +12,9 @@ use crdt::FactId;
 use crdt::note::{Field, NoteStanding};
 use crdt::story::{Scene, SceneAct};
 
-use crate::get_or_set::{Actor, list_actors};
-use crate::history::arrivals::fill_arrival_times;
-use crate::history::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use crate::changes::arrivals::fill_arrival_times;
+use crate::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
 
 /// Tell why an image is here, or why it is gone
@@ -141,7 +141,9 @@ impl Why {
             name: shown_name,
             hash: hash.hex(),
             here: present_view.is_some(),
-            purged_by: crate::purge::purged_images(album).get(&hash).map(|file| node.name_of(&file.by)),
+            purged_by: crate::changes::purged::purged_images(album)
+                .get(&hash)
+                .map(|file| node.name_of(&file.by)),
             events,
             actors,
             same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),

@@ -7,10 +7,10 @@
 use crdt::note::NoteStanding;
 
 use super::{Dot, Story, StoryEvent, StoryNote};
-use crate::get_or_set::WriterNames;
-use crate::history::arrivals::time_text;
-use crate::history::effects::short_name;
-use crate::history::notes::{NamedNote, note_text};
+use crate::changes::arrivals::time_text;
+use crate::changes::effects::short_name;
+use crate::changes::notes::{NamedNote, note_text};
+use crate::history::get_or_set::WriterNames;
 use crate::prelude::*;
 
 impl Show for Story {

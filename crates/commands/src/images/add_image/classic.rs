@@ -181,8 +181,11 @@ impl Command for AddClassics {
             let album = album_here(node, id)?;
             let added: Vec<_> = outcomes.iter().flat_map(|it| entries_of(node, album, &it.added)).collect();
             let already = outcomes.into_iter().flat_map(|it| it.known).map(KnownImage::from).collect();
-            let seen_by =
-                if added.is_empty() { Vec::new() } else { crate::api::Publication::following(node, album) };
+            let seen_by = if added.is_empty() {
+                Vec::new()
+            } else {
+                crate::entrances::announcements::Publication::following(node, album)
+            };
             let album = album.name().to_owned();
             Ok::<_, Failure>(AddedImages { album, added, already, seen_by, ..AddedImages::default() })
         };

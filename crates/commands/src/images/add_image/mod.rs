@@ -12,6 +12,7 @@ mod previews;
 mod removed;
 mod report;
 mod sources;
+pub(crate) mod stated;
 mod words;
 
 use std::ffi::OsString;
@@ -29,9 +30,9 @@ pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::extension::AddedKeys;
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
+use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
-use crate::sharing::outsiders::WAITING_TAG;
-use crate::vaults::arriving::will_contribute;
+use crate::rights::will_contribute;
 
 /// Add photos and videos to the album: files, folders, patterns
 ///
@@ -392,7 +393,7 @@ impl AddedImages {
             self.album = album.name().to_owned();
             self.added = entries_of(node, album, &outcome.added);
             if !self.added.is_empty() {
-                self.seen_by = crate::api::Publication::following(node, album);
+                self.seen_by = crate::entrances::announcements::Publication::following(node, album);
             }
             Ok::<_, Failure>((self, outcome.command))
         };

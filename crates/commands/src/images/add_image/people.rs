@@ -12,8 +12,8 @@ use crdt::note::Note;
 use crdt::note::people::{Area, Person, Presence, TooMany};
 use metadata::Words;
 
-use crate::naming::plan::PeoplePlan;
-use crate::naming::tags;
+use crate::notes::naming::plan::PeoplePlan;
+use crate::notes::naming::tags;
 use crate::prelude::*;
 
 /// A checked name, and its box as the file has it.

@@ -4,8 +4,8 @@
 use crdt::story::Undos;
 use node::import::UnwantedFiles;
 
+use crate::images::add_image::stated::Stated;
 use crate::prelude::*;
-use crate::sharing::received::stated::Stated;
 
 /// How many files are named in the text.
 const NAMED_MAX: usize = 5;
@@ -80,7 +80,7 @@ pub(super) async fn describe(
         // Reversed, so that of several images with one file the last removed is kept.
         let trash: BTreeMap<_, _> =
             album.gone().into_iter().rev().map(|gone| (gone.image.hash, gone)).collect();
-        let purged = crate::purge::purged_images(album);
+        let purged = crate::changes::purged::purged_images(album);
         let describe_file = |(path, hash): (PathBuf, BlobHash)| {
             let Some(gone) = trash.get(&hash) else {
                 let file = purged.get(&hash)?;

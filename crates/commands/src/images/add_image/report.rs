@@ -5,10 +5,10 @@ use node::import::{FailedFile, KnownFile};
 
 use super::removed::{self, RemovedFile};
 use super::words::{LostWords, WordCounts};
+use crate::entrances::announcements::{Publication, audience_line};
 use crate::images::adding::KnownEntry;
 use crate::prelude::*;
-use crate::sharing::announcements::{Publication, audience_line};
-use crate::ui::{failure, unremoved_place_note};
+use crate::printing::page::{self, unremoved_place_note};
 
 /// How many files a line names.
 const NAMED_MAX: usize = 3;
@@ -252,11 +252,11 @@ impl AddedImages {
         }
         let line = |file: &FailedFile| match &paths_by_reason[&*file.message] {
             paths if paths.len() <= SINGLE_FAILURES_MAX => {
-                Some(failure::item_line(&file.path, &file.message, &file.hint))
+                Some(page::item_line(&file.path, &file.message, &file.hint))
             }
             paths => (paths[0] == file.path).then(|| {
                 let files = format!("{} and {} more", file.path, paths.len() - 1);
-                failure::item_line(&files, &file.message, &file.hint)
+                page::item_line(&files, &file.message, &file.hint)
             }),
         };
         self.failed.iter().filter_map(line).collect()

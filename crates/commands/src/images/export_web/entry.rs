@@ -2,10 +2,7 @@
 
 use std::ops::Deref;
 
-use codec::UndecodedMedia;
-use crdt::ImageView;
-
-use crate::sharing::outsiders::OutgoingPhoto;
+use crate::outsiders::OutgoingPhoto;
 
 /// Hex digits of an id.
 const ID_DIGITS: usize = 16;
@@ -34,11 +31,6 @@ pub(super) fn public_id(hash_in_hex: &str) -> String {
 pub(super) fn is_file_of_an_entry(name: &str) -> bool {
     let has_id = name.bytes().take_while(u8::is_ascii_hexdigit).count() == ID_DIGITS;
     has_id && ["-small.jpg", "-large.jpg", "-film.mp4"].iter().any(|ending| name.ends_with(ending))
-}
-
-/// Its type, if calotype does not decode it.
-pub(crate) fn undecoded_kind(view: &ImageView) -> Option<UndecodedMedia> {
-    UndecodedMedia::from_mime(&view.image.shape.as_ref()?.media)
 }
 
 impl Entry {

@@ -9,13 +9,13 @@ use decoder::explain::{self, ExplainedError as _};
 use decoder::{Picture, Series};
 use node::blobs::discard_if_damaged;
 
-use super::LeftOut;
-use super::entry::{Entry, undecoded_kind};
+use super::entry::Entry;
 use super::folder::WebFolder;
+use crate::common::transfers;
+use crate::images::turning::turned;
+use crate::outsiders::left_out::{LeftOut, undecoded_kind};
 use crate::prelude::*;
 use crate::progress::report_progress;
-use crate::show::turned;
-use crate::transfers;
 
 /// Longest side of the picture in the timeline, and of that in the viewer, in pixels.
 pub(crate) const SMALL_SIDE: u32 = 512;

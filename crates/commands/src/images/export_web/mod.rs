@@ -1,7 +1,7 @@
 //! `export --web`: writes an album as a page of plain files, which opens from a stick or any web space.
 //!
 //! No file of the album is copied. Each picture is decoded and encoded anew, and each film is written anew by ffmpeg, so nothing
-//! of their metadata gets out, and with that no place. `sharing/outsiders` says what goes out, `entry.rs` names its files, `making.rs` makes them,
+//! of their metadata gets out, and with that no place. `outsiders` says what goes out, `entry.rs` names its files, `making.rs` makes them,
 //! `folder.rs` keeps them, and `page.rs` writes the page that shows them.
 
 pub(crate) mod entry;
@@ -17,12 +17,13 @@ use self::entry::Entry;
 use self::folder::WebFolder;
 use self::making::{Maker, Outcome};
 use self::page::Heading;
-use crate::export::ExportReport;
-use crate::holders::holders_hint;
+use crate::common::holders::holders_hint;
+use crate::images::export::ExportReport;
+use crate::outsiders::left_out::LeftOut;
+use crate::outsiders::{Grant, Outside};
 use crate::prelude::*;
 use crate::progress::report_progress;
-use crate::select::SelectFlags;
-use crate::sharing::outsiders::{Grant, Outside};
+use crate::selection::select::SelectFlags;
 
 /// How many pictures are made at the same time. The decoder bounds their memory.
 const PICTURES_AT_ONCE: usize = 4;
@@ -50,12 +51,6 @@ pub struct WebPage {
     /// Images that outsiders do not get. That is no failure of the export.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub withheld: Vec<LeftOut>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct LeftOut {
-    pub name: String,
-    pub why: String,
 }
 
 impl Command for ExportWeb {

@@ -20,12 +20,12 @@ pub use self::archive::{ArchiveWriter, archive_time};
 pub use self::folder::{FolderWriter, create_folder, file_time};
 pub use self::followed::{Cleared, FollowedFolder, Leftover};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
-use crate::export::{ExportLayout, ExportReport};
-use crate::holders::holders_hint;
+use crate::common::holders::holders_hint;
+use crate::common::transfers;
+use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::file_names::{FileName, file_names};
 use crate::prelude::*;
 use crate::progress::report_progress;
-use crate::transfers;
 
 /// Bytes of images that are fetched together. A home with a limit needs room for them.
 const FETCH_BYTES_MAX: u64 = 8 << 20;

@@ -61,7 +61,9 @@ pub fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Wo
 fn keywords(album: &Album, file: &BlobHash, people: &[(&Person, Option<Area>)]) -> Vec<String> {
     let mut keywords: Vec<String> = album.tags(file).map(str::to_owned).collect();
     for position in (0..keywords.len()).rev() {
-        let Some(renamed) = crate::naming::tags::renamed_from(album, &keywords[position]) else { continue };
+        let Some(renamed) = crate::notes::naming::tags::renamed_from(album, &keywords[position]) else {
+            continue;
+        };
         if people.iter().any(|(person, _)| person.name == renamed.name) {
             keywords.remove(position);
             if !keywords.iter().any(|other| crdt::note::is_same_tag(other, &renamed.name)) {

@@ -6,8 +6,8 @@ use crdt::note::people::{Area, Person};
 use node::stacks::PhotoPeople;
 
 use super::namesakes;
-use crate::images::entries::heads;
 use crate::prelude::*;
+use crate::selection::entries::heads;
 
 /// Most people in a list.
 const LISTED_MAX: usize = 5_000;

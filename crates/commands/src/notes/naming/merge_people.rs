@@ -2,9 +2,9 @@
 
 use crdt::note::Field;
 
-use super::person_named;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
+use crate::selection::person::person_named;
 
 /// Make one person of several
 ///

@@ -14,33 +14,13 @@ pub(crate) mod tags;
 pub(crate) mod unname_person;
 
 use crdt::ImageView;
-use crdt::note::people::{Person, Presence, TooMany};
-use crdt::note::{self, Field};
+use crdt::note::Field;
+use crdt::note::people::{Presence, TooMany};
 
 use self::plan::PeoplePlan;
-use crate::notes::writing::{Plan, refusal, write_notes};
+use crate::arguments::note_texts::checked_name;
+use crate::notes::writing::{Plan, write_notes};
 use crate::prelude::*;
-
-/// Checks the name of a person; returns it in normal form.
-pub(crate) fn checked_name(text: &str) -> Result<String> {
-    note::tag(text).map_err(|error| refusal("name", &error))
-}
-
-/// Errors: `not_found`, with the name that may be meant.
-pub(crate) fn person_named<'a>(album: &'a Album, typed: &str) -> Result<&'a Person> {
-    let (people, name) = (album.people(), checked_name(typed)?);
-    people.named(&name).ok_or_else(|| {
-        let hint = match people.once_named(&name) {
-            Some(renamed) => format!("that person is now called {}", renamed.name),
-            None => did_you_mean(&name, &all_names(album), "/people lists them, /namePerson names somebody"),
-        };
-        Failure::new(Code::NotFound, format!("nobody in {} is called {name:?}", album.name()), hint)
-    })
-}
-
-pub(crate) fn all_names(album: &Album) -> Vec<String> {
-    album.people().all().iter().filter(|it| !it.files.is_empty()).map(|it| it.name.clone()).collect()
-}
 
 /// Says of each file whether somebody is in it, as one command. Files that have left the album are passed over.
 pub(crate) async fn say_of_files(

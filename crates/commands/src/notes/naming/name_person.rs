@@ -3,11 +3,12 @@
 use crdt::note::Field;
 use crdt::note::people::{Area, Presence};
 
-use super::{checked_name, plan_presences};
-use crate::image_choice::ImageChoice;
+use super::plan_presences;
+use crate::arguments::note_texts::checked_name;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// Say who is in photos
 ///

@@ -2,9 +2,11 @@
 
 use crdt::note::{Field, is_same_tag};
 
-use super::{checked_name, person_named, tags};
+use super::tags;
+use crate::arguments::note_texts::checked_name;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
+use crate::selection::person::person_named;
 
 /// Give a person another name
 ///

@@ -5,11 +5,13 @@ use crdt::note::{Field, is_same_tag};
 use node::stacks::PhotoPeople;
 
 use super::plan::PeoplePlan;
-use super::{checked_name, namesakes, person_named, too_many};
-use crate::image_choice::ImageChoice;
+use super::{namesakes, too_many};
+use crate::arguments::note_texts::checked_name;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::person::person_named;
+use crate::selection::select::SelectFlags;
 
 /// Part people who were merged, or who share a name
 ///

@@ -4,11 +4,12 @@ use crdt::note::Field;
 use crdt::note::people::Presence;
 use node::stacks::PhotoPeople;
 
-use super::{person_named, plan_presences};
-use crate::image_choice::ImageChoice;
+use super::plan_presences;
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
-use crate::select::SelectFlags;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::person::person_named;
+use crate::selection::select::SelectFlags;
 
 /// Say that somebody is not in photos
 ///

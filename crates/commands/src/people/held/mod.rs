@@ -13,7 +13,7 @@ use crdt::id::HeaderHash;
 use store::Write;
 
 use self::revoked_owner::OwnPhotos;
-use crate::history::history_reader::HistoryReader;
+use crate::changes::history_reader::HistoryReader;
 use crate::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.

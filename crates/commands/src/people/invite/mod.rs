@@ -11,16 +11,14 @@ use ::central::client::Client;
 use ::central::proto::{Bytes, MailboxKind, MailboxState, SealedBox};
 use crdt::id::InviteId;
 use crdt::keys::Certificate;
-use node::code::hosting;
 use node::code::invite::{Invite as InviteText, is_one_person, one_person, role_needed_to_give};
-use node::code::invite_words;
 use node::code::own_codes::{self, OwnCode};
-use node::reach;
+use node::code::{hosting, invite_words};
+use node::reach::{self, Network};
 use rand::RngCore as _;
 
 use crate::account::CENTRAL_WAIT;
-use crate::api::Network;
-use crate::people::codes;
+use crate::common::codes;
 use crate::prelude::*;
 
 /// How long a code is good: a day, which is the longest time that centrals allow.
@@ -81,7 +79,7 @@ impl Arguments {
         let album = crate::albums::named_album(&self.into, context)?;
         let (role, uses) = (self.role, self.uses);
         if self.link {
-            return Ok(DoorTask::Ask(crate::api::InviteLink { album, role, uses }.into()));
+            return Ok(DoorTask::Ask(crate::people::invite_link::InviteLink { album, role, uses }.into()));
         }
         Ok(DoorTask::Ask(Invite { album, role, uses }.into()))
     }
@@ -321,7 +319,7 @@ impl Command for CancelInvite {
             own_codes::all(node).into_iter().rfind(|own_code| own_code.number == self.number)
         });
         let Some(mut own_code) = find_code.await? else {
-            if let Some(done) = crate::invite_link::cancel(node, self.number).await? {
+            if let Some(done) = crate::people::invite_link::cancel(node, self.number).await? {
                 return reply_done(done);
             }
             let message = format!("you made no code {}", self.number);

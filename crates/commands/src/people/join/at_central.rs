@@ -27,7 +27,7 @@ use super::failures::{different_centrals, nobody_answered, refusal, wrong_words}
 use super::report_waiting;
 use super::tries::{JoinTry, delete_try, finish_try, store_try};
 use crate::account::CENTRAL_WAIT;
-use crate::people::codes;
+use crate::common::codes;
 use crate::prelude::*;
 
 /// How long to wait for mail before checking again whether the connection is still there.

@@ -10,11 +10,13 @@
 //!    is the offer: the member's description of the album.
 //! 5. It enters that album, and waits for its history. A code that gives a member their albums back leads to all of these.
 
+pub(crate) mod arriving;
 mod at_central;
 mod failures;
 mod tries;
 
 use crdt::keys::user_id;
+use messages::Progress;
 use node::code::exchange::{AlbumOffer, Joiner};
 use node::code::giving_back;
 use node::code::invite_words::SpokenCode;
@@ -27,15 +29,14 @@ use self::at_central::join_at_central;
 use self::failures::{host_went_away, no_connection, refusal, wrong_words};
 use self::tries::{JoinTry, album_joined_by, delete_try, finish_try, resume_or_begin};
 use crate::account::new_device::RecoveredAccount;
+use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
 use crate::account::{CENTRAL_WAIT, Session};
 use crate::albums::entering::{ENTER_WAIT, next_steps, open_album};
-use crate::api::Progress;
-use crate::people::codes;
+use crate::arguments::when;
+use crate::common::codes;
 use crate::prelude::*;
-use crate::register::{Register, stopped_before_account};
-use crate::vaults::{arriving, typed_address};
-use crate::when;
+use crate::vaults::typed_address;
 
 /// Time between two checks whether the device that has answered is linked.
 const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);

@@ -12,8 +12,11 @@ mod members;
 mod missing;
 mod own_node;
 
+use messages::Progress;
 use node::code::locate;
-use node::diagnose::{AccountState, CentralCheck, Diagnosis, Facts, FilmCheck, InternetCheck, diagnose};
+use node::diagnose::{
+    AccountState, CentralCheck, Diagnosis, Facts, FilmCheck, Finding, InternetCheck, PassedCheck, diagnose,
+};
 use node::internet::dht_silence::SilenceCause;
 use tokio::time::{Instant, timeout_at};
 
@@ -21,9 +24,8 @@ use self::at_central::{CentralFindings, ask_central};
 use self::members::{MemberRoute, member_routes, note_results, possible_senders, try_members};
 use self::missing::{learn_names, missing_albums, missing_by_name, wait_for_albums};
 use self::own_node::{OwnNode, ask_internet, check_guests, collect_facts, try_own_addresses};
-use crate::api::{Finding, JobStatus, PassedCheck, Progress};
-use crate::health::jobs;
 use crate::prelude::*;
+use crate::system::health::{JobStatus, jobs};
 
 /// Time limit for asking the central and the internet, and for trying this node's own addresses.
 const CENTRAL_WAIT: Duration = Duration::from_millis(4_000);

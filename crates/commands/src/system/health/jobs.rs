@@ -2,9 +2,9 @@
 
 use node::jobs::{Job, JobHealth, JobKind, JobState};
 
-use crate::keep::holders::LOST_HINT;
+use crate::common::holders::LOST_HINT;
 use crate::prelude::*;
-use crate::sharing::published::keeper;
+use crate::published::keeper;
 
 /// Most lost originals of a job that a line names.
 const LOST_NAMED: usize = 5;
@@ -35,7 +35,7 @@ pub struct JobStatus {
 pub(crate) async fn refresh(node: &Handle) -> Result<()> {
     node.vaults.loaded().await?;
     keeper::report_all(node).await?;
-    crate::connections::report_all(node).await?;
+    crate::phones::connections::report_all(node).await?;
 
     let report_vaults = |node: &mut Node| {
         let is_here =

@@ -1,14 +1,12 @@
 //! Counts in how many places the photos of all albums are. A photo is *safe* if its original is in two: on computers, or in vaults
 //! that are not on this computer's disk. Homes on one computer are one place.
 
-use std::sync::Arc;
-
 use node::computers::{Computers, Spread};
-use node::vaults::Vault;
 use node::view::Losses;
 
 use super::jobs::album_flag;
 use crate::prelude::*;
+use crate::vaults::copies::AlbumVaults;
 
 /// Most albums that a line names.
 const ALBUMS_NAMED: usize = 3;
@@ -54,29 +52,6 @@ pub enum RiskKind {
     OnlyInVault,
     /// On one other computer.
     OnlyElsewhere,
-}
-
-/// The vaults of one album that this computer uses.
-pub(crate) struct AlbumVaults {
-    separate: Vec<Arc<Vault>>,
-    on_own_disk: Vec<Arc<Vault>>,
-}
-
-impl AlbumVaults {
-    pub fn of(node: &Handle, album: AlbumId) -> Self {
-        let (separate, on_own_disk) =
-            node.vaults.of(album).into_iter().partition(|vault| vault.is_separate_copy());
-        AlbumVaults { separate, on_own_disk }
-    }
-
-    /// How many of them have a file, and would outlast this computer's disk.
-    pub fn copies_of(&self, file: &BlobHash) -> u32 {
-        self.separate.iter().map(|vault| u32::from(vault.holds(file))).sum()
-    }
-
-    fn have_on_own_disk(&self, file: &BlobHash) -> bool {
-        self.on_own_disk.iter().any(|vault| vault.holds(file))
-    }
 }
 
 /// What one album knows of one of its files.
@@ -237,7 +212,8 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album) -> String {
             .iter()
             .any(|(id, status)| !status.previews_only && separate.iter().any(|vault| vault.id == *id))
     };
-    let is_downloading = || album.entry_refs().any(|entry| crate::transfers::is_pending(node, &entry.file()));
+    let is_downloading =
+        || album.entry_refs().any(|entry| crate::common::transfers::is_pending(node, &entry.file()));
 
     match kind {
         RiskKind::Lost => "/addImage FILE".to_owned(),
@@ -275,25 +251,4 @@ impl Risk {
         }
         text
     }
-}
-
-/// How many of these files of an album other homes on this computer have, and no other computer or separate vault.
-pub(crate) fn count_copied_only_here(
-    node: &Snapshot,
-    album: &Album,
-    files: impl Iterator<Item = BlobHash>,
-) -> u64 {
-    let computers = Computers::new(&node.known_devices);
-    if !node.known_devices.keys().any(|device| computers.is_here(device)) {
-        return 0;
-    }
-
-    let copies = node.engine.copies_in(album);
-    let vaults = AlbumVaults::of(&node.handle, album.id());
-    let is_copied_only_here = |file: &BlobHash| {
-        copies.count_elsewhere(file) > 0
-            && computers.spread(&copies, file).is_only_on_this_computer()
-            && vaults.copies_of(file) == 0
-    };
-    files.filter(is_copied_only_here).count() as u64
 }

@@ -3,7 +3,6 @@
 //! crate `household` does the work, since that spans several nodes.
 
 mod clear_home;
-pub(crate) mod covering;
 mod replies;
 
 use std::ffi::OsString;

@@ -3,9 +3,10 @@
 use node::jobs::JobKind;
 
 use crate::account::recovery_words_text;
-use crate::api::{ConnectionList, LibraryHealth, PhonePage};
-use crate::health::jobs;
+use crate::phones::connections::ConnectionList;
 use crate::prelude::*;
+use crate::system::health::{LibraryHealth, jobs};
+use crate::web::gallery::PhonePage;
 
 /// Width to which a link or a path is cut, in columns.
 const ADDRESS_COLUMNS: usize = 400;

@@ -5,7 +5,7 @@ use terminal::table::Cell;
 
 use super::{Flow, PeerFlows, Traffic};
 use crate::prelude::*;
-use crate::ui::layout::{Layout, WRITER_NAME_COLUMNS};
+use crate::printing::layout::{Layout, WRITER_NAME_COLUMNS};
 
 impl Show for Traffic {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {

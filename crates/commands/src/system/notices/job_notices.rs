@@ -5,9 +5,9 @@ use node::jobs::Channel;
 use platform::desktop;
 use remote::ntfy::Topic;
 
-use crate::health::jobs;
 use crate::prelude::*;
 use crate::settings::Settings;
+use crate::system::health::jobs;
 
 /// Sends the notices about the jobs of one node.
 pub(crate) struct JobNotices {

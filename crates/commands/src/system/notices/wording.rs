@@ -4,10 +4,10 @@ use crdt::note::Field;
 use crdt::{Element, ImageView};
 use node::stacks::Stacks;
 
-use crate::history::effects::short_name;
+use crate::changes::effects::short_name;
+use crate::editing::stage_video::is_video;
 use crate::prelude::*;
-use crate::sharing::published::answering::is_visitor;
-use crate::stage_video::is_video;
+use crate::published::answering::is_visitor;
 
 const NAMES_SHOWN: usize = 3;
 const COMMENT_COLUMNS: usize = 200;

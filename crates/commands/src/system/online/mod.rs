@@ -9,9 +9,9 @@ use tokio::time::{Instant, sleep};
 use self::report::BeforeSync;
 pub use self::report::{AlbumExchange, ChangeList, OnlineReport};
 use super::offline::stored_marks;
-use super::sync::has_other_members;
+use crate::common::transfers::has_other_members;
 use crate::prelude::*;
-use crate::sharing::published::keeper;
+use crate::published::keeper;
 use crate::vaults::waiting::{self, Until};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);

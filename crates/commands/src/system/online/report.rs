@@ -4,8 +4,8 @@ use crdt::history;
 use engine::Standing;
 use node::vaults::{VaultState, VaultStatus};
 
-use crate::history::effects::LogEntry;
-use crate::history::history_reader::HistoryReader;
+use crate::changes::effects::LogEntry;
+use crate::changes::history_reader::HistoryReader;
 use crate::history::log::entry_text;
 use crate::prelude::*;
 use crate::system::offline::Marks;

@@ -6,7 +6,7 @@ use super::layout::{GAP, Row};
 use super::{FLAGS_TOPIC, HelpPages, SELECTING_TOPIC, summary_of};
 use crate::api::SelectFlags;
 use crate::cli::aliases;
-use crate::names::{self, Spelling};
+use crate::cli::names::{self, Spelling};
 
 impl HelpPages {
     /// The page of a command such as `stage`, or of one within it such as `stage open`.
@@ -106,7 +106,7 @@ impl HelpPages {
         let usage = command.clone().render_usage().to_string();
         let forms = usage.trim_start_matches("Usage:").lines();
         let forms: Vec<String> =
-            forms.map(|form| crate::usage::respell_usage(form, layout.spelling)).collect();
+            forms.map(|form| crate::cli::usage::respell_usage(form, layout.spelling)).collect();
 
         // The label takes the place of the first spaces, so that a long form goes on below its own beginning.
         let lines = layout.indented(&" ".repeat("Usage: ".len()), &forms.join("\n"));

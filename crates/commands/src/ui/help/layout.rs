@@ -2,7 +2,7 @@
 
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::names::{self, Spelling};
+use crate::cli::names::{self, Spelling};
 use crate::ui::Paint;
 
 /// What stands before each name of a list, and between it and its explanation.

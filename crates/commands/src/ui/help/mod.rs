@@ -19,9 +19,9 @@ use self::layout::Layout;
 use super::{Paint, Ui};
 use crate::api::Result;
 use crate::cli::aliases;
+use crate::cli::names::{self, Spelling};
+use crate::cli::parse::parser_for;
 use crate::cli::plain_words::plain_words;
-use crate::names::{self, Spelling};
-use crate::parse::parser_for;
 
 /// Width of the smallest usual terminal, in columns. Help for a pipe has it too.
 const USUAL_COLUMNS: usize = 80;
@@ -65,7 +65,7 @@ impl HelpPages {
             SELECTING_TOPIC => Some(self.selecting_flags()),
             name => self.group(name).or_else(|| self.command(words)),
         };
-        page.ok_or_else(|| crate::usage::unknown_command(first, self.layout.spelling))
+        page.ok_or_else(|| crate::cli::usage::unknown_command(first, self.layout.spelling))
     }
 
     /// The page for a line with `--help` in it. `words` are those after the program's name.

@@ -4,7 +4,7 @@ use super::groups::groups_of;
 use super::layout::Row;
 use super::{HelpPages, summary_of};
 use crate::cli::aliases;
-use crate::names::Spelling;
+use crate::cli::names::Spelling;
 
 /// The commands of a first evening, in the order in which people need them. Each text fits on one line of 80 columns.
 const EVERYDAY_COMMANDS: [(&str, &str); 17] = [

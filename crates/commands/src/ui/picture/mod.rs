@@ -11,8 +11,9 @@ use graphics::{Cells, Display, InlineRoom, Pixels, TypedAhead};
 
 use self::decode::read_pixels;
 pub use self::decode::{decode_file, decode_in_series, decode_with_metadata, turned_pixels};
-use super::{Ui, screen, shorten};
+use super::{Ui, shorten};
 use crate::api::{Result, ShownImage};
+use crate::printing::terminal_size;
 
 /// Width to draw at if there is no terminal, in columns.
 const DEFAULT_COLUMNS: usize = 80;
@@ -27,7 +28,7 @@ const CAPTION_COLUMNS_MIN: usize = 20;
 /// Asks the terminal how it can draw. Returns whether it shows real pixels, for which a preview has too few. Nobody else may read
 /// keys meanwhile.
 pub fn ask_terminal(ui: &Ui) -> bool {
-    if ui.json || !ui.out.has_color() || screen::is_dumb() {
+    if ui.json || !ui.out.has_color() || terminal_size::is_dumb() {
         return false;
     }
     graphics::ask(TypedAhead::Leave);
@@ -50,7 +51,7 @@ pub async fn draw(shown: &ShownImage, width: Option<u16>, ui: &Ui, decoder: &Dec
     }
     let caption_lines = 1;
     let drawing = draw_pixels(&pictures, width, caption_lines, ui);
-    let columns = drawing_columns(width, screen::terminal_size());
+    let columns = drawing_columns(width, terminal_size::terminal_size());
     Ok(format!("{drawing}{}\n", shorten(&shown.caption(), columns.max(CAPTION_COLUMNS_MIN))))
 }
 
@@ -82,7 +83,7 @@ fn drawing_rows(width: Option<u16>, terminal_size: Option<(usize, usize)>, lines
 }
 
 fn draw_pixels(pictures: &[Pixels], width: Option<u16>, lines_below: usize, ui: &Ui) -> String {
-    let terminal_size = screen::terminal_size();
+    let terminal_size = terminal_size::terminal_size();
     let columns = drawing_columns(width, terminal_size);
     let rows = drawing_rows(width, terminal_size, lines_below);
     let window = terminal_size.map(|(columns, rows)| Cells { columns, rows });

@@ -18,7 +18,7 @@ mod keep;
 mod look;
 mod meet;
 mod notes;
-mod notices;
+pub(super) mod notices;
 mod offline;
 mod people;
 mod purge;
@@ -261,7 +261,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             pending_images: u64::from(!ok),
             behind: awaited.iter().map(behind).collect(),
             to_send: (!awaited.is_empty())
-                .then_some(crate::transfers::Amount { images: 2, bytes: 4_100_000 }),
+                .then_some(crate::common::transfers::Amount { images: 2, bytes: 4_100_000 }),
             outdated: Vec::new(),
         })
     };

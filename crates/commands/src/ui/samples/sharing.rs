@@ -67,7 +67,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let connection = ConnectionEntry {
         id: "3f2a9c1b".into(),
-        kind: crate::sharing::ConnectionKind::Phone,
+        kind: crate::entrances::ConnectionKind::Phone,
         label: Some(HOSTILE_TEXT.into()),
         album: Some("camera".into()),
         album_id: Some(HASH.into()),

@@ -4,8 +4,8 @@ use node::called::NamesToShow;
 use node::timeline;
 
 use super::day_text;
-use crate::api::Publication;
-use crate::list::{AlbumEntry, known_albums};
+use crate::albums::list::{AlbumEntry, known_albums};
+use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 
 pub struct HomeAlbums {}

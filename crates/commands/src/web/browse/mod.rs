@@ -17,10 +17,9 @@ pub use self::home::{
     AlbumCard, AlbumCards, AlbumCover, CardMember, HomeAlbums, InvitedAlbum, MemberMachine,
 };
 pub use self::tiles::{Tile, TileKind, TilePage, Tiles, TilesFrom};
-use crate::find::all_albums::{ALL_ALBUMS, Meant, Shelf};
+use crate::outsiders::{Grant, Outside};
 use crate::prelude::*;
-use crate::sharing::Grant;
-use crate::sharing::outsiders::Outside;
+use crate::selection::all_albums::{ALL_ALBUMS, Meant, Shelf};
 
 /// Which part of the timeline is meant; without any of these, all of it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -106,7 +105,7 @@ impl TimelineView {
         };
         let tells_names = !self.without_names && self.guest.as_ref().is_none_or(|grant| grant.names);
         if let Some(tag) = self.tag.as_deref().filter(|tag| !tag.trim().is_empty()) {
-            let wanted = crate::notes::writing::checked_tag(tag)?;
+            let wanted = crate::arguments::note_texts::checked_tag(tag)?;
             let is_told = tells_names || !album.people().is_name(&wanted);
             let matches = |file: &BlobHash| {
                 is_told

@@ -6,9 +6,9 @@ use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
 use super::{TimelineView, is_favourite};
-use crate::find::all_albums::{Meant, Shelf};
+use crate::outsiders::{OutgoingPhoto, Outside};
 use crate::prelude::*;
-use crate::sharing::outsiders::{OutgoingPhoto, Outside};
+use crate::selection::all_albums::{Meant, Shelf};
 
 /// How long a page may read the lengths of its films. Those that are left are read for a later page.
 const FILM_READING_TIME: Duration = Duration::from_millis(100);

@@ -17,24 +17,18 @@ use platform::names::Style;
 
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
-use crate::add_image::{AddImage, FoundBy};
-use crate::filter::FilterMany;
-use crate::history::effects::{Effect, effects_text};
-use crate::image_choice::{ImageChoice, view_of_removed};
+use crate::changes::effects::{Effect, effects_text};
+use crate::editing::filter::FilterMany;
+use crate::entrances::announcements::Publication;
+use crate::history::undo::{Undo, effects_of};
+use crate::images::add_image::{AddImage, FoundBy};
+use crate::images::rate_image::{Stars, rate_images};
+use crate::images::remove_image::remove_images;
 use crate::prelude::*;
-use crate::rate_image::{Stars, rate_images};
-use crate::remove_image::remove_images;
-use crate::restore::RestoreImages;
-use crate::select::SelectFlags;
-use crate::sharing::announcements::Publication;
-use crate::undo::{Undo, effects_of};
-
-/// An image as the page shows it. The name is needed only to tell entries with the same bytes apart.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct PageImage {
-    pub hash: String,
-    pub name: String,
-}
+use crate::purge::restore::RestoreImages;
+use crate::selection::image_choice::{ImageChoice, view_of_removed};
+use crate::selection::page_image::PageImage;
+use crate::selection::select::SelectFlags;
 
 /// Asks for a change in the name of the user.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -362,7 +356,7 @@ fn changed_images(effect: &Effect) -> u64 {
 
 /// Returns the entries with these bytes, and the names of images that have no entry. If several entries have the same
 /// bytes, the name decides.
-pub(super) fn entries_with_hashes(
+pub(crate) fn entries_with_hashes(
     images: Vec<PageImage>,
     entries_of_hash: impl Fn(&BlobHash) -> Vec<ImageView>,
 ) -> (Vec<ImageView>, Vec<String>) {
@@ -384,7 +378,7 @@ pub(super) fn entries_with_hashes(
 impl Show for ChangeReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let note =
-            |image: &FailedImage| crate::ui::failure::item_line(&image.name, &image.message, &image.hint);
+            |image: &FailedImage| crate::printing::page::item_line(&image.name, &image.message, &image.hint);
         let notes = self.failed.iter().map(note).collect();
         Page { out: format!("{}\n", clean(&self.did)), notes, next: None }
     }

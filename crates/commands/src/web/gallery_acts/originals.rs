@@ -3,10 +3,11 @@
 
 use node::stacks::{self, Reach};
 
-use super::{PageImage, entries_with_hashes};
+use super::entries_with_hashes;
+use crate::common::transfers::{is_within_reach, not_here};
 use crate::images::writing::images_to_write;
 use crate::prelude::*;
-use crate::transfers::{is_within_reach, not_here};
+use crate::selection::page_image::PageImage;
 
 /// Asks for the original files of some images.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -10,11 +10,11 @@ use node::find::words::Explanation;
 
 use super::clusters::{MapBox, Point, clusters};
 use super::map::{PlaceNames, full_atlas, photo_points, places_of, title_of};
-use crate::browse::{MonthCount, TimelineView, count_by_month};
-use crate::find::all_albums::{Meant, Shelf};
 use crate::find::ranking::{self, Query, Ranking};
 use crate::prelude::*;
-use crate::select::{SelectFlags, Sort};
+use crate::selection::all_albums::{Meant, Shelf};
+use crate::selection::select::{SelectFlags, Sort};
+use crate::web::browse::{MonthCount, TimelineView, count_by_month};
 
 /// Most photos that a reply names. As many can be chosen at once in the page.
 const HITS_MAX: usize = 10_000;

@@ -8,8 +8,8 @@ use node::find::places::{self, Atlas, Place};
 use node::stacks::ShownVersion;
 
 use super::clusters::{MapBox, Point, cell_of, clusters};
-use crate::find::all_albums::{Meant, Shelf};
 use crate::prelude::*;
+use crate::selection::all_albums::{Meant, Shelf};
 
 /// Most marks in one answer; the fullest come first. A screen of 3840 by 2160 pixels has room for 1,600.
 const MARKS_MAX: usize = 2_000;

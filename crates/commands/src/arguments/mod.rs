@@ -1,0 +1,11 @@
+//! What commands need to read their arguments: the place where they were typed, the flags that all take, paths, times and names.
+
+pub(crate) mod check;
+pub(crate) mod context;
+pub(crate) mod dashed_words;
+pub(crate) mod flags;
+pub(crate) mod note_texts;
+pub mod paths;
+pub(crate) mod period;
+pub(crate) mod recipe_words;
+pub(crate) mod when;

@@ -1,0 +1,175 @@
+//! Puts notes into words, for `/log`, `/undo` and `/why`: captions, tags, comments, new names, dates and the like.
+
+use crdt::note::people::{HIDDEN, NO};
+use crdt::note::{Field, Note};
+
+use super::effects::short_name;
+use crate::changes::link_notes::{GUEST_PLACE, is_permit};
+use crate::prelude::*;
+
+/// The notes of one field that a command wrote or took back.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Notes {
+    pub field: Field,
+    pub count: u64,
+    /// The first hundred.
+    pub notes: Vec<NamedNote>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct NamedNote {
+    /// The name of its image; empty for a note about the album.
+    pub name: String,
+    /// The hash of that image. For a cover, of the cover.
+    pub hash: String,
+    /// A tag, a person, or the name under which a renamed image was added.
+    pub key: String,
+    /// `null` if it clears the field, or takes the tag off.
+    pub value: Option<String>,
+}
+
+impl From<Note> for NamedNote {
+    fn from(Note { image, field, key, value, .. }: Note) -> Self {
+        let cover = value.clone().filter(|_| field == Field::Cover);
+        NamedNote {
+            name: String::new(),
+            hash: image.map(|file| file.hex()).or(cover).unwrap_or_default(),
+            key,
+            value,
+        }
+    }
+}
+
+impl Notes {
+    /// `tagged a.jpg and b.jpg: beach`. Values are given where all notes have the same.
+    pub fn text(&self) -> String {
+        let Some(first) = self.notes.first() else { return String::new() };
+        // A link has two notes, of which the first says all.
+        if self.field == Field::Published {
+            return note_text(self.field, first, "");
+        }
+
+        let is_alike = |note: &NamedNote| match self.field {
+            // Boxes differ, and are not told.
+            Field::Person => note_text(self.field, note, "") == note_text(self.field, first, ""),
+            _ => (&note.key, &note.value) == (&first.key, &first.value),
+        };
+        // News has only the first of many.
+        let is_told = self.notes.len() > 1 || self.count == 1;
+        if is_told && self.notes.iter().all(is_alike) {
+            return note_text(self.field, first, &self.images());
+        }
+
+        // Each note has the angle at which its image stands now, so the angles differ even after one and the same turn.
+        if self.field == Field::Turn {
+            return format!("turned {}", self.images());
+        }
+
+        let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
+        let example = note_text(self.field, first, &short_name(&first.name));
+        format!("{verb} {}: {example}, and {} more", self.counted(), self.count.saturating_sub(1))
+    }
+
+    /// The names of the images, or their number if they are many or not all known.
+    fn images(&self) -> String {
+        let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
+
+        if self.count <= 3 && names.len() as u64 == self.count {
+            human::list_names(&names, 3)
+        } else {
+            human::count(self.count, "image", "images")
+        }
+    }
+
+    /// `took back 3 tags`, `took back the caption of a.jpg`.
+    pub fn taken_back_text(&self) -> String {
+        match &self.notes[..] {
+            notes if self.field == Field::Published => {
+                let asks_for_end = notes.iter().any(|note| is_permit(&note.key));
+                if asks_for_end { "took back a link to the album" } else { "updated the state of a link" }
+                    .to_owned()
+            }
+            [note] if self.count == 1 && !self.field.is_of_album() => {
+                format!("took back the change to the {} of {}", nouns(self.field).0, short_name(&note.name))
+            }
+            [note] if self.count == 1 && self.field.is_of_person() => {
+                format!("took back the change to the person {}", short_name(&note.key))
+            }
+            [_] if self.count == 1 => format!("took back the album's {}", nouns(self.field).0),
+            _ => format!("took back the changes to {}", self.counted()),
+        }
+    }
+
+    fn counted(&self) -> String {
+        let (one, many) = nouns(self.field);
+        human::count(self.count, one, many)
+    }
+}
+
+fn nouns(field: Field) -> (&'static str, &'static str) {
+    match field {
+        Field::Caption => ("caption", "captions"),
+        Field::Tag => ("tag", "tags"),
+        Field::Comment => ("comment", "comments"),
+        Field::Name => ("name", "names"),
+        Field::Taken => ("date", "dates"),
+        Field::Place => ("place", "places"),
+        Field::Source => ("source", "sources"),
+        Field::Top => ("shown version", "shown versions"),
+        Field::Person => ("people", "names of people"),
+        Field::Alias | Field::Same | Field::Listed => ("person", "people"),
+        Field::Faces => ("rule for faces", "rules for faces"),
+        Field::Turn => ("turn", "turns"),
+        Field::Published => ("published link", "published links"),
+        Field::Description => ("description", "descriptions"),
+        Field::Cover => ("cover", "covers"),
+        Field::Deleted => ("deletion", "deletions"),
+    }
+}
+
+/// What writing a note did, without who did it. `image` stands for its image or images in the sentence.
+pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
+    let key = short_name(&note.key);
+    let value = note.value.as_deref().map(|value| shorten(&value.replace(['\n', '\t'], " "), 60));
+    match (field, value) {
+        (Field::Caption, Some(text)) => format!("captioned {image} \"{text}\""),
+        (Field::Caption, None) => format!("cleared the caption of {image}"),
+        (Field::Tag, Some(_)) => format!("put the tag {key} on {image}"),
+        (Field::Tag, None) => format!("took the tag {key} off {image}"),
+        (Field::Comment, text) => format!("commented on {image}: \"{}\"", text.unwrap_or_default()),
+        (Field::Name, Some(name)) => {
+            format!("renamed {} to {name}", if image == name { &key } else { image })
+        }
+        (Field::Name, None) => format!("gave {key} its first name again"),
+        (Field::Taken, Some(time)) => format!("set the date of {image} to {}", time.replace('T', " ")),
+        (Field::Taken, None) => format!("gave {image} the date of the file again"),
+        (Field::Place, Some(degrees)) => {
+            format!("set the place of {image} to {}", degrees.replace(',', ", "))
+        }
+        (Field::Place, None) => format!("gave {image} the place of the file again"),
+        (Field::Source, _) => format!("noted where the date or place of {image} came from"),
+        (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
+        (Field::Turn, None) => format!("turned {image} back"),
+        (Field::Top, Some(_)) => format!("chose a version to show for {image}"),
+        (Field::Top, None) => format!("chose to show the original of {image}"),
+        (Field::Published, Some(place)) if place == GUEST_PLACE => "made a guest link".to_owned(),
+        (Field::Published, host) => format!("published the album at {}", host.unwrap_or_default()),
+        (Field::Person, Some(value)) if value != NO => format!("named {key} in {image}"),
+        (Field::Person, _) => format!("said that {key} is not in {image}"),
+        (Field::Alias, Some(name)) => format!("renamed the person {key} to {name}"),
+        (Field::Alias, None) => format!("gave {key} their former name again"),
+        (Field::Same, Some(other)) => format!("merged {key} into {other}"),
+        (Field::Same, None) => format!("made {key} a person of their own again"),
+        (Field::Listed, Some(value)) if value == HIDDEN => format!("hid the person {key}"),
+        (Field::Listed, Some(_)) => format!("forgot the person {key}"),
+        (Field::Listed, None) => format!("showed the person {key} again"),
+        (Field::Faces, Some(_)) => "forbade grouping faces".to_owned(),
+        (Field::Faces, None) => "allowed grouping faces".to_owned(),
+        (Field::Description, Some(text)) => format!("described the album: \"{text}\""),
+        (Field::Description, None) => "cleared the album's description".to_owned(),
+        (Field::Cover, Some(_)) => format!("made {image} the cover"),
+        (Field::Cover, None) => "cleared the album's cover".to_owned(),
+        (Field::Deleted, Some(_)) => "deleted the album".to_owned(),
+        (Field::Deleted, None) => "took back the album's deletion".to_owned(),
+    }
+}

@@ -1,0 +1,136 @@
+//! `watch`: shows news as it happens, or repeats a command, as in `/watch 2s /status`.
+
+use crate::cli::{PromptCommand, names};
+use crate::prelude::*;
+
+/// Shortest time between two runs of a repeated command.
+const INTERVAL_MIN: Duration = Duration::from_millis(100);
+
+/// Show news as it happens, or a command again and again, until stopped
+///
+/// With a time and a command, such as /watch 2s /status, it repeats that command in place until you press q or Ctrl-C;
+/// only commands that change nothing can be repeated. With --json it prints one object a line: at, kind, album and what
+/// belongs to the kind.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype watch --json
+  /watch
+  /watch 2s /status")]
+pub struct Arguments {
+    /// Time between two runs of the command, as in 2s or 500ms
+    #[arg(value_name = "TIME", requires = "command", value_parser = crate::arguments::when::parse_duration)]
+    pub every: Option<Duration>,
+    /// Command to repeat, with its words
+    #[arg(value_name = "COMMAND", trailing_var_arg = true, allow_hyphen_values = true)]
+    pub command: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let Some(every) = self.every else { return Ok(DoorTask::Watch) };
+        let heading = self.command.join(" ");
+        let mut words = self.command;
+        if let Some(first) = words.first_mut() {
+            *first = first.trim_start_matches('/').to_owned();
+        }
+        let (parsed, added_flags) = crate::cli::parse::parse_line_with_flags(&words)
+            .map_err(|error| crate::cli::usage::failure(&error, names::Spelling::Slash))?;
+        // The other flags are about questions and passwords. No command that can be repeated needs them.
+        let flags = crate::arguments::flags::GlobalFlags {
+            album: parsed.flags.album.or_else(|| context.album_flag()),
+            json: parsed.flags.json || context.flags.json,
+            ..context.flags.clone()
+        };
+        // Only a request to the node that changes nothing can be repeated.
+        let repeatable_request = match parsed.command {
+            PromptCommand::Common(command) => {
+                match command.into_task(&Context { flags: &flags, ..*context })? {
+                    DoorTask::Ask(request) if request.only_looks() => Some(request),
+                    _ => None,
+                }
+            }
+            _ => None,
+        };
+        let Some(request) = repeatable_request else {
+            let typed_name = words.first().map(String::as_str).unwrap_or_default();
+            let name = names::to_camel_case(&names::to_kebab_case(typed_name));
+            let message = format!("/{} cannot be repeated: it may change something", clean(&name));
+            return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
+        };
+        let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
+        Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
+    }
+}
+
+/// Asks for the stream of news. The control socket handles it itself.
+pub struct Watch {}
+
+impl Command for Watch {
+    const ACCESS: Access = Access::Visitor;
+
+    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::api::{GetMetadata, Request};
+    use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags};
+    use crate::settings::Settings;
+
+    fn task_of(line: &[&str]) -> Result<DoorTask> {
+        let (dir, flags) = (std::path::Path::new("/"), GlobalFlags::default());
+        let settings = Settings::read(&ProcessFlags::default(), &NodeFlags::default(), dir, &|name| {
+            (name == "HOME").then(|| "/home/a".into())
+        });
+        let parsed = crate::cli::parse::parse_line(line)
+            .map_err(|wrong| crate::cli::usage::failure(&wrong, names::Spelling::Slash))?;
+        let PromptCommand::Common(command) = parsed.command else { panic!("{line:?}") };
+        command.into_task(&Context {
+            flags: &flags,
+            cwd: dir,
+            user_home: None,
+            has_terminal: false,
+            settings: &settings.unwrap(),
+            lines: None,
+        })
+    }
+
+    #[test]
+    fn only_commands_that_change_nothing_can_be_repeated() {
+        let check = |line: &[&str], expect: (u64, Request, bool)| match task_of(line).unwrap() {
+            DoorTask::Repeat { every, request, json, .. } => {
+                assert_eq!((every.as_millis() as u64, request, json), expect, "{line:?}");
+            }
+            other => panic!("{other:?}"),
+        };
+        check(&["watch", "2s", "/status"], (2000, Request::Status, false));
+        check(&["watch", "1ms", "peers", "--json"], (100, Request::Peers, true));
+        let album = Some("trip".to_owned());
+        let select = crate::api::SelectFlags { twins: true, ..Default::default() };
+        check(
+            &["watch", "1m", "/get-metadata", "--album", "trip"],
+            (60_000, Request::GetMetadata(GetMetadata { album, select }), false),
+        );
+        assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch);
+        let refused = |line: &[&str]| task_of(line).unwrap_err();
+        for line in [
+            ["watch", "2s", "/removeImage", "a.jpg"],
+            ["watch", "2s", "/watch", "2s"],
+            ["watch", "2s", "/filter", "a.jpg"],
+            ["watch", "soon", "/status", ""],
+        ] {
+            assert_eq!(refused(&line).code, Code::Usage, "{line:?}");
+        }
+        let why = refused(&["watch", "2s", "/removeImage", "a.jpg"]);
+        assert!(why.message.starts_with("/removeImage cannot be repeated"), "{why:?}");
+        assert_eq!(why.hint, "for example /watch 2s /status");
+        assert_eq!(refused(&["watch", "2s"]).code, Code::Usage);
+        assert_eq!(
+            refused(&["watch", "2s", "/stats"]).hint,
+            "did you mean /status? /help lists the commands"
+        );
+    }
+}

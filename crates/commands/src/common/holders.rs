@@ -1,0 +1,104 @@
+//! Which devices have a file, and what to tell a person for whom it is not here.
+
+use engine::KnownHolder;
+use node::computers::Computers;
+use node::view::Losses;
+
+use crate::prelude::*;
+
+/// Most machines that a line names. `--json` has all.
+const HOLDERS_SHOWN: usize = 4;
+
+/// What to do about a lost image.
+pub(crate) const LOST_HINT: &str =
+    "look for the file on a memory card or in a backup; /addImage puts it back";
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Holder {
+    pub user: String,
+    /// The device's key, hex.
+    pub device: String,
+    /// What the device calls itself.
+    pub label: Option<String>,
+    pub online: bool,
+    /// Whether it is another home on this computer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub on_this_computer: bool,
+    /// When it last confirmed its copies, RFC 3339 UTC.
+    pub confirmed: String,
+}
+
+impl Holder {
+    fn of(node: &Snapshot, computers: &Computers, holder: &KnownHolder) -> Self {
+        let online = node.engine.linked().any(|(device, _)| device == holder.device);
+        Holder {
+            user: node.name_of(&holder.user),
+            device: holder.device.hex(),
+            label: node.known_devices.get(&holder.device).and_then(|known| known.label.clone()),
+            online,
+            on_this_computer: computers.is_here(&holder.device),
+            confirmed: rfc3339(if online || holder.confirmed_ms == 0 {
+                clock_ms()
+            } else {
+                holder.confirmed_ms
+            }),
+        }
+    }
+
+    /// `bob on attic (online)`, `carol (2026-11-21 08:30)`
+    pub(crate) fn text(&self) -> String {
+        let label = self.label.as_ref().map(|label| format!(" on {}", shorten(label, USER_NAME_COLUMNS)));
+        let when =
+            if self.online { "online".to_owned() } else { terminal::time::date_and_time(&self.confirmed) };
+        let place =
+            if self.on_this_computer { " on this computer".to_owned() } else { label.unwrap_or_default() };
+        format!("{}{place} ({when})", shorten(&self.user, USER_NAME_COLUMNS))
+    }
+}
+
+pub(crate) fn holders_in(
+    node: &Snapshot,
+    computers: &Computers,
+    album: &Album,
+    blob: &BlobHash,
+) -> Vec<Holder> {
+    let mut holders: Vec<_> =
+        node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, computers, it)).collect();
+    holders.sort_by(|a, b| (b.online, &b.confirmed, &a.user).cmp(&(a.online, &a.confirmed, &b.user)));
+    holders
+}
+
+/// For a file that is not here: who has it, and what to do.
+pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
+    let albums = node.engine.albums().filter(|album| album.names_blob(blob));
+    let computers = Computers::new(&node.known_devices);
+    match &albums.flat_map(|album| holders_in(node, &computers, album, blob)).collect::<Vec<_>>()[..] {
+        [] if node.handle.vaults.hold(blob) => {
+            "a vault has it; /vaults shows whether that is within reach".to_owned()
+        }
+        [] if is_lost(node, blob) => format!("it is lost: {LOST_HINT}"),
+        [] => "/sync fetches what online members have".to_owned(),
+        holders if holders[0].online => {
+            format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))
+        }
+        holders => {
+            format!("a copy is at {}; try again when that is online", list(holders.iter().map(Holder::text)))
+        }
+    }
+}
+
+fn is_lost(node: &Snapshot, blob: &BlobHash) -> bool {
+    node.engine.albums().any(|album| {
+        let losses = Losses::new(&node.engine, &node.known_devices, album);
+        album.images_of_blob(blob).iter().any(|view| losses.is_lost(view))
+    })
+}
+
+pub(crate) fn list(texts: impl Iterator<Item = String>) -> String {
+    let mut texts: Vec<String> = texts.collect();
+    if texts.len() > HOLDERS_SHOWN {
+        let more = texts.split_off(HOLDERS_SHOWN - 1).len();
+        texts.push(format!("{more} more"));
+    }
+    texts.join(", ")
+}

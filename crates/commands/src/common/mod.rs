@@ -1,0 +1,8 @@
+//! Work that several features need, such as waiting for a download or using the password. No command lives here.
+
+pub(crate) mod codes;
+pub(crate) mod covering;
+pub(crate) mod holders;
+pub(crate) mod named;
+pub(crate) mod password;
+pub(crate) mod transfers;

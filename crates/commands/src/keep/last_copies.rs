@@ -1,0 +1,208 @@
+//! The images that only one member or one device has, for `remove-user` and `revoke-device`. Nothing is fetched from a machine that
+//! is cut off, so they are named, and can be fetched before.
+
+use crdt::ImageView;
+use engine::KnownHolder;
+
+use crate::common::named::{find_device, find_member};
+use crate::common::transfers;
+use crate::prelude::*;
+use crate::selection::image_choice::view_of_removed;
+use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
+
+const NAMES_SHOWN: usize = 20;
+/// Files that are waited for at once. The node's loop looks at each of them many times a second.
+const FETCHED_AT_ONCE: usize = 64;
+
+/// Who is about to be cut off, as the user has named them.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CutOff {
+    Member { album: Option<String>, user: String },
+    Device(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LastCopies {
+    pub of: CutOff,
+    /// Whether to pin and download first what is within reach. The reply has what is left.
+    pub fetch: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LastCopyList {
+    pub holder: String,
+    /// The names of the images that no other machine is known to have.
+    pub last_copies: Vec<String>,
+    /// Those of them that are in the trash. No machine sends these.
+    pub in_trash: Vec<String>,
+    /// How many of them can be fetched now, and their size.
+    pub within_reach: u64,
+    pub bytes: u64,
+    /// The names of the vaults that could not be read. They may have more of this holder's.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unread_vaults: Vec<String>,
+}
+
+pub(crate) struct LastCopy {
+    pub(crate) name: String,
+    file: BlobHash,
+    size: u64,
+    is_in_trash: bool,
+}
+
+impl LastCopy {
+    /// What only this member's machines have.
+    pub(crate) fn of_member(node: &Snapshot, album: &Album, user: UserId) -> Vec<Self> {
+        Self::in_album(node, album, |holder| holder.user == user, |view| view.added_by == user)
+    }
+
+    /// What only this device has, in all albums that it is still in.
+    pub(crate) fn of_device(node: &Snapshot, device: PublicKey) -> Vec<Self> {
+        let is_in = |album: &&Album| node.user().is_some_and(|user| !album.device_revoked(&user, &device));
+        let in_album = |album: &Album| {
+            let commands = album.history().filter(|command| command.device == device);
+            let actors: BTreeSet<_> =
+                commands.filter_map(|it| Some(album.op(&it.id)?.header.actor)).collect();
+            Self::in_album(
+                node,
+                album,
+                |holder| holder.device == device,
+                |view| actors.contains(&view.id.actor),
+            )
+        };
+        node.engine.albums().filter(is_in).flat_map(in_album).collect()
+    }
+
+    fn in_album(
+        node: &Snapshot,
+        album: &Album,
+        is_cut_off: impl Fn(&KnownHolder) -> bool,
+        was_added_there: impl Fn(&ImageView) -> bool,
+    ) -> Vec<Self> {
+        let copies = node.engine.copies_in(album);
+        let is_last = |view: &ImageView| match copies.count(&view.image.hash) {
+            _ if node.handle.vaults.hold_within_reach(&view.image.hash) => false,
+            // An entry can come by way of a third member, without any word from the machine that has its file.
+            0 => was_added_there(view),
+            _ => {
+                !node.engine.is_here(&view.image.hash) && copies.elsewhere(&view.image.hash).all(&is_cut_off)
+            }
+        };
+        let trash = album.gone().into_iter().map(|gone| (view_of_removed(&gone), true));
+        let views = album.images().map(|view| (view, false)).chain(trash).filter(|(view, _)| is_last(view));
+        views
+            .map(|(ImageView { name, image, .. }, is_in_trash)| Self {
+                name,
+                file: image.hash,
+                size: image.size,
+                is_in_trash,
+            })
+            .collect()
+    }
+}
+
+impl CutOff {
+    /// Also returns the files that can be fetched now.
+    fn list(&self, node: &Snapshot) -> Result<(LastCopyList, Vec<BlobHash>)> {
+        let (holder, last) = match self {
+            CutOff::Device(name) => (name, LastCopy::of_device(node, find_device(node, name)?)),
+            CutOff::Member { album, user } => {
+                let album = node.album(album.as_deref())?;
+                rights::require_role(node, album, Role::Curator)?;
+                let member = find_member(node, album, user)?;
+                rights::require_role_for_change(node, album, member.role, Role::None)?;
+                (user, LastCopy::of_member(node, album, member.user))
+            }
+        };
+        let near: Vec<&LastCopy> =
+            last.iter().filter(|it| !it.is_in_trash && transfers::is_within_reach(node, &it.file)).collect();
+        let sizes: BTreeMap<BlobHash, u64> = near.iter().map(|it| (it.file, it.size)).collect();
+        let list = LastCopyList {
+            holder: holder.clone(),
+            last_copies: last.iter().map(|it| it.name.clone()).collect(),
+            in_trash: last.iter().filter(|it| it.is_in_trash).map(|it| it.name.clone()).collect(),
+            within_reach: near.len() as u64,
+            bytes: sizes.values().fold(0, |sum, size| size.saturating_add(sum)),
+            unread_vaults: Vec::new(),
+        };
+        Ok((list, sizes.into_keys().collect()))
+    }
+}
+
+impl Command for LastCopies {
+    const ACCESS: Access = Access::Local;
+
+    fn access(&self) -> Access {
+        if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Self { of, fetch } = self;
+        let album = match of.clone() {
+            CutOff::Member { album, .. } => {
+                Some(node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??)
+            }
+            CutOff::Device(_) => None,
+        };
+        let unread_vaults = Box::pin(read_vaults(node, album)).await?;
+
+        let list = move |node: &Snapshot| of.list(node);
+        if fetch {
+            let (_, files) = node.read_snapshot(list.clone()).await??;
+            pin_and_download(node, files, progress_sender).await?;
+        }
+        Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 }))
+    }
+}
+
+/// Without a pin they could be freed again, on a proof of the very machine that is about to go.
+async fn pin_and_download(
+    node: &Handle,
+    files: Vec<BlobHash>,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let pinned = files.clone();
+    node::keep::change_policy(node, move |policy: &mut engine::Policy| policy.pinned.extend(pinned)).await?;
+    for (index, part) in files.chunks(FETCHED_AT_ONCE).enumerate() {
+        let (part, before) = (part.to_vec(), index * FETCHED_AT_ONCE);
+        let name = format!("images {} to {} of {}", before + 1, before + part.len(), files.len());
+        transfers::download(node, part.clone(), &name, progress_sender).await?;
+        let has_any_come = node.with(move |node| part.iter().any(|file| node.engine.is_here(file))).await?;
+        if !has_any_come || progress_sender.is_closed() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn only_at(holder: &str, names: &[String]) -> String {
+    let (holder, count) =
+        (shorten(holder, DEVICE_NAME_COLUMNS), human::count(names.len() as u64, "image", "images"));
+    format!("no copy of {count} is known except at {holder}: {}\n", human::list_names(names, NAMES_SHOWN))
+}
+
+/// For the reply of the command that has cut `holder` off. `way_back` says how the files can still be got.
+pub(crate) fn last_copies_warning(holder: &str, names: &[String], way_back: &str) -> Option<String> {
+    (!names.is_empty()).then(|| format!("warning: {}{way_back}\n", only_at(holder, names)))
+}
+
+impl Show for LastCopyList {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut out = unread_vaults_warning(&self.unread_vaults, &self.holder).unwrap_or_default();
+        if out.is_empty() || !self.last_copies.is_empty() {
+            out += &only_at(&self.holder, &self.last_copies);
+        }
+        if !self.in_trash.is_empty() {
+            let names = human::list_names(&self.in_trash, NAMES_SHOWN);
+            out.push_str(&format!("what is in the trash can be fetched only after /restore: {names}\n"));
+        }
+        let away = self.last_copies.len().saturating_sub(self.in_trash.len()) as u64;
+        let away = away.saturating_sub(self.within_reach);
+        if away > 0 {
+            let count = human::count(away, "image", "images");
+            out.push_str(&format!("{count} can be fetched only while that machine is online\n"));
+        }
+        out.into()
+    }
+}

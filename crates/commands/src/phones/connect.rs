@@ -1,0 +1,350 @@
+//! `connect`: lets a phone's app send its photos here, or a file manager show the albums.
+
+use dav::nextcloud;
+use rand::Rng as _;
+
+use super::connections::{ConnectionEntry, entries};
+use crate::albums::create_album::CreateAlbum;
+use crate::entrances::shared_album::{require_right, shared_album};
+use crate::entrances::{
+    Audience, ConnectionKind, DavConnection, Holder, Record, THIS_MACHINE, URL_COLUMNS, change_record,
+    checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
+};
+use crate::prelude::*;
+
+/// Number of connections that are open at once.
+const CONNECTIONS_MAX: usize = 32;
+const DEFAULT_ALBUM: &str = "camera";
+/// Number of remembered albums of phones.
+const PHONE_ALBUMS_MAX: usize = 64;
+
+/// Let a phone send its photos by itself, or show the albums as folders
+///
+/// `phone` shows a QR code for the free Nextcloud app, and an address, a name and a password for any other WebDAV app. What
+/// the phone sends goes into the private album of the last phone, at first "camera", or into the one that --album names.
+/// Nothing that you do here changes or deletes anything on the phone. docs/how-to/phone.md has the steps for Android and iPhone.
+///
+/// `folder` prints an address under which a file manager of this machine shows all albums by year and month, read-only. With
+/// --album, what you put beside the folder Albums is added to that album.
+///
+/// Both work while a calotype runs on this machine. The password and the folder's address are shown only once.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype connect phone --label pixel
+  calotype connect phone --album trip --see
+  calotype connect phone --renew 3f2a9c1b
+  /connect folder")]
+pub struct Arguments {
+    /// What to connect
+    pub kind: ConnectionKind,
+    /// A note for yourself, such as which phone it is
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+    /// The phone may also read all albums, in the folder Albums
+    #[arg(long)]
+    pub see: bool,
+    /// Put this machine's address into the code, for a phone that does not find its .local name
+    #[arg(long)]
+    pub by_address: bool,
+    /// Give this connection a new password and today's address; it keeps its files, so nothing is sent again
+    #[arg(long, value_name = "ID", conflicts_with_all = ["label", "see"])]
+    pub renew: Option<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let Arguments { kind, label, see, by_address, renew } = self;
+        let (album, no_lan) = (context.album_flag(), !context.settings.lan.value);
+        if renew.is_some() && album.is_some() {
+            let hint = "leave out --album, or make a new connection without --renew";
+            return Err(Failure::new(Code::Usage, "a renewed connection keeps its album", hint));
+        }
+
+        let strip_gps = context.settings.strip_gps.value;
+        Ok(DoorTask::Ask(Connect { kind, album, label, see, by_address, no_lan, renew, strip_gps }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Connect {
+    pub kind: ConnectionKind,
+    /// `None` never means the current album, which may be a shared one.
+    pub album: Option<String>,
+    pub label: Option<String>,
+    pub see: bool,
+    pub by_address: bool,
+    /// Whether the settings of who asks keep out of the local network. Those of the node count too.
+    pub no_lan: bool,
+    /// Id of the connection that is to get a new secret and address, instead of a new one being made.
+    #[serde(default)]
+    pub renew: Option<String>,
+    /// The setting of who asks.
+    #[serde(default)]
+    pub strip_gps: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct NewConnection {
+    pub id: String,
+    /// The server; for a folder the same as `dav`.
+    pub url: String,
+    /// The server by the home's local name, which stays when its address changes.
+    pub lasting_url: Option<String>,
+    /// The folder for plain WebDAV clients.
+    pub dav: String,
+    pub user: Option<String>,
+    pub password: Option<String>,
+    /// The text of the QR code.
+    pub code: Option<String>,
+    /// SHA-256 of the certificate, if it is the home's own.
+    pub fingerprint: Option<String>,
+    pub connection: ConnectionEntry,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_renewed: bool,
+    /// Whether `strip_gps` changes what it sends.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub strips_places: bool,
+}
+
+/// 90 random bits, in small letters that are easy to tell apart and to type on a phone.
+fn new_password() -> String {
+    const LETTERS: &[u8] = b"abcdefghjkmnpqrstuvwxyz";
+    let letter = |_| char::from(LETTERS[rand::rngs::OsRng.gen_range(0..LETTERS.len())]);
+    [(); 4].map(|()| (0..5).map(letter).collect::<String>()).join("-")
+}
+
+fn has_one_member(album: &Album) -> bool {
+    album.members().filter(|member| member.role > Role::None).count() == 1
+}
+
+/// Ids of the albums that phones were connected to, the newest last. Older programs noted them only in the connections.
+fn albums_of_phones(record: &Record) -> Vec<String> {
+    let phones = record.connections.iter().filter(|connection| connection.kind == ConnectionKind::Phone);
+    let mut albums: Vec<String> = phones.filter_map(|phone| phone.album.clone()).collect();
+    albums.retain(|album| !record.phone_albums.contains(album));
+    albums.extend(record.phone_albums.iter().cloned());
+    albums
+}
+
+/// The open connection that `--renew` names.
+fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Result<&'a mut DavConnection> {
+    let mut open = record.connections.iter_mut().filter(|connection| connection.ended.is_none());
+    open.find(|connection| connection.id.eq_ignore_ascii_case(id) && connection.kind == kind).ok_or_else(
+        || {
+            let kind = if kind == ConnectionKind::Phone { "phone" } else { "folder" };
+            let why = format!("no connected {kind} has the id \"{}\"", shorten(id, USER_NAME_COLUMNS));
+            Failure::new(Code::NotFound, why, "/connections lists them")
+        },
+    )
+}
+
+/// The id of the last of the `earlier` albums that is still private, whatever it is called now. Else that of `camera`, which is
+/// made if need be. If an album of that name has other members, it is `camera 2`, and so on.
+async fn private_album(
+    node: &Handle,
+    maker: String,
+    earlier: Vec<String>,
+    progress_sender: &ProgressSender,
+) -> Result<String> {
+    let choose = move |node: &mut Node| {
+        let is_private =
+            |album: &&Album| has_one_member(album) && shared_album(node, &album.id().hex(), &maker).is_ok();
+        let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
+        if let Some(album) = earlier.find(is_private) {
+            return (Some(album.id().hex()), album.name().to_owned(), node.current_album);
+        }
+
+        let (mut name, mut number) = (DEFAULT_ALBUM.to_owned(), 1);
+        loop {
+            let named: Vec<&Album> = node.engine.albums().filter(|album| album.name() == name).collect();
+            let private = named.iter().copied().find(is_private).map(|album| album.id().hex());
+            if private.is_some() || named.is_empty() {
+                return (private, name, node.current_album);
+            }
+            number += 1;
+            name = format!("{DEFAULT_ALBUM} {number}");
+        }
+    };
+    let (private, name, current) = node.with(choose).await?;
+    if let Some(id) = private {
+        return Ok(id);
+    }
+    let Reply::Entered(made) = Box::pin(CreateAlbum { name }.run(node, progress_sender)).await? else {
+        return Err(Failure::new(Code::Internal, "the album was not made", "please report this"));
+    };
+    node.with(move |node| node.set_current(current.or(node.current_album))).await?;
+    Ok(made.album_id)
+}
+
+impl Command for Connect {
+    const ACCESS: Access = Access::Paired;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let Connect { kind, album, label, see, by_address, no_lan, renew, strip_gps } = self;
+        let is_renewed = renew.is_some();
+        let (label, is_phone) = (checked_label(label)?, kind == ConnectionKind::Phone);
+        let look = move |node: &mut Node| {
+            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+            let album = album.map(|label| node.album(Some(&label))).transpose()?;
+            album.map(|album| require_right(node, album)).transpose()?;
+            Ok::<_, Failure>((
+                album.map(|album| album.id().hex()),
+                album.is_none_or(has_one_member),
+                user.hex(),
+                node.lan_address,
+                node.config.mdns,
+            ))
+        };
+        let (mut album, is_private, maker, lan, has_name) = node.with(look).await??;
+        let mut former_albums = Vec::new();
+        if is_phone && album.is_none() && !is_renewed {
+            let folder = folder_of(node).await?;
+            let record = blocking(move || folder.read()).await?;
+            former_albums = albums_of_phones(&record);
+            let chosen = private_album(node, maker.clone(), former_albums.clone(), progress_sender).await?;
+
+            // An album that takes the place of earlier ones keeps out what was removed there, for its later phones too.
+            former_albums.retain(|id| *id != chosen);
+            album = Some(chosen);
+        }
+        let secret = if is_phone { new_password() } else { new_secret() };
+        let secret_hash = secret_hash(&secret);
+        let made = change_record(node, move |folder, record| {
+            if let Some(id) = &renew {
+                to_renew(record, id, kind)?;
+            } else if record.live_connections().count() >= CONNECTIONS_MAX {
+                let why = format!("{CONNECTIONS_MAX} connections are open, which is the most");
+                return Err(Failure::new(Code::TooLarge, why, "end one with /connections --end ID"));
+            }
+            let proxy_port =
+                record.proxy.as_ref().filter(|proxy| is_phone && proxy.phones).map(|proxy| proxy.port);
+            let address = match proxy_port {
+                Some(port) => (THIS_MACHINE, port).into(),
+                None => {
+                    let ip = lan_address(lan.filter(|_| is_phone && !no_lan)).unwrap_or(THIS_MACHINE);
+                    folder.open_port(record, Audience::Connections, (ip, 0), Holder::Other)?.entrance.address
+                }
+            };
+            if let Some(id) = &renew {
+                // Its name and its tree stay, so its client finds all that it has sent.
+                let connection = to_renew(record, id, kind)?;
+                connection.secret_hash = secret_hash;
+                connection.address = address;
+                connection.is_proxied = proxy_port.is_some();
+                return Ok(connection.clone());
+            }
+
+            if let Some(album) = album.as_ref().filter(|_| is_phone && is_private) {
+                record.phone_albums.retain(|other| other != album);
+                record.phone_albums.push(album.clone());
+                record.phone_albums.drain(..record.phone_albums.len().saturating_sub(PHONE_ALBUMS_MAX));
+            }
+            let connection = DavConnection {
+                id: Record::new_id(),
+                kind,
+                secret_hash,
+                address,
+                is_proxied: proxy_port.is_some(),
+                album,
+                former_albums,
+                maker,
+                label,
+                may_see: see || !is_phone,
+                made: clock_ms(),
+                last_seen: None,
+                ended: None,
+            };
+            folder.tree(&connection.id).create().map_err(|error| folder.failure(&error))?;
+            record.connections.push(connection.clone());
+            Ok(connection)
+        })
+        .await?;
+        let (folder, entrance, user) = (folder_of(node).await?, made.entrance(), made.user());
+        let await_server = move || {
+            let certificate =
+                entrance.is_in_lan().then(|| folder.certificate(entrance.address.ip())).transpose()?;
+            folder.wait_until_served(entrance.address);
+            Ok::<_, Failure>((certificate.map(|it| it.fingerprint()), folder.read()?))
+        };
+        let (fingerprint, record) = blocking(await_server).await?;
+        let lasting_url = record.named_origin(entrance).filter(|_| has_name && !by_address);
+        let connection = entries(node, Record { connections: vec![made], ..record }).await?.swap_remove(0);
+        let [files, _] = nextcloud::files_paths(&user);
+        let dav = connection.url.clone() + &if is_phone { files } else { format!("/dav/{secret}/") };
+        Ok(Reply::Connected(Box::new(NewConnection {
+            id: connection.id.clone(),
+            url: if is_phone { connection.url.clone() } else { dav.clone() },
+            code: is_phone.then(|| {
+                nextcloud::login_code(lasting_url.as_ref().unwrap_or(&connection.url), &user, &secret)
+            }),
+            user: is_phone.then_some(user),
+            password: is_phone.then_some(secret),
+            lasting_url,
+            dav,
+            fingerprint,
+            is_renewed,
+            strips_places: strip_gps && connection.album.is_some(),
+            connection,
+        })))
+    }
+}
+
+impl Show for NewConnection {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let mut notes = format!("it {}\n", self.connection.rights_text());
+        if self.is_renewed {
+            notes += "it keeps its name and its files; its old password or address no longer works\n";
+        }
+        if self.strips_places {
+            notes += "strip_gps is on: photos are kept without their places, and motion photos without their films\n";
+        }
+        let out = match &self.code {
+            None => {
+                notes +=
+                    "open it in a file manager: GNOME wants dav:// in place of http://, and KDE webdav://\n";
+                format!("{}\n", shorten(&self.dav, URL_COLUMNS))
+            }
+            Some(text) => {
+                let code = terminal::qr::qr(text, paint, columns);
+                notes += match code {
+                    Some(_) => "scan the code in the Nextcloud app, then switch on its auto upload\n",
+                    None => "a wider window shows a code for the Nextcloud app\n",
+                };
+                if self.connection.reach == "machine" {
+                    notes += "no phone can reach it, as this home is in no network or keeps out of it\n";
+                }
+                code.unwrap_or_default() + &self.account_text(paint)
+            }
+        };
+        if let Some(fingerprint) = &self.fingerprint {
+            notes +=
+                "on an iPhone, first type the address and accept the certificate; then go back and scan\n";
+            notes += &format!(
+                "the certificate is the right one if its SHA-256 fingerprint is\n{}\n",
+                shorten(fingerprint, 100)
+            );
+        }
+        if !self.connection.served {
+            notes += &unserved_note("it");
+        }
+        Page { out, notes, next: Some("/connections".to_owned()) }
+    }
+}
+
+impl NewConnection {
+    fn account_text(&self, paint: Paint) -> String {
+        let server = self.lasting_url.as_ref().unwrap_or(&self.url);
+        let dav = self.dav.strip_prefix(&self.url).map(|path| format!("{server}{path}"));
+        let lines = [
+            ("address", Some(server)),
+            ("or", self.lasting_url.as_ref().and(Some(&self.url))),
+            ("WebDAV", dav.as_ref()),
+            ("name", self.user.as_ref()),
+            ("password", self.password.as_ref()),
+        ];
+        let row = |(label, value): (&str, Option<&String>)| {
+            Some(vec![left(label).paint(|t| paint.dim(t)), left(shorten(value?, URL_COLUMNS))])
+        };
+        lay_out_rows("", &lines.into_iter().filter_map(row).collect::<Vec<_>>())
+    }
+}

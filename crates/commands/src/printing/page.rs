@@ -1,0 +1,51 @@
+//! How a reply looks to a person.
+
+use terminal::{Paint, clean, human};
+
+use crate::registry::Reply;
+
+/// A reply as text for people.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Page {
+    /// Data, for stdout; whole lines.
+    pub out: String,
+    /// Remarks, for stderr; whole lines.
+    pub notes: String,
+    /// The suggested next step, in the prompt's spelling.
+    pub next: Option<String>,
+}
+
+impl From<String> for Page {
+    fn from(out: String) -> Self {
+        Page { out, ..Page::default() }
+    }
+}
+
+/// A page with one line of data and a suggested next step.
+pub fn page_with_next(out: String, next: impl Into<String>) -> Page {
+    Page { out: format!("{out}\n"), next: Some(next.into()), ..Page::default() }
+}
+
+/// The page of a reply, for a screen with this many columns; `None`: lines may have any width.
+pub fn render_reply(reply: &Reply, paint: Paint, columns: Option<usize>) -> Page {
+    terminal::table::with_screen_width(columns, || reply.as_show().page(paint, columns))
+}
+
+/// A remark about files from which the place where they were taken should have been removed, but which may still tell it
+/// in these parts.
+pub fn unremoved_place_note(paths: &[String], parts: &[String]) -> String {
+    format!(
+        "{} may still tell where it was taken: calotype cannot check {}, so it stays in the file\n",
+        human::list_names(paths, 3),
+        clean(&parts.join(", "))
+    )
+}
+
+/// One line about a file or image that failed among others, in the prompt's spelling:
+/// `  lake.jpg: not downloaded yet; /sync fetches what online members have`.
+pub fn item_line(name: &str, message: &str, hint: &str) -> String {
+    let hint_part = if hint.is_empty() { String::new() } else { format!("; {}", clean(hint)) };
+    // Many messages name the file already.
+    let name_part = if message.contains(name) { String::new() } else { format!("{}: ", clean(name)) };
+    format!("  {name_part}{}{hint_part}\n", clean(message))
+}

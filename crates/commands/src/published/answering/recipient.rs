@@ -1,0 +1,213 @@
+//! Adds the answers of a link to its album, by the rules for the uploads and comments of guests.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use answers::{Outcome, Recipient, Sender, Words};
+use crdt::note::Guest;
+use futures_util::future::BoxFuture;
+use messages::Progress;
+use node::library::SentFolders;
+use tokio::sync::{OnceCell, mpsc};
+
+use super::intake::LEDGER;
+use crate::entrances::secret_hash;
+use crate::entrances::shared_album::shared_album;
+use crate::guests::guest_talk::{GuestDeed, Speaker, checked_name};
+use crate::images::add_image::{AddImage, AddedImages, FoundBy};
+use crate::notes::writing::checked_words;
+use crate::outsiders::OutgoingPhoto;
+use crate::prelude::*;
+use crate::published::link::{Link, LinkFiles};
+use crate::published::wanted::Outgoing;
+
+/// In the album's notes, the browser of a visitor begins so. That of a guest is only hex digits, or empty.
+pub(super) const VISITOR_PREFIX: &str = "visitor-";
+const SENDER_DIGITS: usize = 12;
+
+/// The setting `strip_gps` of the process that runs the node. Answers come without a request that could carry it.
+static STRIP_GPS: AtomicBool = AtomicBool::new(false);
+
+/// Has to be called before the node starts.
+pub(crate) fn set_strip_gps(strip_gps: bool) {
+    STRIP_GPS.store(strip_gps, Ordering::Relaxed);
+}
+
+/// Whether something came as an answer to a published link, and not by a guest link.
+pub(crate) fn is_visitor(guest: Guest<'_>) -> bool {
+    guest.browser.starts_with(VISITOR_PREFIX)
+}
+
+pub(super) struct AlbumOfLink {
+    node: Handle,
+    files: LinkFiles,
+    link: Arc<Link>,
+    temp_folder: PathBuf,
+    /// The photos that the link shows, by the ids that visitors know. It is read for the first comment.
+    items: OnceCell<BTreeMap<String, BlobHash>>,
+    progress_sender: ProgressSender,
+    /// Nobody watches, but an import stops when nobody could.
+    _progress_receiver: mpsc::Receiver<Progress>,
+}
+
+impl AlbumOfLink {
+    pub async fn new(node: &Handle, files: &LinkFiles, link: &Link) -> Result<Self> {
+        let (progress_sender, progress_receiver) = mpsc::channel(1);
+        Ok(AlbumOfLink {
+            node: node.clone(),
+            files: files.clone(),
+            link: Arc::new(link.clone()),
+            temp_folder: node.with(|node| node.home.path().join("tmp")).await?,
+            items: OnceCell::new(),
+            progress_sender,
+            _progress_receiver: progress_receiver,
+        })
+    }
+
+    /// Members learn this, and it does not let them write in the sender's name.
+    fn browser_of(&self, sender: &Sender) -> String {
+        let hash = secret_hash(&format!("{} {}", self.link.id, sender.secret));
+        format!("{VISITOR_PREFIX}{}", &hash[..SENDER_DIGITS])
+    }
+
+    async fn album_id(&self) -> Result<AlbumId> {
+        let link = self.link.clone();
+        self.node.with(move |node| shared_album(node, &link.album, &link.maker).map(Album::id)).await?
+    }
+
+    async fn import(&self, sender: Sender, paths: Vec<PathBuf>) -> Result<Vec<Result<Outcome>>> {
+        let Ok(name) = checked_name(&sender.name) else {
+            return Ok(vec![Ok(Outcome::BadText); paths.len()]);
+        };
+
+        // A long visit must not go on showing photos at once after the publisher has turned that off.
+        let terms = self.files.link().await?.and_then(|link| link.answers);
+        let is_held = !terms.is_some_and(|terms| terms.show);
+        let found_by =
+            FoundBy::Visitor { link: self.link.id.clone(), browser: self.browser_of(&sender), name, is_held };
+
+        let add = AddImage {
+            album: Some(self.album_id().await?.hex()),
+            paths: paths.clone(),
+            strip_gps: STRIP_GPS.load(Ordering::Relaxed),
+            ..AddImage::default()
+        };
+        let mut hashes = BTreeMap::new();
+        let sent = Some(SentFolders::default());
+        let adding = add.add_noting_hashes(found_by, sent, &self.node, &self.progress_sender, &mut hashes);
+        let (report, _) = Box::pin(adding).await?;
+
+        Ok(paths.iter().map(|path| outcome_of(&path.display().to_string(), &report, &hashes)).collect())
+    }
+
+    async fn read_items(&self) -> Result<BTreeMap<String, BlobHash>> {
+        let mut items = BTreeMap::new();
+        let take = |photo: OutgoingPhoto| {
+            items.insert(self.link.keys.item_id(&photo.file()), photo.file());
+        };
+
+        let album = self.album_id().await?;
+        Box::pin(Outgoing::read(&self.node, album, Some(&self.link), &self.progress_sender, take)).await?;
+        Ok(items)
+    }
+
+    async fn write_words(&self, sender: Sender, words: Words, stored_ms: Option<u64>) -> Result<Outcome> {
+        let items = self.items.get_or_try_init(|| self.read_items()).await?;
+        let Some(&file) = items.get(&words.item) else { return Ok(Outcome::Removed) };
+
+        let speaker = Speaker {
+            link: self.link.id.clone(),
+            maker: self.link.maker.clone(),
+            browser: self.browser_of(&sender),
+            now: stored_ms.unwrap_or(u64::MAX).min(clock_ms()),
+        };
+        let link = self.link.clone();
+        let write = move |node: &mut Node| -> Result<(Outcome, Option<Durable>)> {
+            let album = shared_album(node, &link.album, &link.maker)?;
+            let id = album.id();
+
+            let deed = deed_of(words, sender.name, &speaker, album, file);
+            match speaker.draft(album, file, deed.as_ref()) {
+                Ok((facts, removes)) => {
+                    Ok((Outcome::Arrived, edit_by(node, Origin::Background, id, facts, removes)?))
+                }
+                Err(failure) if failure.code == Code::TooLarge => Ok((Outcome::TooLarge, None)),
+                Err(_) => Ok((Outcome::BadText, None)),
+            }
+        };
+
+        let (outcome, durable) = self.node.with(write).await??;
+        wait_until_stored(durable).await?;
+        Ok(outcome)
+    }
+}
+
+/// `None` if there is nothing to take back.
+fn deed_of(
+    words: Words,
+    name: String,
+    speaker: &Speaker,
+    album: &Album,
+    file: BlobHash,
+) -> Option<GuestDeed> {
+    if !words.take_back {
+        return Some(match words.text {
+            Some(text) => GuestDeed::Comment { name, text },
+            None => GuestDeed::Heart { name },
+        });
+    }
+
+    let text = words.text.map(|text| checked_words("comment", &text)).transpose().ok()?;
+    let mut lines = speaker.lines(album, file).into_iter();
+    lines
+        .find(|(_, line)| line.mine && line.text == text)
+        .map(|(_, line)| GuestDeed::TakeBack { at: line.at })
+}
+
+/// A file of which the report says nothing was not looked at, and is tried again.
+fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, String>) -> Result<Outcome> {
+    if let Some(failed) = report.failed.iter().find(|failed| failed.path == path) {
+        return match failed.code {
+            Code::DiskFull | Code::Busy | Code::Denied | Code::Unreachable | Code::Internal => {
+                Err(Failure::new(failed.code, failed.message.clone(), failed.hint.clone()))
+            }
+            Code::TooLarge => Ok(Outcome::TooLarge),
+            _ => Ok(Outcome::NoPicture),
+        };
+    }
+
+    let mut left_out =
+        report.left_out.iter().flat_map(|files| &files.paths).chain(report.passed_over.values().flatten());
+    if hashes.contains_key(path) {
+        Ok(Outcome::Arrived)
+    } else if report.removed.iter().any(|file| file.path == path) {
+        Ok(Outcome::Removed)
+    } else if left_out.any(|other| other == path) {
+        Ok(Outcome::NoPicture)
+    } else {
+        Err(Failure::new(Code::Busy, "a file was not added", "it is tried again"))
+    }
+}
+
+impl Recipient for AlbumOfLink {
+    fn keep_ledger(&self, json: Vec<u8>) -> BoxFuture<'_, Result<()>> {
+        Box::pin(self.files.with(move |files| files.write(LEDGER, &json)))
+    }
+
+    fn temp_folder(&self) -> PathBuf {
+        self.temp_folder.clone()
+    }
+
+    fn add_files(&self, sender: Sender, paths: Vec<PathBuf>) -> BoxFuture<'_, Result<Vec<Result<Outcome>>>> {
+        Box::pin(self.import(sender, paths))
+    }
+
+    fn add_words(
+        &self,
+        sender: Sender,
+        words: Words,
+        stored_ms: Option<u64>,
+    ) -> BoxFuture<'_, Result<Outcome>> {
+        Box::pin(self.write_words(sender, words, stored_ms))
+    }
+}

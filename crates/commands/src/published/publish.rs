@@ -1,0 +1,290 @@
+//! `publish`: puts an album onto a static web space, encrypted, and answers with its link.
+
+use node::vaults::Place;
+use publish::{Contents, Heading, Keys, Ledger, Site};
+use rand::rngs::OsRng;
+
+use super::answering::terms::{AnswerFlags, AnswerWish};
+use super::answering::{intake, key};
+use super::cautions::{Plan, kept_files, near_limit};
+use super::destination::Destination;
+use super::link::{Link, LinkFiles, Turn};
+use super::list_published::PublishedLink;
+use super::probe::probe;
+use super::selection::keys_of_people;
+use super::space::WebSpace;
+use super::update::{Care, update};
+use crate::arguments::when;
+use crate::entrances::shared_album::require_right;
+use crate::entrances::{Record, checked_label, folder_of, new_secret};
+use crate::outsiders::chosen::ChosenPhotos;
+use crate::prelude::*;
+use crate::progress::report_progress;
+use crate::published::answering::publish_for_answers::PublishForAnswers;
+use crate::selection::select::SelectFlags;
+use crate::vaults::PlaceFlags;
+
+/// Number of links that one machine keeps current.
+const LINKS_MAX: usize = 32;
+const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
+
+/// Put this album on a web space, encrypted, and get a link to it
+///
+/// The link opens anywhere, also while all computers are off. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a
+/// folder that is served or uploaded by something else. The web space sees only ciphertext: the key is in the link. Without
+/// PLACE it goes to the web space that was used last, which /webSpace shows.
+///
+/// Visitors see photos and films with names, dates and captions, and the album's description, but no places, tags, comments, people or members. While
+/// calotype runs on this machine, the link follows the album. It needs the role contributor, and all members see that it exists.
+///
+/// With --add and --comment visitors can answer. The web space has to be set up for that: see docs/how-to/answers.md.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype publish s3://family/web --url https://family.s3.amazonaws.com/web
+  /publish --tag best --password")]
+pub struct Arguments {
+    /// A folder, s3://BUCKET/FOLDER, or the address of a share
+    #[arg(value_name = "PLACE", requires = "url")]
+    pub space: Option<String>,
+    /// The https:// address at which browsers find PLACE
+    #[arg(long, value_name = "ADDRESS", requires = "space")]
+    pub url: Option<String>,
+    /// The server of an s3:// bucket that is not Amazon's
+    #[arg(long, value_name = "URL", requires = "space")]
+    pub endpoint: Option<String>,
+    /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
+    #[arg(long, value_name = "FILE", requires = "space")]
+    pub secret_file: Option<PathBuf>,
+    /// Visitors need a password too: it is asked for, or read by --password-file
+    #[arg(long)]
+    pub password: bool,
+    /// Visitors may download originals, which may tell where they were taken
+    #[arg(long)]
+    pub originals: bool,
+    /// Visitors see who is named in the photos, and originals keep names and keywords
+    #[arg(long)]
+    pub names: bool,
+    /// Delete it after this time, as soon as calotype runs
+    #[arg(long = "for", value_name = "TIME", value_parser = when::parse_duration)]
+    pub lasts: Option<Duration>,
+    /// A note for yourself, such as whom the link is for
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+    #[command(flatten)]
+    pub answers: AnswerFlags,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        // Flattened, they would ask for the `--place` that selects images.
+        let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };
+        let url = self.url.as_deref().map(remote::web::secure_address).transpose()?;
+        let place = self.space.map(|typed| flags.place(&typed, false, context)).transpose()?;
+        let request = Publish {
+            album: context.album(),
+            url: url.unwrap_or_default(),
+            place: place.map_or_else(Destination::no_place, Box::new),
+            chosen: None,
+            password: None,
+            originals: self.originals,
+            names: self.names,
+            seconds: self.lasts.map(|it| it.as_secs()),
+            label: self.label,
+            select: self.select,
+            waits: true,
+        };
+        let answers = self.answers.into_wish(context)?;
+        Ok(match context.link_password_source(self.password)? {
+            Some(from) if answers == AnswerWish::default() => {
+                DoorTask::NeedsPassword { command: PasswordCommand::Publish(Box::new(request)), from }
+            }
+            Some(from) => {
+                let request = Box::new(PublishForAnswers { link: request, answers });
+                DoorTask::NeedsPassword { command: PasswordCommand::PublishForAnswers(request), from }
+            }
+            None => DoorTask::Ask(PublishForAnswers::request(request, answers)),
+        })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Publish {
+    pub album: Option<String>,
+    /// [`Destination::no_place`] and an empty `url` stand for the remembered web space.
+    pub place: Box<Place>,
+    /// An empty one is left out, so that an older node refuses the request.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub url: String,
+    /// The gallery's requests set it, within the node. It never travels over the socket: an older node would publish the whole album.
+    #[serde(skip)]
+    pub chosen: Option<ChosenPhotos>,
+    pub password: Option<Secret>,
+    pub originals: bool,
+    pub names: bool,
+    pub seconds: Option<u64>,
+    pub label: Option<String>,
+    pub select: SelectFlags,
+    /// Whether the reply waits for the photos. Otherwise the keeper sends them.
+    pub waits: bool,
+}
+
+impl Command for Publish {
+    const ACCESS: Access = Access::Paired;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(select);
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.publish(AnswerWish::default(), node, progress_sender).await
+    }
+}
+
+impl Publish {
+    pub(super) async fn publish(
+        self,
+        answers: AnswerWish,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        let waits = self.waits;
+        let folder = folder_of(node).await?;
+        let remembered = Destination::remembered(&folder).await.ok().flatten();
+        let named = Destination::named(&self.place, &self.url)?;
+        let destination = match &named {
+            Some(named) => named.clone(),
+            None => Destination::required(&folder).await?,
+        };
+        destination.refuse_folder_with_home(node).await?;
+        let (mut link, album) = self.into_link(node, destination.clone()).await?;
+        link.answers = answers.applied_to(&link, &folder).await?;
+
+        // This is said before anything is sent, so that there is time to stop.
+        let plan = Plan { album: Some(link.album.clone()), select: link.select.clone(), grant: link.grant() };
+        let limit = near_limit(node, &folder, &destination, Some(plan)).await?;
+        if let Some(text) = limit.as_ref().map(|caution| caution.text()) {
+            node.enqueue(move |node| node::news::warn(node, text));
+        }
+
+        let files = LinkFiles { folder, id: link.id.clone() };
+        let others = LinkFiles::all(&files.folder).await;
+        if others.len() >= LINKS_MAX {
+            let why = format!("this machine has {LINKS_MAX} published links, which is the most");
+            return Err(Failure::new(Code::TooLarge, why, "end one with /published --end ID"));
+        }
+        if named.is_none() {
+            destination.refuse_folder_that_is_away(&files.folder).await?;
+        }
+        let _ = report_progress(progress_sender, "trying the web space", 0, 0, "nothing");
+        let turn = files.wait_for_turn().await?;
+        if let Err(failure) = Box::pin(begin(node, &link, &album, &files, &turn)).await {
+            // What was written goes again, as far as the web space lets it.
+            let _ = update(node, &files, &turn, Care::Changes, progress_sender).await;
+            return files.remove(&turn).await.and(Err(failure));
+        }
+        destination.renew_links(others).await;
+        if let Some(key) = answers.key {
+            key::remember(&files.folder, &link.place.address, key).await?;
+        }
+        let sent =
+            if waits { update(node, &files, &turn, Care::Changes, progress_sender).await } else { Ok(()) };
+        drop(turn);
+        if !progress_sender.is_closed() {
+            Box::pin(probe(node, &files)).await?;
+        }
+        let Some(link) = files.link().await? else {
+            return Err(Failure::new(
+                Code::NotFound,
+                "the link has ended before all was sent",
+                "publish it anew",
+            ));
+        };
+
+        // Another place whose link does not open must not replace the remembered one.
+        let is_other_place = remembered.is_some_and(|before| before.place.address != link.place.address);
+        if named.is_some() && (!is_other_place || link.problem.is_none()) {
+            Destination::remember(&files.folder, named).await?;
+        }
+
+        let mut published = PublishedLink::new(&link, album, files.status().await).with_intake(&files).await;
+        published.cautions.extend(limit);
+        published.cautions.extend(kept_files(&destination, link.has_versioning).await);
+        let reply = Reply::PublishedLink(Box::new(published));
+        match sent {
+            Ok(()) => Ok(reply),
+            Err(failure) => Err(Failure { code: Code::Partial, reply: reply.for_failure(), ..failure }),
+        }
+    }
+
+    /// Checks the request. Also returns the album's name.
+    async fn into_link(self, node: &Handle, destination: Destination) -> Result<(Link, String)> {
+        let Publish { album, chosen, password, originals, names, seconds, label, select, .. } = self;
+        let select = SelectFlags { stacks: true, ..select };
+        let look = move |node: &Snapshot| {
+            let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+            let album = node.album(album.as_deref())?;
+            require_right(node, album)?;
+            select.find(node, album)?;
+            let people = keys_of_people(album, &select);
+            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), user.hex(), select, people))
+        };
+        let (album, name, maker, select, people) = node.read_snapshot(look).await??;
+        if seconds.is_some_and(|seconds| !(1..=LIFE_SECONDS_MAX).contains(&seconds)) {
+            let why = "a link lasts a second at least, and 100 years at most";
+            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d, or none"));
+        }
+        if password.as_ref().is_some_and(|it| it.0.trim().is_empty()) {
+            return Err(Failure::new(Code::Usage, "the password has only blanks", "choose a few words"));
+        }
+        let link = Link {
+            id: Record::new_id(),
+            album,
+            maker,
+            label: checked_label(label)?,
+            place: destination.place,
+            address: destination.address,
+            folder: new_secret()[..16].to_owned(),
+            keys: blocking(move || Keys::new(password.as_ref().map(|it| it.0.as_str()), &mut OsRng)).await,
+            select,
+            people,
+            chosen,
+            has_versioning: false,
+            originals,
+            names,
+            made: clock_ms(),
+            until: seconds.map(|seconds| clock_ms() + seconds * 1000),
+            is_ended: false,
+            opens_by_folder: false,
+            problem: None,
+            changes: Default::default(),
+            answers: None,
+        };
+        Ok((link, name))
+    }
+}
+
+/// Puts up an empty album, and then tells the members. If this is cut off, the keeper finds a link that nobody was told of, and
+/// deletes it.
+pub(super) async fn begin(
+    node: &Handle,
+    link: &Link,
+    album: &str,
+    files: &LinkFiles,
+    _turn: &Turn,
+) -> Result<()> {
+    let space = WebSpace::open(link, files)?;
+    space.create().await?;
+    files.create(link.clone()).await?;
+    if space.has_versioning().await? {
+        files.change(|link| link.has_versioning = true).await?;
+    }
+
+    Box::pin(intake::open(node, files, link)).await?;
+
+    let mut site = Site::new(space, link.keys.clone(), Ledger::default());
+    site.open(link.page(), 0).await?;
+    let heading = Heading { album: album.to_owned(), answers: link.answer_kinds(), ..Heading::default() };
+    site.show(&Contents { heading, wishes: Vec::new() }).await?;
+    site.close().await?;
+    link.announcement().write(node).await
+}

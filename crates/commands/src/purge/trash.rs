@@ -1,0 +1,180 @@
+//! `trash`: lists the removed images, which can be brought back.
+
+use crate::arguments::period;
+use crate::changes::arrivals::{fill_arrival_times, time_text};
+use crate::changes::effects;
+use crate::prelude::*;
+use crate::purge::expiry::ExpireTrash;
+use crate::selection::select::parse_count;
+
+/// List the removed images, which /restore brings back
+///
+/// The last removed first. Nothing leaves the trash by itself, unless the album's owner lets it expire. /emptyTrash and
+/// /purge delete for good.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype trash --json
+  /trash --limit 20
+  /trash --expire 30d")]
+pub struct Arguments {
+    #[command(flatten)]
+    pub list: Trash,
+    /// As the owner: from now on purge what has been in the trash for TIME, such as 30d; never ends that
+    #[arg(long, value_name = "TIME", conflicts_with_all = ["limit", "offset"])]
+    pub expire: Option<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = context.album();
+        Ok(DoorTask::Ask(match self.expire {
+            Some(time) => ExpireTrash::new(album, &time)?.into(),
+            None => Trash { album, limit: self.list.limit.or(context.lines_per_page()), ..self.list }.into(),
+        }))
+    }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+pub struct Trash {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Show at most N images (default: all; at the prompt: a page)
+    #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
+    pub limit: Option<usize>,
+    /// Leave out the first N
+    #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
+    #[serde(default)]
+    pub offset: usize,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TrashList {
+    pub album: String,
+    pub images: Vec<TrashEntry>,
+    #[serde(default)]
+    pub offset: u64,
+    #[serde(default)]
+    pub total: u64,
+    /// After how many seconds in the trash an image is purged; `null`: never.
+    #[serde(default)]
+    pub expires_after: Option<u64>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TrashEntry {
+    /// With `~` and 6 hex digits if several images in the trash have this name.
+    pub name: String,
+    pub hash: String,
+    pub size: u64,
+    pub author: String,
+    pub added: String,
+    pub removed_by: String,
+    /// When the removal arrived here, RFC 3339 UTC; `null` if it came before this was noted.
+    pub removed: Option<String>,
+    /// Id of the edit that removed it (the hash of its header), hex.
+    pub removal: String,
+    /// For a filtered version: the hash of the image that it was made of.
+    pub version_of: Option<String>,
+    pub recipe: Option<String>,
+    /// Whether its file is on this machine.
+    pub local: bool,
+}
+
+impl Command for Trash {
+    const ACCESS: Access = Access::Visitor;
+    const ONLY_LOOKS: bool = true;
+
+    fn next_page(&self, reply: &Reply) -> Option<Self> {
+        let Reply::Trash(page) = reply else { return None };
+        let offset = self.offset + page.images.len();
+        (!page.images.is_empty() && (offset as u64) < page.total).then(|| Self { offset, ..self.clone() })
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let (album_id, mut trash) = node.read_snapshot(move |node| self.read_trash(node)).await??;
+        let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
+        fill_arrival_times(node, album_id, removals).await?;
+        Ok(Reply::Trash(trash))
+    }
+}
+
+impl Trash {
+    /// Reads the list, still without the times at which the images were removed.
+    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
+        let album = node.album(self.album.as_deref())?;
+        let removed_images = album.gone();
+        let total = removed_images.len() as u64;
+        let limit = self.limit.unwrap_or(usize::MAX);
+        let images = removed_images.into_iter().skip(self.offset).take(limit).map(|view| {
+            let (version_of, recipe) =
+                view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
+            TrashEntry {
+                name: view.name,
+                hash: view.image.hash.hex(),
+                size: view.image.size,
+                author: node.name_of(&view.added_by),
+                added: rfc3339(view.image.at),
+                removed_by: node.name_of(&view.removed_by),
+                removed: None,
+                removal: view.removal.hex(),
+                version_of,
+                recipe,
+                local: node.engine.is_here(&view.image.hash),
+            }
+        });
+        let trash = TrashList {
+            album: album.name().to_owned(),
+            images: images.collect(),
+            offset: self.offset as u64,
+            total,
+            expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
+        };
+        Ok((album.id(), trash))
+    }
+}
+
+impl Show for TrashList {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        let row = |image: &TrashEntry| {
+            let recipe = image.recipe.as_deref().map(effects::short_name);
+            let missing = (!image.local).then(|| "not downloaded yet".to_owned());
+            let remarks: Vec<String> = recipe.into_iter().chain(missing).collect();
+            // A removal does not state its time, so the list shows when it arrived here.
+            let stated_time = None;
+            vec![
+                left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
+                right(human::bytes(image.size)),
+                left(format!("added by {}", shorten(&image.author, USER_NAME_COLUMNS)))
+                    .paint(|t| paint.dim(t)),
+                left(format!("removed by {}", shorten(&image.removed_by, USER_NAME_COLUMNS))),
+                left(time_text(stated_time, image.removed.as_ref())).paint(|t| paint.dim(t)),
+                left(remarks.join(", ")).paint(|t| paint.dim(t)),
+            ]
+        };
+        let (offset, total) = (self.offset, self.total);
+        let next_offset = offset.saturating_add(self.images.len() as u64);
+        let notes = match self.images.is_empty() {
+            true if total > 0 => {
+                let total_text = human::count(total, "image", "images");
+                format!("nothing after --offset {offset}: there are {total_text}\n")
+            }
+            true => format!("the trash of {} is empty\n", clean(&self.album)),
+            false if next_offset < total => {
+                let first = human::group_digits(offset.saturating_add(1));
+                let (last, total) = (human::group_digits(next_offset), human::group_digits(total));
+                format!("images {first} to {last} of {total}; --offset {next_offset} shows the next ones\n")
+            }
+            false => String::new(),
+        };
+        let expiry = self.expires_after.map(|seconds| {
+            format!("images are purged after {} in the trash\n", period::text(Duration::from_secs(seconds)))
+        });
+        let notes = notes + &expiry.unwrap_or_default();
+        let first_image = self.images.first();
+        Page {
+            out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()),
+            notes,
+            next: first_image.map(|image| format!("/restore {}", terminal::as_argument(&image.name))),
+        }
+    }
+}

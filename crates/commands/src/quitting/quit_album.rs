@@ -1,0 +1,327 @@
+//! `quit-album`: ends the user's membership, and deletes the album on this machine (`node::albums`). Without `--yes` the node first
+//! answers with a [`QuitQuestion`]; the door asks it, and sends the request again.
+
+use engine::OtherUse;
+use node::albums::SetAside;
+use store::ASIDE_DAYS;
+
+use crate::albums::entering::refresh_album_list;
+use crate::albums::list::pick_known_album;
+use crate::common::transfers::has_other_members;
+use crate::prelude::*;
+use crate::system::sync::Sync;
+
+/// How long members who are online get to fetch the newest images, and to say what they have, in milliseconds.
+const SYNC_MS: u64 = 3_000;
+
+/// End your membership of an album, and free its room
+///
+/// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
+/// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside for 30 days
+/// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after /deleteAlbum.
+/// /leaveAlbum only closes an album.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype quit-album trip --yes
+  /quitAlbum")]
+pub struct Arguments {
+    /// Album, by name or id (default: the current one)
+    #[arg(value_name = "ALBUM")]
+    pub name: Vec<String>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = crate::albums::named_album(&self.name, context)?;
+        let consent = match (context.flags.yes, context.can_ask()) {
+            (true, _) => QuitConsent::All,
+            (false, true) => QuitConsent::Ask,
+            (false, false) => QuitConsent::CannotAsk,
+        };
+        Ok(DoorTask::Ask(QuitAlbum { album, consent }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct QuitAlbum {
+    pub album: Option<String>,
+    pub consent: QuitConsent,
+}
+
+/// What the user has agreed to.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum QuitConsent {
+    /// Nothing yet.
+    Ask,
+    /// Nothing, and nobody can be asked.
+    CannotAsk,
+    /// That this many last copies go.
+    LastCopies(u64),
+    All,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct QuitQuestion {
+    pub album: String,
+    pub album_id: String,
+    /// Whether the album's history is on this machine. Without it the members cannot be told.
+    pub here: bool,
+    pub deleted: bool,
+    /// About how many bytes would be freed.
+    pub bytes: u64,
+    /// The names of the images, also in the trash, that no other member's machine is known to have. They would be set aside.
+    pub last_copies: Vec<String>,
+    /// So would these: other machines had them, but too few of those can prove it now.
+    #[serde(default)]
+    pub unconfirmed: Vec<String>,
+    /// Those of both kinds that stay here, in another album.
+    pub unsent: Vec<String>,
+    /// The vaults that have originals of which no machine is known to have a copy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub only_in_vaults: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct QuitReport {
+    pub album: String,
+    pub album_id: String,
+    /// The bytes of the files that were deleted.
+    pub bytes: u64,
+    /// The names of the images that were set aside, and that no other member's machine was known to have.
+    pub last_copies: Vec<String>,
+    /// All originals that too few members have proved, but for those in `unsent`.
+    #[serde(default)]
+    pub set_aside: Vec<SetAside>,
+    /// The names of those that stay here, in another album.
+    #[serde(default)]
+    pub unsent: Vec<String>,
+    /// As in the question.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub only_in_vaults: Vec<String>,
+    /// Whether the members still have to hear of it. The album's history stays on this machine until then.
+    pub pending: bool,
+    /// Whether the user stays in the member list, because the album's history was not on this machine.
+    pub still_member: bool,
+}
+
+impl QuitAlbum {
+    /// The request after the user has said yes.
+    pub fn confirmed(question: &QuitQuestion) -> Self {
+        let consent = QuitConsent::LastCopies(question.last_copies.len() as u64);
+        Self { album: Some(question.album_id.clone()), consent }
+    }
+}
+
+impl Command for QuitAlbum {
+    const ACCESS: Access = Access::Paired;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (id, is_shared) = find_album(node, self.album).await?;
+        if is_shared && !matches!(self.consent, QuitConsent::LastCopies(_)) {
+            let sync = Sync { album: Some(id.hex()), timeout_ms: SYNC_MS, quiet: true, one_copy: false };
+            Box::pin(sync.run(node, progress_sender)).await?;
+        }
+        // Later lists tell whether the quit was confirmed.
+        refresh_album_list(node).await?;
+        node.vaults.loaded_for(id).await?;
+        let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
+        match self.consent {
+            QuitConsent::Ask => return Ok(Reply::QuitQuestion(question)),
+            QuitConsent::CannotAsk => return Err(question.unasked_failure()),
+            QuitConsent::LastCopies(count) if count < question.last_copies.len() as u64 => {
+                let message = "more last copies have come while you were asked; nothing was changed";
+                return Err(Failure::new(Code::Busy, message, "type the command again"));
+            }
+            _ => {}
+        }
+        let mut quit = node::albums::quit_with_progress(node, id, progress_sender).await?;
+        for vault in node.vaults.of(id).into_iter().filter(|_| !quit.is_finished) {
+            // One that is away gets the quit line at a later visit.
+            let _ = vault.write_changes().await;
+        }
+        quit.set_aside.sort_by(|a, b| a.name.cmp(&b.name));
+        quit.unsent.sort();
+        let QuitQuestion { album, album_id, here, mut last_copies, only_in_vaults, .. } = question;
+        last_copies.retain(|name| quit.set_aside.binary_search_by(|file| file.name.cmp(name)).is_ok());
+        Ok(Reply::Quit(QuitReport {
+            album,
+            album_id,
+            bytes: quit.bytes,
+            last_copies,
+            set_aside: quit.set_aside,
+            unsent: if is_shared { quit.unsent } else { Vec::new() },
+            only_in_vaults,
+            pending: !quit.is_finished,
+            still_member: !here,
+        }))
+    }
+}
+
+/// Finds the album, also if only the central server lists it, and checks that the user may quit it. Also returns whether it has
+/// other members.
+async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bool)> {
+    let find = move |node: &mut Node| {
+        node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
+        let id = match (node.album_id(label.as_deref()), &label) {
+            (Err(failure), Some(label)) if failure.code == Code::NotFound => pick_known_album(node, label)?,
+            (id, _) => id?,
+        };
+        let Some(album) = node.engine.album(&id) else { return Ok((id, false)) };
+        if node.my_role(album) == Role::Owner && !album.is_deleted() {
+            let message = format!("you own {}, and an album keeps its owner for ever", album.name());
+            let hint = "/deleteAlbum ends it for all members; after that /quitAlbum frees its room";
+            return Err(Failure::new(Code::Denied, message, hint));
+        }
+        Ok((id, has_other_members(node, album)))
+    };
+    match node.with(find.clone()).await? {
+        Err(failure) if failure.code == Code::NotFound => {
+            refresh_album_list(node).await?;
+            node.with(find).await?
+        }
+        found_or_failed => found_or_failed,
+    }
+}
+
+impl QuitQuestion {
+    fn about(node: &Snapshot, id: AlbumId) -> Self {
+        let Some(album) = node.engine.album(&id).filter(|album| album.has_genesis()) else {
+            let listed = node.central.listed_albums.iter().find(|listed| listed.album == id);
+            let album = listed.map_or_else(|| human::short_id(&id.hex()), |listed| listed.name.clone());
+            return Self { album, album_id: id.hex(), ..Self::default() };
+        };
+        let (engine, plan) = (&node.engine, node::albums::plan_quit(node, album));
+        let (name, deleted) = (album.name().to_owned(), album.is_deleted());
+        let mut question = Self { album: name, album_id: id.hex(), here: true, deleted, ..Self::default() };
+        let is_going =
+            |file: &BlobHash| engine.is_here(file) && plan.other_use(engine, file) == OtherUse::None;
+        let mut freed: BTreeMap<BlobHash, u64> = plan.files().filter(|(file, _)| is_going(file)).collect();
+        // Proofs read every file, so they are asked for only once the user is sure. The question goes by who could give them.
+        let (copies, provers) = (engine.copies_in(album), BTreeSet::from_iter(engine.provers_for_quit(id)));
+        let (needed, me) = (usize::from(node::keep::limits(node).copies), node.user());
+        for original in plan.originals().filter(|original| engine.is_here(&original.blob)) {
+            let holders = || copies.elsewhere(&original.blob);
+            if holders().filter(|holder| provers.contains(&holder.device)).count() >= needed {
+                continue;
+            }
+            freed.remove(&original.blob);
+            let names = match plan.other_use(engine, &original.blob) {
+                OtherUse::Shown => &mut question.unsent,
+                _ if holders().all(|holder| Some(holder.user) == me) => &mut question.last_copies,
+                _ => &mut question.unconfirmed,
+            };
+            names.push(original.name.clone());
+        }
+        for vault in node.handle.vaults.of(id) {
+            if vault.originals_not_here(engine).iter().any(|blob| copies.count_elsewhere(blob) == 0) {
+                question.only_in_vaults.push(vault.name());
+            }
+        }
+        if !has_other_members(node, album) {
+            question.unsent.clear();
+        }
+        for names in [&mut question.last_copies, &mut question.unconfirmed, &mut question.unsent] {
+            names.sort();
+        }
+        Self { bytes: freed.into_values().fold(0, u64::saturating_add), ..question }
+    }
+
+    fn unasked_failure(&self) -> Failure {
+        let mut message = format!("this deletes {} on this machine", self.album);
+        if !self.last_copies.is_empty() {
+            message += &format!(" with the last known copy of {}", images_text(&self.last_copies));
+        }
+        if !self.unconfirmed.is_empty() {
+            message += &format!(", leaves other copies of {} unconfirmed", images_text(&self.unconfirmed));
+        }
+        message += ", and nobody can be asked here whether you are sure";
+        Failure::new(Code::Usage, message, "say so with --yes")
+    }
+}
+
+/// `3 images (a.jpg, b.jpg and c.jpg)`
+fn images_text(names: &[String]) -> String {
+    format!("{} ({})", human::count(names.len() as u64, "image", "images"), human::list_names(names, 5))
+}
+
+fn only_in_vaults_note(names: &[String]) -> String {
+    if names.is_empty() {
+        return String::new();
+    }
+    format!("the vault {} has the only known copy of some originals: keep it\n", human::list_names(names, 5))
+}
+
+impl Show for QuitQuestion {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (album, bytes) = (clean(&self.album), human::bytes(self.bytes));
+        if !self.here {
+            return format!(
+                "This takes {album} off your list. It is not on this machine, so its members cannot be told, and you stay one \
+                 of them.\nTo end your membership, first /enterAlbum {}.\n",
+                as_argument(&self.album)
+            )
+            .into();
+        }
+        let mut out =
+            format!("This ends your membership of {album}, and deletes it on this machine ({bytes}).\n");
+        if !self.last_copies.is_empty() {
+            out += &format!(
+                "Last copies: no other member is known to have {}. /sync passes them on; /export saves them.\n",
+                images_text(&self.last_copies)
+            );
+        }
+        if !self.unconfirmed.is_empty() {
+            out += &format!(
+                "Unconfirmed: too few members are online who could prove a copy of {}.\n",
+                images_text(&self.unconfirmed)
+            );
+        }
+        if !self.last_copies.is_empty() || !self.unconfirmed.is_empty() {
+            out += &format!("These are set aside for {ASIDE_DAYS} days, and then deleted.\n");
+        }
+        if !self.unsent.is_empty() {
+            out += &format!(
+                "No other member can prove a copy of {}. They stay in another album of yours.\n",
+                images_text(&self.unsent)
+            );
+        }
+        out += &only_in_vaults_note(&self.only_in_vaults);
+        if self.deleted {
+            out += "The album is deleted, so the other members may delete their copies too.\n";
+        }
+        out.into()
+    }
+}
+
+impl Show for QuitReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let mut notes = String::new();
+        if !self.last_copies.is_empty() {
+            notes += &format!("no other member was known to have {}\n", images_text(&self.last_copies));
+        }
+        if !self.set_aside.is_empty() {
+            let names: Vec<String> = self.set_aside.iter().map(|file| file.name.clone()).collect();
+            notes += &format!(
+                "set aside for {ASIDE_DAYS} days, as too few members proved a copy: {}; /storage shows where\n",
+                images_text(&names)
+            );
+        }
+        if !self.unsent.is_empty() {
+            notes += &format!(
+                "not proved by others, but in another album of yours: {}\n",
+                images_text(&self.unsent)
+            );
+        }
+        notes += &only_in_vaults_note(&self.only_in_vaults);
+        if self.pending {
+            notes += "no other member knows it yet; they hear of it, and get your last changes, when calotype runs here \
+                      while one of them is online\n";
+        }
+        if self.still_member {
+            notes += "it was not on this machine, so its members were not told; a curator can end your membership\n";
+        }
+        let out = format!("quit {} and freed {}", clean(&self.album), human::bytes(self.bytes));
+        Page { notes, ..page_with_next(out, "/list") }
+    }
+}

@@ -1,0 +1,185 @@
+//! Lists over all albums: the flag `--all-albums`, and the albums that a request's label then stands for.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
+
+use crdt::{DatedFile, ImageView};
+use node::find::{Scope, scope};
+use node::timeline::{self, Timeline};
+use node::view::HoldingAlbum;
+
+use crate::prelude::*;
+use crate::selection::select::placed_entries;
+
+/// The label that stands for all albums. No album can have this name, so a command that does not know it refuses, and so does an
+/// older node. A field of its own they would ignore, and answer for the current album.
+pub const ALL_ALBUMS: &str = "\0all albums";
+
+/// What replies then have in place of an album's name.
+const NAME: &str = "All photos";
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Args)]
+pub struct AllAlbumsFlag {
+    /// Look in all albums on this machine; a file that several have counts once
+    #[arg(long)]
+    all_albums: bool,
+}
+
+impl AllAlbumsFlag {
+    /// The request's field `album`. The flag goes before `--album`, which a script may have been given for all its lines.
+    pub(crate) fn label(self, context: &Context<'_>) -> Option<String> {
+        if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() }
+    }
+
+    /// What a hint adds to a command, so that it looks where the reply with this name has looked.
+    pub(crate) fn for_hint(album: &str) -> &'static str {
+        if album == NAME { " --all-albums" } else { "" }
+    }
+}
+
+/// The albums that a label meant when a command began. Another album may be entered while it runs.
+#[derive(Clone)]
+pub(crate) struct Meant {
+    pub scope: Scope,
+    is_all: bool,
+}
+
+impl From<AlbumId> for Meant {
+    fn from(album: AlbumId) -> Self {
+        Self { scope: album.into(), is_all: false }
+    }
+}
+
+impl Meant {
+    pub(crate) async fn by(node: &Handle, label: Option<String>) -> Result<Self> {
+        let is_all = label.as_deref() == Some(ALL_ALBUMS);
+        let find = move |node: &mut Node| {
+            if !is_all {
+                return node.album(label.as_deref()).map(|album| album.id().into());
+            }
+            let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
+            let scope =
+                entered.filter(|album| album.has_genesis() && !album.is_deleted()).map(Album::id).collect();
+            Ok(Self { scope, is_all })
+        };
+        node.with(find).await?
+    }
+
+    /// Calls `read` with a snapshot of the node.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        node: &Handle,
+        read: impl FnOnce(&Shelf<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (Self { scope, is_all }, handle) = (self.clone(), node.clone());
+        let off_loop = move |node: &Snapshot| {
+            let albums = scope.albums().iter().map(|id| album_here(node, *id)).collect::<Result<_>>()?;
+            read(&Shelf { node, handle, albums, is_all, timelines: OnceCell::new(), merged: OnceCell::new() })
+        };
+        node.read_snapshot(off_loop).await?
+    }
+}
+
+/// An entry, with the position of its album on a [`Shelf`].
+pub(crate) type Shelved = (usize, ImageView);
+
+/// The albums of a scope, at one moment.
+pub(crate) struct Shelf<'a> {
+    pub node: &'a Snapshot,
+    pub albums: Vec<&'a Album>,
+    handle: Handle,
+    is_all: bool,
+    timelines: OnceCell<Vec<Arc<Timeline>>>,
+    merged: OnceCell<Arc<Vec<DatedFile>>>,
+}
+
+impl<'a> Shelf<'a> {
+    /// The album, unless all were asked for.
+    pub(crate) fn single(&self) -> Option<&'a Album> {
+        self.albums.first().copied().filter(|_| !self.is_all)
+    }
+
+    pub(crate) fn name(&self) -> String {
+        self.single().map_or(NAME, Album::name).to_owned()
+    }
+
+    /// In the order of the albums.
+    pub(crate) fn timelines(&self) -> &[Arc<Timeline>] {
+        self.timelines
+            .get_or_init(|| self.albums.iter().map(|album| timeline::current(self.node, album)).collect())
+    }
+
+    /// The files that lie beneath no other in some album, the newest first.
+    pub(crate) fn tops(&self) -> &[DatedFile] {
+        match self.timelines() {
+            [timeline] => timeline.tops(),
+            all => {
+                self.merged.get_or_init(|| scope::merged_timeline(&self.handle, &self.albums, all)).as_slice()
+            }
+        }
+    }
+
+    /// The file that stands for this one among the tops.
+    pub(crate) fn top_of(&self, file: BlobHash) -> BlobHash {
+        let timelines = self.timelines();
+        let is_top_in = |at: usize| !timelines[at].stacks().is_beneath(&file) && self.has(at, &file);
+        let stacked = timelines.iter().map(|it| it.stacks()).filter(|stacks| stacks.entries_beneath() > 0);
+        let above = stacked.filter_map(|stacks| stacks.top_above(&file)).min();
+        above.filter(|_| !(0..timelines.len()).any(is_top_in)).unwrap_or(file)
+    }
+
+    pub(crate) fn file_count(&self) -> usize {
+        crdt::FileNumbers::of(&self.albums).count()
+    }
+
+    /// The entry that speaks for a file.
+    pub(crate) fn entry_of(&self, file: &BlobHash) -> Option<Shelved> {
+        scope::entries_of(&self.albums, file).into_iter().next()
+    }
+
+    /// The albums that have an entry's file, its own first. None for a single album, whose guests are not to learn its id.
+    pub(crate) fn albums_with(&self, (own, view): &Shelved) -> Vec<HoldingAlbum> {
+        let others = (0..self.albums.len()).filter(|at| at != own && self.has(*at, &view.image.hash));
+        let all = [*own].into_iter().chain(others).filter(|_| self.is_all).map(|at| self.albums[at]);
+        all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().hex() }).collect()
+    }
+
+    /// The entries for a reply, in the same order.
+    pub(crate) fn entries(&self, shelved: Vec<Shelved>) -> Vec<ImageEntry> {
+        let order: Vec<_> = shelved.iter().map(|entry| (entry.0, self.albums_with(entry))).collect();
+        let mut views = vec![Vec::new(); self.albums.len()];
+        shelved.into_iter().for_each(|(at, view)| views[at].push(view));
+        let by_album = self.albums.iter().zip(views);
+        let mut entries: Vec<_> =
+            by_album.map(|(album, views)| placed_entries(self.node, album, views).into_iter()).collect();
+        order
+            .into_iter()
+            .filter_map(|(at, albums)| Some(ImageEntry { albums, ..entries[at].next()? }))
+            .collect()
+    }
+
+    /// What `find` finds in each album. A member or a name need be known in only one of them.
+    pub(crate) fn find_in_each(
+        &self,
+        find: &dyn Fn(&Album) -> Result<Vec<ImageView>>,
+    ) -> Result<Vec<Shelved>> {
+        let (mut found, mut unknown) = (Vec::new(), Vec::new());
+        for (at, album) in self.albums.iter().enumerate() {
+            match find(album) {
+                Ok(views) => found.extend(views.into_iter().map(|view| (at, view))),
+                Err(failure) if failure.code == Code::NotFound && self.is_all => unknown.push(failure),
+                Err(failure) => return Err(failure),
+            }
+        }
+        match (unknown.len() == self.albums.len(), unknown.pop()) {
+            (true, Some(failure)) => {
+                Err(Failure { message: format!("{}, nor in another album", failure.message), ..failure })
+            }
+            _ => Ok(found),
+        }
+    }
+
+    fn has(&self, album: usize, file: &BlobHash) -> bool {
+        self.albums[album].glances_of(file).next().is_some()
+    }
+}

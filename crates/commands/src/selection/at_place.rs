@@ -1,0 +1,69 @@
+//! The flag `--place`. Commands select their images in one step on the node's loop, where nothing may wait, and places may have
+//! to be read first. So a request with this flag travels inside an [`AtPlace`], which finds the files and then runs it.
+//!
+//! An older node refuses that. The bare request it would carry out without the flag, on all images.
+
+use std::sync::Arc;
+
+use node::find::index::Kind;
+use node::find::places::{self, Atlas};
+
+use super::all_albums::Meant;
+use crate::prelude::*;
+use crate::selection::select::{PlaceChoice, SelectFlags};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct AtPlace {
+    pub request: Box<Request>,
+}
+
+impl AtPlace {
+    /// The request as it is sent to the node.
+    pub(crate) fn around(mut request: Request) -> Request {
+        match request.selection().is_some_and(|(_, select)| select.place.is_some()) {
+            true => AtPlace { request: Box::new(request) }.into(),
+            false => request,
+        }
+    }
+}
+
+impl Command for AtPlace {
+    const ACCESS: Access = Access::Terminal;
+
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        if let Some((album, select)) = self.request.selection() {
+            select.look_up_place(node, album.map(str::to_owned), progress_sender).await?;
+        }
+        self.request.carry_out_boxed(node.clone(), progress_sender.clone()).await
+    }
+}
+
+impl SelectFlags {
+    pub(crate) async fn look_up_place(
+        &mut self,
+        node: &Handle,
+        album: Option<String>,
+        progress_sender: &ProgressSender,
+    ) -> Result<()> {
+        let Some(PlaceChoice { name, files }) = &mut self.place else { return Ok(()) };
+        let meant = Meant::by(node, album).await?;
+        let (name, (atlas, _)) = (name.clone(), read_atlas(node, &meant, progress_sender).await?);
+        *files = Some(Arc::new(blocking(move || atlas.files_at(&name)).await?));
+        Ok(())
+    }
+}
+
+/// Where an album's files are, once all positions have been read that can be; and of how many files that is not known.
+/// Errors: `partial` if the user stops it, so that no command acts on a part of a place.
+pub(crate) async fn read_atlas(
+    node: &Handle,
+    meant: &Meant,
+    progress_sender: &ProgressSender,
+) -> Result<(Arc<Atlas>, u64)> {
+    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
+    if coverage.stopped {
+        let hint = "run it again; it goes on where it was";
+        return Err(Failure::new(Code::Partial, "stopped while the photos' places were read", hint));
+    }
+    Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
+}

@@ -1,0 +1,79 @@
+//! Finds the entries that `--rating` selects.
+//!
+//! The flag is there to remove poor photos, and people rate only the top of a stack. So the RAW file or the original of a good
+//! photo must not count as unrated or poor: a file is selected only if nothing in its stack has more stars than the flag allows.
+
+use std::collections::HashMap;
+
+use crdt::{FactId, ImageView};
+use node::stacks::Stacks;
+
+use super::SelectFlags;
+use super::find::sum_ratings;
+use crate::extension::rating::RatingChoice;
+use crate::prelude::*;
+use crate::selection::all_albums::ALL_ALBUMS;
+use crate::selection::image_choice::view_of_removed;
+
+impl SelectFlags {
+    /// Narrows these flags to the entries that have this rating now.
+    pub(crate) async fn look_up_rating(
+        &mut self,
+        node: &Handle,
+        label: Option<String>,
+        choice: RatingChoice,
+    ) -> Result<()> {
+        let find = move |node: &Snapshot| {
+            let albums: Vec<&Album> = match label.as_deref() {
+                Some(ALL_ALBUMS) => node.engine.albums().collect(),
+                label => vec![node.album(label)?],
+            };
+
+            let mut entries = BTreeSet::new();
+            for album in albums {
+                let shown: Vec<ImageView> = album.images().collect();
+                let stacks = node::stacks::current_with(node, album, &shown);
+                entries.extend(entries_rated(album, &shown, &stacks, choice));
+
+                // `restore` and `purge` also select in the trash, which has stacks of its own.
+                let removed: Vec<ImageView> = album.gone().iter().map(view_of_removed).collect();
+                let stacks = Stacks::within(album, &removed);
+                entries.extend(entries_rated(album, &removed, &stacks, choice));
+            }
+            Ok::<_, Failure>(entries)
+        };
+
+        self.ids = Some(node.read_snapshot(find).await??);
+        self.min_rating = None;
+        Ok(())
+    }
+}
+
+fn entries_rated(
+    album: &Album,
+    views: &[ImageView],
+    stacks: &Stacks,
+    choice: RatingChoice,
+) -> Vec<(BlobHash, FactId)> {
+    let top_of = |view: &ImageView| stacks.top_above(&view.image.hash).unwrap_or(view.image.hash);
+
+    let mut best_by_top: HashMap<BlobHash, f64> = HashMap::new();
+    for view in views {
+        if let Some(stars) = sum_ratings(album, view).mean() {
+            let best = best_by_top.entry(top_of(view)).or_default();
+            *best = best.max(stars);
+        }
+    }
+
+    let is_selected = |view: &&ImageView| {
+        let best_in_stack = best_by_top.get(&top_of(view));
+        match choice {
+            RatingChoice::None => best_in_stack.is_none(),
+            RatingChoice::Between { lowest, highest } => {
+                let has_enough = sum_ratings(album, view).mean().is_some_and(|stars| stars >= lowest);
+                has_enough && best_in_stack.is_some_and(|best| *best <= highest)
+            }
+        }
+    };
+    views.iter().filter(is_selected).map(|view| (view.image.hash, view.id)).collect()
+}
