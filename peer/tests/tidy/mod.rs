@@ -1,6 +1,7 @@
 //! The house's walls: how files open, how long they are, what the pure crates may stand on.
 
 mod floors;
+mod groups;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
