@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { MARKUP, checkAccessible, expect, newFolder, shot, test } from "./harness/index.js";
 import { dreamingLab } from "./harness/lab.js";
+import { photoAt, viewerOf } from "./harness/viewer.js";
 import { inWorld } from "./harness/world.js";
 
 /** @import { Locator, Page } from "@playwright/test" */
@@ -27,7 +28,7 @@ function portrait() {
 }
 
 /**
- * Waits until these colours stand out on the wall behind the astronaut, and on her suit.
+ * Waits until these colours stand out on the wall behind the astronaut, and on the shoulder of her suit.
  * @param {Locator} picture
  * @param {{wall: string, suit: string}} colours
  */
@@ -42,7 +43,7 @@ async function expectColours(picture, colours) {
       const [red, green, blue] = context.getImageData(x, y, 1, 1).data;
       return ["red", "green", "blue"][[red, green, blue].findIndex((value) => value > 0.45 * (red + green + blue))];
     };
-    return { wall: strongestAt(60, 2), suit: strongestAt(12, 42) };
+    return { wall: strongestAt(60, 2), suit: strongestAt(16, 32) };
   };
   await expect.poll(() => picture.evaluate(read)).toEqual(colours);
 }
@@ -80,11 +81,15 @@ test("two members vote between two generated backgrounds, and keep the winner", 
   await album.sync();
   expect((await album.run(alice, "verify", "anna.background.jpg")).verified).toBe(true);
 
-  await open(alice, `#/album/${album.id}/photo/${(await album.hashes())["anna.jpg"]}`);
-  await expect(page.getByRole("dialog")).toBeVisible();
-  await page.keyboard.press("i");
-  await expect(page.getByRole("dialog").getByText("Background: a-forest.jpg").first()).toBeVisible();
+  const { control, details } = viewerOf(page);
+  await open(alice, photoAt(album, (await album.hashes())["anna.jpg"]));
+  await control("Details").press("Enter");
+  await expect(details.getByText("Background: a-forest.jpg").first()).toBeVisible();
   await shot(page, "stage-background-kept");
+
+  await page.keyboard.press("i");
+  await control("Edit").press("Enter");
+  await expect(page.getByLabel("As text")).toHaveValue("background:a-forest.jpg");
 });
 
 test("an algorithm is shown by its name and text, and its proposer keeps it", async ({ page, open, newPage, alice, bob, newAlbum }) => {
@@ -122,7 +127,7 @@ test("a background is generated once, and never for a command that cannot work @
   expect((await errorOf("filter", "anna.jpg", "background:dream:fog")).hint).toContain("--lab URL");
   expect((await errorOf("filter", "anna.jpg", "background:draem:fog", "--lab", lab)).hint).toContain("algorithms are dream");
   expect((await errorOf("filter", "anna.jpg", "background:dream:fog+sepai", "--lab", lab)).hint).toContain("did you mean sepia");
-  expect((await errorOf("stage", "propose", "background:dream:fog", "--lab", lab)).hint).toContain("stage open");
+  expect((await errorOf("stage", "propose", "background:dream:fog", "--lab", lab)).hint).toContain("open NAME");
 
   const { image } = await album.run(alice, "filter", "anna.jpg", "background:dream:a beach+resize:64+style:ink", "--lab", lab);
   expect(image.recipe).toMatch(new RegExp(`^background:${(await album.hashes())["a-beach.jpg"]},\\w{16}\\+resize:64\\+style:ink$`));
