@@ -131,7 +131,7 @@ test("a background is generated once, and never for a command that cannot work @
 
   const { image } = await album.run(alice, "filter", "anna.jpg", "background:dream:a beach+resize:64+style:ink", "--lab", lab);
   expect(image.recipe).toMatch(new RegExp(`^background:${(await album.hashes())["a-beach.jpg"]},\\w{16}\\+resize:64\\+style:ink$`));
-  expect((await album.run(alice, "filter", "--all", "background:dream:a forest", "--lab", lab)).made).toHaveLength(2);
+  expect((await album.run(alice, "filter", "*.jpg", "background:dream:a forest", "--lab", lab)).made).toHaveLength(2);
 
   await album.run(alice, "stage", "open", "anna.jpg");
   await album.run(alice, "stage", "propose", "sepia", "background:dream:a beach", "--lab", lab, "--time", "10m");

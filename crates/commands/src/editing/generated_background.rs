@@ -82,7 +82,7 @@ impl BackgroundWish {
         let _ = progress_sender.try_send(Progress::new("generating a background", 0, 1, "nothing"));
 
         let lab = Lab::open(node, lab_url, Order::Algorithm(self.call.clone())).await?;
-        let picture = lab.make(node, photo, progress_sender).await;
+        let picture = Box::pin(lab.make(node, photo, progress_sender)).await;
         lab.leave().await;
         let mut picture = picture?.ok_or_else(|| FilterError::Cancelled.failure())?;
 

@@ -76,7 +76,8 @@ pub(super) async fn filter_images(
     };
     let mut outcomes = make_versions(node, images, maker, &progress).await;
     if let VersionMaker::Together(shared_work) = maker {
-        remake_doubted(node, shared_work, &sources, &mut outcomes, &progress).await;
+        // Boxed, since its state is large, and without optimisation each caller would keep copies of it on the stack.
+        Box::pin(remake_doubted(node, shared_work, &sources, &mut outcomes, &progress)).await;
     }
     let not_begun = (image_count - outcomes.len()) as u64;
     let mut made = MadeVersions { versions: Vec::new(), failed: Vec::new(), left: not_begun };

@@ -7,6 +7,7 @@
 use node::stage::{self, Refusal};
 
 use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
+use crate::command::run_boxed;
 use crate::editing::filter::{Filter, FilterAtLab, FilteredImage, add_version};
 use crate::editing::stage_made::store_shared_result;
 use crate::extension::AddedKeys;
@@ -37,13 +38,14 @@ pub(super) async fn keep_result(
         None => at_lab::remembered_lab(node, id, &recipe).await?,
     };
     let reply = if let Some(lab) = lab {
-        FilterAtLab { album: album_label, name, recipe, new_name, lab }.run(node, progress_sender).await?
+        let filter = FilterAtLab { album: album_label, name, recipe, new_name, lab };
+        run_boxed(filter, node, progress_sender).await?
     } else if let Some(version) = store_shared_result(node, id, &recipe, progress_sender).await? {
         add_version(node, id, name, version, new_name).await?
     } else {
         // Nobody shares work, so this machine makes the version.
         let filter = Filter { album: album_label, name, recipe, new_name, together: false };
-        filter.run(node, progress_sender).await?
+        run_boxed(filter, node, progress_sender).await?
     };
     let keys = reply.added_keys();
     let entry = FilteredImage::try_from(reply)?.image;
