@@ -292,7 +292,9 @@ fn anchors(text: &str) -> Vec<String> {
 #[test]
 fn every_link_leads_to_a_file_and_a_heading() {
     let mut broken = Vec::new();
-    for page in [".", "docs", "docs/how-to", "docs/internals", "scripts"].into_iter().flat_map(pages_in) {
+    for page in
+        [".", "crates", "docs", "docs/how-to", "docs/internals", "scripts"].into_iter().flat_map(pages_in)
+    {
         let own = repository().join(&page);
         for link in links(&read(&page)).iter().filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));

@@ -98,7 +98,7 @@ use crate::system::{
 };
 use crate::ui::json;
 use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
-use crate::viewing::{browse_album, compare, open, preview, show};
+use crate::viewing::{browse_album, compare, open, picture_of, preview, show};
 use crate::web::{add_uploads, browse, gallery, gallery_acts, page_find, stored_files};
 use crate::{backup, browsers, page_command, tv};
 
@@ -268,7 +268,8 @@ commands! {
     connections: typed Connections(Connections) asks Connections answers Connections(ConnectionList);
 
     // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
-    gallery: asks Details asks PictureOf answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
+    picture_of: asks PictureOf;
+    gallery: asks Details answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     browse: asks Months asks Tiles says HomeAlbums answers AlbumCards(AlbumCards) answers Months(MonthCounts) answers Tiles(TilePage);
     page_command: asks PageCommand asks VisitorCommand;
@@ -326,11 +327,13 @@ mod tests {
         let folders = entries(concat!(env!("CARGO_MANIFEST_DIR"), "/src").into());
         let list = include_str!("mod.rs").split_once("\ncommands! {").unwrap().1;
         let mut command_files = 0;
-        for path in folders.flat_map(entries) {
+        for path in folders.flat_map(|folder| entries(folder.clone()).chain([folder])) {
             let name = path.file_stem().unwrap().to_str().unwrap().to_owned();
             let file = if path.is_dir() { path.join("mod.rs") } else { path };
             // The macro of the list has such text too.
-            let Some(text) = std::fs::read_to_string(file).ok().filter(|_| name != "enums" && name != "mod")
+            let Some(text) = std::fs::read_to_string(file)
+                .ok()
+                .filter(|_| !["enums", "mod", "registry"].contains(&name.as_str()))
             else {
                 continue;
             };
