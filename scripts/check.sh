@@ -60,7 +60,7 @@ OTHER_PACKAGES=(--workspace "${EVERYDAY[@]/#/--exclude=}" "${CHECKED[@]/#/--excl
 check_texts() {
   step "format, scripts, dependencies"
   cargo fmt --all --check
-  for kind in shell python javascript workflows dependencies; do
+  for kind in shell python javascript workflows manual dependencies; do
     bash scripts/lint.sh "$kind"
   done
 }

@@ -5,6 +5,7 @@
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
 #   scripts/lint.sh javascript     ESLint, the pages' texts and catalogs, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
 #   scripts/lint.sh workflows      actionlint
+#   scripts/lint.sh manual         builds docs/ with mdBook, and checks its list of pages, its links and the length of its table cells
 #   scripts/lint.sh dependencies   licences and sources of crates, by deny.toml; equal features in both programs and in the tests
 #
 # The files in scripts/lint/unlinted.txt are older than these checks and stay out of them.
@@ -47,6 +48,18 @@ case "${1:-}" in
     needs actionlint
     actionlint .github/workflows/*.yml
     ;;
+  manual)
+    needs mdbook
+    book="$(mktemp -d)"
+    trap 'rm -rf "$book"' EXIT
+
+    # mdBook only warns of a word in angle brackets, which a browser would take for a tag and hide.
+    if ! warnings="$(MDBOOK_LOG=warn mdbook build docs --dest-dir "$book" 2>&1)" || [ -n "$warnings" ]; then
+      echo "$warnings"
+      exit 1
+    fi
+    python3 scripts/book/check_book.py "$book"
+    ;;
   dependencies)
     # features PACKAGE: the crates that go into its program, each with its features.
     features() { cargo tree --locked -p "$1" -e normal,no-proc-macro --prefix none -f '{p} {f}' | sed 's/ (\*)$//' | sort -u; }
@@ -63,7 +76,7 @@ case "${1:-}" in
     cargo deny --workspace --locked --log-level error check licenses sources
     ;;
   *)
-    sed -n '4,8s/^# *//p' "$0" >&2
+    sed -n '4,9s/^# *//p' "$0" >&2
     exit 2
     ;;
 esac

@@ -1,0 +1,91 @@
+"""Checks the built manual: check_book.py FOLDER
+
+Every page of docs/ must be in it, every link and picture must lead to a file and a heading in it, and table cells must be short.
+Links to other sites are not followed.
+"""
+
+import sys
+from collections.abc import Iterator
+from html.parser import HTMLParser
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+DOCS = Path(__file__).resolve().parents[2] / "docs"
+
+# A longer text reads better as a paragraph or a list.
+CELL_WORDS_MAX = 60
+
+
+class Page(HTMLParser):
+    """The anchors, links and table cells of one HTML file."""
+
+    def __init__(self, file: Path) -> None:
+        super().__init__()
+        self.anchors: set[str] = set()
+        self.links: list[str] = []
+        self.cells: list[str] = []
+        self.is_in_cell = False
+        self.feed(file.read_text(encoding="utf-8"))
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        for name, value in attrs:
+            if value and name == "id":
+                self.anchors.add(value)
+            if value and name in ("href", "src") and tag != "base":
+                self.links.append(value)
+
+        if tag == "td":
+            self.is_in_cell = True
+            self.cells.append("")
+
+    def handle_endtag(self, tag: str) -> None:
+        if tag == "td":
+            self.is_in_cell = False
+
+    def handle_data(self, data: str) -> None:
+        if self.is_in_cell:
+            self.cells[-1] += data
+
+
+def missing_pages(book: Path) -> Iterator[str]:
+    for source in sorted(DOCS.rglob("*.md")):
+        name = source.relative_to(DOCS)
+        if str(name) not in ("README.md", "SUMMARY.md") and not (book / name).with_suffix(".html").is_file():
+            yield f"docs/SUMMARY.md lacks {name}"
+
+
+def broken_links(book: Path, pages: dict[Path, Page]) -> Iterator[str]:
+    for file, page in pages.items():
+        for link in page.links:
+            url = urlsplit(link)
+            if url.scheme:
+                continue
+
+            target = (file.parent / unquote(url.path)).resolve() if url.path else file
+            if not target.is_file() or not target.is_relative_to(book):
+                yield f"{file.relative_to(book)}: {link} leads to no file of the book"
+            elif url.fragment and target in pages and unquote(url.fragment) not in pages[target].anchors:
+                yield f"{file.relative_to(book)}: {link} leads to no heading"
+
+
+def long_cells(book: Path, pages: dict[Path, Page]) -> Iterator[str]:
+    for file, page in pages.items():
+        for cell in page.cells:
+            if len(cell.split()) > CELL_WORDS_MAX:
+                yield f"{file.relative_to(book)}: a table cell has more than {CELL_WORDS_MAX} words: {cell[:50]}…"
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+
+    book = Path(sys.argv[1]).resolve()
+    pages = {file: Page(file) for file in sorted(book.rglob("*.html"))}
+
+    complaints = [*missing_pages(book), *broken_links(book, pages), *long_cells(book, pages)]
+    if complaints:
+        sys.exit("\n".join(complaints))
+
+
+if __name__ == "__main__":
+    main()
