@@ -6,13 +6,13 @@
 #   scripts/nightly.sh PART=SIZE  with another number than the one in braces, such as sim=500
 #   scripts/nightly.sh --list     their names, times and commands
 #
-# Command, figures and date go into docs/internals/reliability.md. Not 0 if a part failed or could not run. The output of each is kept
+# Not 0 if a part failed or could not run. The output of each, and report.md with the command, figures and date of its last run, are kept
 # in NIGHTLY_LOGS (target/nightly). NIGHTLY_PATIENCE=4 allows four times the time, for a busy machine. Several calls may run side by side.
 # shellcheck disable=SC2016 # commands are expanded when they run
 set -euo pipefail
 cd "$(dirname "$0")/.."
-REPORT=docs/internals/reliability.md
 LOGS="${NIGHTLY_LOGS:-${CARGO_TARGET_DIR:-target}/nightly}"
+REPORT="$LOGS/report.md"
 export CALOTYPE_NO_DESKTOP=1 CALOTYPE_NO_PORT_MAPPING=1 CARGO_TERM_COLOR=never
 BUILT="${CARGO_TARGET_DIR:-target}/debug"
 TESTS=scripts/lib/tests.sh
@@ -124,18 +124,15 @@ verdict() {
 
 # record NAME ROW: replaces that row of the report.
 record() (
-  exec 9<"$REPORT"
+  exec 9>>"$REPORT"
   flock 9
-  rows="$(sed -n '/^<!-- nightly:begin -->$/,/^<!-- nightly:end -->$/p' "$REPORT")"
+  rows="$(cat "$REPORT")"
   {
-    sed '/^<!-- nightly:begin -->$/q' "$REPORT"
     printf '| part | command | figures | took | date |\n|---|---|---|---|---|\n'
     for other in "${names[@]}"; do
       if [ "$other" = "$1" ]; then echo "$2"; else grep "^| $other |" <<<"$rows" || true; fi
     done
-    sed -n '/^<!-- nightly:end -->$/,$p' "$REPORT"
-  } >"$LOGS/report.md"
-  cat "$LOGS/report.md" >"$REPORT"
+  } >"$REPORT"
 )
 
 # run PART[=SIZE]
