@@ -34,8 +34,10 @@ def main(program: str, folder: str) -> None:
         visitor.send_words("a.bmp", text="What a day!")
 
     # The port may be another program's when the recording is used. Nothing can listen on port 0.
-    [file] = Path(os.environ["CALOTYPE_HOME"], "gallery").glob("published-*.chosen")
-    file.write_text(file.read_text().replace(address, "http://127.0.0.1:0"))
+    gallery = Path(os.environ["CALOTYPE_HOME"], "gallery")
+    [link_file] = gallery.glob("published-*.chosen")
+    for file in link_file, gallery / "web-space.json":
+        file.write_text(file.read_text().replace(address, "http://127.0.0.1:0"))
 
 
 if __name__ == "__main__":

@@ -56,7 +56,8 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 /// Replaces a text where a home names the places of its published links and its vaults.
 fn replace_in_places(home: &Path, old: &str, new: &str) {
     for file in entries(&home.join("gallery")) {
-        if file.extension().is_some_and(|extension| extension == "link" || extension == "chosen") {
+        let is_link = file.extension().is_some_and(|extension| extension == "link" || extension == "chosen");
+        if is_link || file.ends_with("web-space.json") {
             fs::write(&file, read(&file).replace(old, new)).unwrap();
         }
     }
