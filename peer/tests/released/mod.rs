@@ -17,7 +17,8 @@
 //! The tests type the same lines into today's program. More than was recorded is always fine; what is missing fails. Where a result
 //! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value. It is also written by
 //! hand for the `bytes` of a published link, which depend on how well its pictures are compressed, for its `files`, which count
-//! the page's scripts, and for its `problem`, which is in the system's words.
+//! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
+//! `looks.json` too: the `warnings` of a silent phone, and what members are told of a guest link that will have ended.
 //!
 //! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs`, which is slow.
 
