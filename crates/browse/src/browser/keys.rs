@@ -36,7 +36,10 @@ impl Browser {
         self.scroll_to_cursor();
         while self.knows_what_keys_mean() && !self.is_leaving {
             match self.waiting_input.pop_front() {
-                Some(Input::Key(key)) => self.press(key),
+                Some(Input::Key(key)) => {
+                    self.press(key);
+                    self.selection_check.has_emptied_selection = false;
+                }
                 // Pasted text is only ever text. As keys, its letters would rate and remove.
                 Some(Input::Pasted(character)) => self.edit_text(Key::Char(character)),
                 _ => return,
@@ -46,7 +49,11 @@ impl Browser {
     }
 
     fn knows_what_keys_mean(&self) -> bool {
+        let is_question_outdated = self.mode == Mode::ConfirmRemoval && self.selection_check.is_outdated();
+
         self.list.is_settled()
+            && !is_question_outdated
+            && !self.selection_check.is_searching()
             && !self.actions.has_undo()
             && self.pending_selection.is_none()
             && !self.is_removal_unconfirmed()
@@ -166,6 +173,10 @@ impl Browser {
 
     /// The selected photos, or else the one under the cursor. A single picture hides the selection, so there keys mean that picture.
     fn targets(&mut self) -> Vec<Target> {
+        if self.view == View::Grid && self.selection_check.has_emptied_selection {
+            self.complain("the selected photos have left this list");
+            return Vec::new();
+        }
         if self.acts_on_selection() {
             return self.without_removed(self.selection.iter().cloned().collect());
         }

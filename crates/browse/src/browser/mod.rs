@@ -3,6 +3,7 @@
 mod keys;
 mod removals;
 mod select_all;
+mod selection_check;
 #[cfg(test)]
 mod tests;
 mod zoom;
@@ -13,6 +14,7 @@ use graphics::input::Input;
 use graphics::{Cells, Coarseness, Display};
 
 use self::select_all::PendingSelection;
+use self::selection_check::SelectionCheck;
 use crate::actions::{Action, ActionQueue, Outcome, Target};
 use crate::close_up::CloseUp;
 use crate::layout::{self, Area, Grid};
@@ -95,6 +97,7 @@ pub struct Browser {
 
     pub(crate) selection: BTreeSet<Target>,
     pub(crate) pending_selection: Option<PendingSelection>,
+    selection_check: SelectionCheck,
     /// Whether the selection began with all photos, so that the person may not have seen each.
     has_selected_all: bool,
     /// By the hash of a photo, who has removed it.
@@ -142,6 +145,7 @@ impl Browser {
             awaits_page: false,
             selection: BTreeSet::new(),
             pending_selection: None,
+            selection_check: SelectionCheck::default(),
             has_selected_all: false,
             removers: BTreeMap::new(),
             actions: ActionQueue::default(),
@@ -203,7 +207,9 @@ impl Browser {
     pub fn take_page_request(&mut self) -> Option<PageRequest> {
         let grid = self.grid();
         let margin = grid.tile_count() + grid.columns;
-        let needs_page = self.pending_selection.is_some() || self.list.needs_page(margin);
+        let needs_page = self.pending_selection.is_some()
+            || self.selection_check.is_searching()
+            || self.list.needs_page(margin);
         if self.awaits_page || self.actions.is_list_ahead() || !needs_page {
             return None;
         }
@@ -212,7 +218,13 @@ impl Browser {
         self.awaits_page = true;
         Some(match &self.pending_selection {
             Some(pending) => pending.request(self.page_serial, self.list.scope.clone()),
-            None => self.list.request(self.page_serial, 2 * margin),
+            None if self.selection_check.is_searching() => {
+                self.selection_check.request(self.page_serial, self.list.scope.clone())
+            }
+            None => {
+                self.selection_check.page_requested();
+                self.list.request(self.page_serial, 2 * margin)
+            }
         })
     }
 
@@ -226,8 +238,13 @@ impl Browser {
 
         if let Some(pending) = self.pending_selection.take() {
             self.select_page(pending, &page);
-        } else if self.list.take_page(page) {
-            self.forget_past_removals();
+        } else if self.selection_check.is_searching() {
+            self.continue_selection_check(&page);
+        } else {
+            self.start_selection_check(&page);
+            if self.list.take_page(page) {
+                self.forget_past_removals();
+            }
         }
         self.run_waiting_input();
     }
@@ -238,6 +255,7 @@ impl Browser {
             return true;
         }
         self.pending_selection = None;
+        self.selection_check = SelectionCheck::default();
         let can_go_on = self.return_to_former_list();
         // These keys were meant for the list that has failed.
         self.waiting_input.clear();
@@ -301,6 +319,7 @@ impl Browser {
     /// Somebody has changed the album, so what is shown has to be read again.
     pub fn album_changed(&mut self) {
         self.list.mark_stale();
+        self.selection_check.album_changed();
         self.details_asked_for = None;
         self.close_up.forget_failure();
     }

@@ -13,7 +13,7 @@ use crate::photo::Photo;
 /// The most photos that `a` selects. A command names each of them in one request.
 pub(super) const SELECTED_MAX: usize = 10_000;
 /// How many photos are asked for on each side of a page's middle. The node gives no more.
-const REACH: usize = 500;
+pub(super) const REACH: usize = 500;
 
 /// The part of the list that has been read so far.
 #[derive(Debug, Default)]

@@ -385,6 +385,34 @@ fn removing_all_hits_asks_first_and_spares_later_ones() {
 }
 
 #[test]
+fn a_photo_that_leaves_the_list_leaves_the_selection_and_the_question() {
+    // It is under the cursor, beside it, or far beyond the known part.
+    for (count, leaving) in [(3, 0), (3, 1), (3000, 2500)] {
+        let mut sitting = Sitting::with(count);
+        sitting.types("ax");
+        let gone = sitting.album.remove(leaving).target();
+        sitting.browser.album_changed();
+        sitting.types("y");
+
+        let removed = sitting.actions[0].targets();
+        assert!(removed.len() == count - 1 && !removed.contains(&gone), "{leaving} of {count}");
+    }
+}
+
+#[test]
+fn a_question_ends_when_its_last_photo_leaves() {
+    let mut sitting = Sitting::with(1);
+    sitting.types("ax");
+    sitting.album = vec![photo(7)];
+    sitting.browser.album_changed();
+    sitting.answer();
+    assert!(sitting.shows("1 selected photo has left this list"));
+
+    sitting.types("y");
+    assert_eq!(sitting.actions, []);
+}
+
+#[test]
 fn a_close_up_stops_at_the_edges_and_keeps_its_spot_on_the_next_photo() {
     // The window has room for 80 × 42 pixels.
     let mut sitting = Sitting::with(3);
