@@ -17,7 +17,7 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await bob.stop();
   await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
   await open(alice, `#/album/${album.id}/storage`);
-  await expect(page.getByRole("heading", { name: "1 photo is only on this computer" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "1 file is only on this computer" })).toBeVisible();
   await expect(page.getByRole("list", { name: "Photos without a second copy" }).getByRole("link")).toHaveText([`${MARKUP}.jpgOnly on this computer`]);
   await expect(page.getByText("75 %")).toBeVisible();
   await checkAccessible(page);

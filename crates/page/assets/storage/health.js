@@ -23,20 +23,20 @@ const someOf = (names) => (names.length > NAMES_SHOWN ? `${names.slice(0, NAMES_
 function safeText({ photos, computers, in_vault: inVault }) {
   if (!photos) return t("No photos yet");
   const values = { computers };
-  if (computers === 1 && inVault === photos) return tn(photos, "{n} photo: on a computer and in a vault", "{n} photos: all on a computer and in a vault");
-  if (computers < 2) return tn(photos, "{n} photo: in two places", "{n} photos: all in two places");
-  if (inVault === photos) return tn(photos, "{n} photo: on {computers} computers and in a vault", "{n} photos: all on {computers} computers and in a vault", values);
-  return tn(photos, "{n} photo: on {computers} computers", "{n} photos: all on {computers} computers", values);
+  if (computers === 1 && inVault === photos) return tn(photos, "{n} file: on a computer and in a vault", "{n} files: all on a computer and in a vault");
+  if (computers < 2) return tn(photos, "{n} file: in two places", "{n} files: all in two places");
+  if (inVault === photos) return tn(photos, "{n} file: on {computers} computers and in a vault", "{n} files: all on {computers} computers and in a vault", values);
+  return tn(photos, "{n} file: on {computers} computers", "{n} files: all on {computers} computers", values);
 }
 
 /** @param {Risk} risk */
 function riskText({ kind, photos, albums: names }) {
   const values = { albums: someOf(names) };
-  if (kind === "lost") return tn(photos, "{n} photo of {albums} is lost", "{n} photos of {albums} are lost", values);
-  if (kind === "only_here") return tn(photos, "{n} photo of {albums} exists only here", "{n} photos of {albums} exist only here", values);
-  if (kind === "unlocated") return tn(photos, "No copy is known of {n} photo of {albums}", "No copy is known of {n} photos of {albums}", values);
-  if (kind === "only_in_vault") return tn(photos, "{n} photo of {albums} exists only in a vault", "{n} photos of {albums} exist only in a vault", values);
-  return tn(photos, "{n} photo of {albums} exists only on one other computer", "{n} photos of {albums} exist only on one other computer", values);
+  if (kind === "lost") return tn(photos, "{n} file of {albums} is lost", "{n} files of {albums} are lost", values);
+  if (kind === "only_here") return tn(photos, "{n} file of {albums} exists only here", "{n} files of {albums} exist only here", values);
+  if (kind === "unlocated") return tn(photos, "No copy is known of {n} file of {albums}", "No copy is known of {n} files of {albums}", values);
+  if (kind === "only_in_vault") return tn(photos, "{n} file of {albums} exists only in a vault", "{n} files of {albums} exist only in a vault", values);
+  return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
 }
 
 /** @param {Risk} risk */

@@ -21,18 +21,19 @@ const LEVELS = [
 ];
 
 /**
- * @param {number[]} counts Number of photos at each level.
+ * @param {number[]} counts Number of files at each level. A photo with an edited version has two.
  * @param {boolean} areAllHere Whether all photos that are on one machine are known to be on this one.
  * @param {boolean} isComputerShared Whether other members have these photos too, in homes on this computer.
  * @returns {[string, string]} A heading, and what follows from it.
  */
 function verdict([none, one, two, three], areAllHere, isComputerShared) {
   const once = areAllHere
-    ? tn(one, "{n} photo is only on this computer", "{n} photos are only on this computer")
-    : tn(one, "{n} photo is only on one computer", "{n} photos are only on one computer");
+    ? tn(one, "{n} file is only on this computer", "{n} files are only on this computer")
+    : tn(one, "{n} file is only on one computer", "{n} files are only on one computer");
   const twice = three ? t("Every photo is safe on two computers or more") : t("Every photo is safe on two computers");
-  if (none) return [tn(none, "{n} photo is on no known computer", "{n} photos are on no known computer"), t("The files arrive when a member who has them is online.")];
-  if (one && isComputerShared) return [once, t("The members who have a copy share this computer. A second copy needs another computer or a vault.")];
+  if (none) return [tn(none, "{n} file is on no known computer", "{n} files are on no known computer"), t("The files arrive when a member who has them is online.")];
+  const shared = two || three ? once : t("Every photo is only on one computer");
+  if (one && isComputerShared) return [shared, t("The members who have a copy share this computer. A second copy needs another computer or a vault.")];
   if (one) return [once, t("A second copy is made as soon as another member’s computer is online.")];
   if (two) return [twice, t("One of them can break, and nothing is lost.")];
   if (three) return [t("Every photo is safe on three computers or more"), t("Two of them can break, and nothing is lost.")];

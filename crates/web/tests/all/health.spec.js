@@ -16,7 +16,7 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   await open(hana, "#/albums");
   const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
   await expect(rows).toHaveCount(1);
-  await expect(rows).toContainText(`2 photos of ${MARKUP} exist only here`);
+  await expect(rows).toContainText(`2 files of ${MARKUP} exist only here`);
   await expect(rows).toContainText("A vault on the same disk helps only if");
 
   // A file in the place of the packs' folder makes the vault refuse the next photo.
@@ -33,7 +33,7 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   await hana.run("add-user", bob.name);
   const { albums } = await hana.run("list");
   await bob.run("enter-album", albums[0].album_id);
-  await expect(rows).toHaveText(["3 photos: all on 2 computers"]);
+  await expect(rows).toHaveText(["3 files: all on 2 computers"]);
   await shot(page, "health-safe");
   await bob.run("quit-album", "--album", albums[0].album_id, "--yes");
   await page.close();

@@ -45,13 +45,13 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
 
 /// They keep to this machine, whatever is done in the page.
 async fn start_peers(world: &mut World) -> Result<()> {
-    let flags = |device| ["--no-lan", "--no-mdns", "--no-internet", "--device-name", device];
-    let [laptop, desktop, server] = ["laptop", "desktop", "home server"].map(flags);
+    let flags = ["--no-lan", "--no-mdns", "--no-internet", "--device-name", "folder on this computer"];
+
     // The first one serves the central.
-    world.bob.start_with_new_account_and(&desktop).await?;
+    world.bob.start_with_new_account_and(&flags).await?;
     tokio::try_join!(
-        world.alice.start_with_new_account_and(&laptop),
-        world.carol.start_with_new_account_and(&server)
+        world.alice.start_with_new_account_and(&flags),
+        world.carol.start_with_new_account_and(&flags)
     )?;
     Ok(())
 }
