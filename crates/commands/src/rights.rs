@@ -25,11 +25,11 @@ pub(crate) fn refuse_if_deleted(node: &Snapshot, album: &Album) -> Result<()> {
     let (message, hint) = match node.my_role(album) {
         Role::Owner => (
             format!("you have deleted {name}, so it cannot be changed"),
-            "/undo with its digits from /log takes the deletion back; /quitAlbum frees the album's room",
+            "/log shows the deletion's ID, /undo ID takes it back; /quitAlbum frees the album's room",
         ),
         _ => (
             format!("{owner} has deleted {name}, so it cannot be changed"),
-            "your copy stays; /copyImage and /export take images out of it, /quitAlbum frees its room",
+            "your copy stays; /copyImage NAME --to ALBUM and /export DIR take images out of it, /quitAlbum frees its room",
         ),
     };
     Err(Failure::new(Code::Denied, message, hint))

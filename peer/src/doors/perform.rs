@@ -152,7 +152,7 @@ async fn run_door_task(
             if ui.json {
                 ui.print_reply(&reply)?;
             } else {
-                ui.print_remark("the system's viewer has a copy; to edit the picture, /save it first");
+                ui.print_remark("the system's viewer has a copy; /save NAME makes one that you can edit");
                 if matches!(&reply, Reply::Saved(saved) if saved.lacks_turn) {
                     ui.print_message("it is not turned there: only photos that calotype can draw are\n");
                 }

@@ -152,6 +152,8 @@ fn what_the_shell_offers_for_another_album_works_there() {
         "rename-album -a ALBUM ALBUM-renamed",
         "describe-album -a ALBUM by train",
         "add -a ALBUM new.bmp",
+        "add -a ALBUM x.jpg abc 100",
+        "rate-image -a ALBUM 3 a.bmp",
         "rm -a ALBUM a.bmp sunset.jpg",
         "rate-image -a ALBUM * 4",
         "caption -a ALBUM a.bmp hello",
@@ -208,7 +210,7 @@ fn undo_at_the_prompt_takes_back_its_last_change_in_any_album() {
     alice.line("");
     for (line, reply) in [
         ("/addImage a.bmp new.bmp", "Next: /getImages, "),
-        ("/deleteAlbum old", "Next: /undo --album old takes the deletion back"),
+        ("/deleteAlbum old", "takes the deletion back; /quitAlbum --album old"),
         ("/undo", "undid in old: deleted the album"),
         ("/renameAlbum --album old older", "/undo --album older"),
         ("/rateImage a.bmp 3", "rated a.bmp"),

@@ -132,7 +132,8 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
 
 impl Show for RevokedDevice {
     fn warning(&self) -> Option<String> {
-        let way_back = "if you still have the machine, /export the images there and add the files here";
+        let way_back =
+            "if you still have the machine, save the images there with /export DIR and add the files here";
         let holder = self.label.as_deref().unwrap_or("the machine");
 
         let last_copies = last_copies_warning(holder, &self.last_copies, way_back);

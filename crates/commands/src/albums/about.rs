@@ -152,7 +152,10 @@ impl Show for ChangedAlbum {
             }
             (AlbumPart::Cover, _, None) => format!("cleared the cover of {album}"),
             (AlbumPart::Deleted, ..) => {
-                let next = "/undo takes the deletion back; /quitAlbum frees its room here";
+                let next = match self.id.as_deref().map(human::short_id) {
+                    Some(id) => format!("/undo {id} takes the deletion back; /quitAlbum frees its room here"),
+                    None => "/quitAlbum frees its room here".to_owned(),
+                };
                 let notes = "each member is told, and decides whether to keep a copy; yours is still here\n";
                 return Page { notes: notes.to_owned(), ..page_with_next(format!("deleted {album}"), next) };
             }

@@ -105,15 +105,21 @@ fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
     rights::removal_in_album(node, album)
 }
 
-/// Replaces the hint for an unknown name if the user has no album at all, since the list would show nothing.
-fn offer_first_album(node: &Node, name: &str, failure: Failure) -> Failure {
-    if !known_albums(node).is_empty() {
+/// Says how to get an album of an unknown name, unless the name looks like a typing error.
+fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
+    let Some(account) = node.account.as_ref().filter(|_| !failure.hint.starts_with("did you mean")) else {
         return failure;
-    }
+    };
 
-    let name = as_argument(name);
-    let hint =
-        format!("/createAlbum {name} makes it; if it is somebody else's, they have to let you in first");
+    // The usual hint offers the list, which would show nothing.
+    let own_way = if known_albums(node).is_empty() {
+        format!("/createAlbum {} makes it", as_argument(name))
+    } else {
+        failure.hint.clone()
+    };
+
+    let user = as_argument(&account.name);
+    let hint = format!("{own_way}; if it is somebody else's, they can let you in with /addUser {user}");
     Failure { hint, ..failure }
 }
 
@@ -140,8 +146,7 @@ async fn find_album(node: &Handle, request: &EnterAlbum, deadline: Instant) -> R
             }
             match pick_known_album(node, &label) {
                 Err(failure) if failure.code == Code::NotFound && may_return => {
-                    pick_album(&label, quit_albums(node))
-                        .map_err(|_| offer_first_album(node, &label, failure))
+                    pick_album(&label, quit_albums(node)).map_err(|_| offer_ways_in(node, &label, failure))
                 }
                 found_or_failed => found_or_failed,
             }

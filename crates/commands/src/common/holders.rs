@@ -11,7 +11,13 @@ const HOLDERS_SHOWN: usize = 4;
 
 /// What to do about a lost image.
 pub(crate) const LOST_HINT: &str =
-    "look for the file on a memory card or in a backup; /addImage puts it back";
+    "look for the file on a memory card or in a backup; /addImage FILE puts it back";
+
+/// [`LOST_HINT`] in a reply that is about several albums. Such a reply's line has not named the album.
+pub(crate) fn lost_hint_in(album: &str) -> String {
+    let separator = if album.starts_with('-') { '=' } else { ' ' };
+    LOST_HINT.replace("FILE", &format!("--album{separator}{} FILE", terminal::quote_if_needed(&clean(album))))
+}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Holder {

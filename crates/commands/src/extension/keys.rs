@@ -128,6 +128,10 @@ impl Show for ExtendedReply {
         self.reply.as_show().names_commands()
     }
 
+    fn new_album_name(&self) -> Option<&str> {
+        self.reply.as_show().new_album_name()
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.reply.as_show().undo_id()
     }

@@ -295,7 +295,7 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
         }
         UndoError::Undone(command) => {
             let undoing_id = command.undone_by.map(|id| id.hex()[..8].to_owned());
-            let hint = format!("/undo {} brings it back", undoing_id.unwrap_or_default());
+            let hint = format!("/undo {} does it again", undoing_id.unwrap_or_default());
             (Code::Exists, format!("{} is undone already", short_id(&command)), hint)
         }
         UndoError::Held(command) => {
@@ -355,7 +355,7 @@ impl Show for UndoReport {
             ),
             effects => (
                 format!("undid in {album}: {undone}\n  {effects}\n"),
-                format!("/undo {id} brings it back, /undo goes one step further back"),
+                format!("/undo {id} does it again, /undo goes one step further back"),
             ),
         };
         let is_any_lost =
@@ -365,7 +365,7 @@ impl Show for UndoReport {
         Page {
             out: out + &also.out,
             notes: also.notes
-                + &left_note("gone", "removed already; /restore brings it back")
+                + &left_note("gone", "removed already; /restore NAME brings it back")
                 + &left_note("here", "in the album again already")
                 + &left_note("unwanted", "still removed, as others removed it too; /trash tells who")
                 + &left_note("purged", "purged since; /purges tells by whom")

@@ -9,11 +9,21 @@ use crate::prelude::*;
 /// Checks before any work is done that the user may add images, and returns the album's id.
 pub async fn require_right_to_add(node: &Handle, album_label: Option<String>) -> Result<AlbumId> {
     let check_role = move |node: &mut Node| {
-        let album = node.album(album_label.as_deref())?;
+        let album = node.album(album_label.as_deref()).map_err(|failure| offer_first_album(node, failure))?;
         rights::require_role(node, album, Role::Contributor)?;
         Ok(album.id())
     };
     node.with(check_role).await?
+}
+
+/// Replaces the hint to enter an album if there is none to enter.
+fn offer_first_album(node: &Node, failure: Failure) -> Failure {
+    let has_album = node.engine.albums().next().is_some() || !node.central.listed_albums.is_empty();
+    if has_album || failure.code != Code::Usage {
+        return failure;
+    }
+
+    Failure { hint: "you have no album yet; /createAlbum NAME makes one".to_owned(), ..failure }
 }
 
 /// Checks a name for an image, and brings it into normal form.

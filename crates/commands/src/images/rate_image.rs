@@ -32,7 +32,11 @@ impl Arguments {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let stars = match self.clear {
             true => Stars(None),
-            false => parse_stars(&self.words.pop().unwrap_or_default())?,
+            false => {
+                let hint = format!("the stars come last: {}", corrected_line(&self.words));
+                parse_stars(&self.words.pop().unwrap_or_default())
+                    .map_err(|failure| Failure { hint, ..failure })?
+            }
         };
         let (album, which) = (context.album(), ImageChoice { names: self.words, select: self.select });
         Ok(DoorTask::Ask(match which.single_name() {
@@ -73,9 +77,17 @@ fn parse_stars(text: &str) -> Result<Stars> {
         _ if text == "none" => Ok(Stars(None)),
         _ => {
             let message = format!("{text:?} is not a rating: give 0 to 5 stars, or none");
-            Err(Failure::new(Code::Usage, message, "the stars come last: /rateImage sunset.jpg 5"))
+            Err(Failure::new(Code::Usage, message, "the stars come last"))
         }
     }
+}
+
+/// An example with the first name and the stars among these words, which do not end in a rating.
+fn corrected_line(words: &[String]) -> String {
+    let stars = words.iter().find(|word| parse_stars(word).is_ok()).map_or("5", String::as_str);
+    let name = words.iter().find(|word| *word != stars && word.parse::<f64>().is_err());
+
+    format!("/rateImage {} {stars}", as_argument(name.map_or("NAME", String::as_str)))
 }
 
 impl RateImage {

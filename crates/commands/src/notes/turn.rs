@@ -38,7 +38,13 @@ impl Arguments {
             "270" | "-90" | "left" => 3,
             _ => {
                 let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
-                return Err(Failure::new(Code::Usage, message, "the turn comes last: /turn sunset.jpg 90"));
+                let name = self.words.iter().chain([&typed]).find(|word| word.contains('.'));
+                let name = as_argument(name.map_or("NAME", String::as_str));
+                return Err(Failure::new(
+                    Code::Usage,
+                    message,
+                    format!("the turn comes last: /turn {name} 90"),
+                ));
             }
         };
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }

@@ -160,7 +160,7 @@ pub async fn change_role(
 
 impl Show for Membership {
     fn warning(&self) -> Option<String> {
-        let way_back = "to get the files, let them in again, /pin the images and /sync; /restore those in the trash first";
+        let way_back = "to get the files, let them in again, then /pin NAME and /sync; those in the trash first need /restore NAME";
 
         let last_copies =
             last_copies_warning(&self.user, self.last_copies.as_deref().unwrap_or_default(), way_back);

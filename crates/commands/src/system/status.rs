@@ -8,7 +8,7 @@ use node::vaults::{VaultState, VaultStatus};
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
-use crate::common::holders::LOST_HINT;
+use crate::common::holders::lost_hint_in;
 use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
@@ -373,8 +373,9 @@ impl Show for NodeState {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs));
         }
         if !self.lost.is_empty() {
-            let lost = self.lost.iter().map(|lost| ("LOST", lost.text()));
-            lines = lost.chain([("", LOST_HINT.to_owned())]).chain(lines).collect();
+            let lost =
+                self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
+            lines = lost.chain(lines).collect();
         }
         lines.extend(self.public_rows());
         lines.extend(self.other_job_rows());

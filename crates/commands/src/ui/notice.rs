@@ -203,13 +203,27 @@ pub fn summary(notices: &[Notice]) -> Vec<String> {
     summarise(notices, &text)
 }
 
-/// As [`summary`], for a prompt in the album of this name. The commands in news of another album name that one.
+/// As [`summary`], for a prompt in the album of this name. News of another album names that one, and so do its commands.
 #[doc(hidden)]
 pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
     summarise(notices, &|notice| {
         let album = notice.album.clone().filter(|album| Some(album.as_str()) != own_album);
-        text_in(notice, &Scope { album, home: None })
+        let line = text_in(notice, &Scope { album: album.clone(), home: None });
+
+        match album.filter(|_| leaves_album_unsaid(notice)) {
+            Some(album) => format!("in {}: {line}", shorten(&album, NAME_COLUMNS)),
+            None => line,
+        }
     })
+}
+
+/// Whether news is about one album, and yet would read the same for any other.
+fn leaves_album_unsaid(notice: &Notice) -> bool {
+    let holds_for_all_albums = matches!(
+        notice.news,
+        News::BytesReady { .. } | News::MemberNamed { .. } | News::PeerJoined { .. } | News::PeerLeft { .. }
+    );
+    !holds_for_all_albums && text(notice) == text(&Notice { album: None, ..notice.clone() })
 }
 
 fn summarise(notices: &[Notice], text: &dyn Fn(&Notice) -> String) -> Vec<String> {

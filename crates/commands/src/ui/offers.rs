@@ -32,6 +32,7 @@ const WITH_ALBUM_ARGUMENT: &[&str] = &["delete-album", "invite", "quit-album"];
 const FOR_SOMEBODY_ELSE: &[&str] = &[
     "enters it with ", "let you in with ", "let you in again with ", "same words after ",
     "members use it after ", " to type ", "if you have not yet, type ", "runs there and ", "a curator with ",
+    "images there with ",
 ];
 
 /// What offered commands have to name.

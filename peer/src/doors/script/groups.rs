@@ -122,6 +122,6 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
 fn print(answers: Vec<AddedImages>, ui: &Ui) {
     for answer in answers {
         // An error means that nobody reads the output, which is no failure.
-        drop(ui.print_reply(&Reply::Added(answer)));
+        drop(ui.print_reply(&answer.into_reply_for_entry()));
     }
 }

@@ -135,7 +135,13 @@ impl<'a> Suggester<'a> {
 
     fn by_spelling(&self, name: &str) -> Option<Vec<String>> {
         if let Some(command) = nearest_of_same_sense(name, &self.names) {
-            return Some(vec![command]);
+            // A word may lie between two commands, as `logn` does between `log` and `login`.
+            let is_one_slip_away =
+                |known: &&String| **known != command && strsim::damerau_levenshtein(name, known) == 1;
+            let others: Vec<String> = self.names.iter().filter(is_one_slip_away).cloned().collect();
+            let second = nearest_of_same_sense(name, &others).filter(|_| !command.starts_with(name));
+
+            return Some([command].into_iter().chain(second).collect());
         }
 
         // There are so many other words that a short one is always near one of them.

@@ -9,6 +9,7 @@ use std::ffi::OsStr;
 use crdt::fact::Image;
 
 use super::{AddedImages, KnownImage, again};
+use crate::extension::AddedKeys;
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
@@ -154,7 +155,21 @@ impl Command for AddClassic {
         self.checked_image()?;
 
         let group = AddClassics { album: self.album.clone(), entries: vec![self] };
-        group.run(node, progress_sender).await.map_err(|failure| Failure { reply: None, ..failure })
+        match group.run(node, progress_sender).await {
+            Ok(Reply::Added(report)) => Ok(report.into_reply_for_entry()),
+            other => other.map_err(|failure| Failure { reply: None, ..failure }),
+        }
+    }
+}
+
+impl AddedImages {
+    /// The reply to one `NAME HASH SIZE`. An entry that the album had under that name has got a new dot.
+    #[doc(hidden)]
+    pub fn into_reply_for_entry(self) -> Reply {
+        let known = self.already.first().filter(|known| known.path == known.name);
+        let added_again = known.map(|known| known.name.clone());
+
+        Reply::Added(self).with_keys(AddedKeys { added_again, ..AddedKeys::default() })
     }
 }
 

@@ -307,6 +307,11 @@ impl Show for AddedImages {
         }
         let next = self.added.first().map(|image| {
             let name = as_argument(&image.name);
+            // An entry without a file has no pixels to filter.
+            if image.width.is_none() {
+                return format!("/getImages, /rateImage {name} 5");
+            }
+
             // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
             let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
             format!("/getImages, /filter {filtered} sepia, /rateImage {name} 5")

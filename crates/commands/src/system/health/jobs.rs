@@ -2,7 +2,7 @@
 
 use node::jobs::{Job, JobHealth, JobKind, JobState};
 
-use crate::common::holders::LOST_HINT;
+use crate::common::holders::{LOST_HINT, lost_hint_in};
 use crate::prelude::*;
 use crate::published::keeper;
 
@@ -115,7 +115,7 @@ impl JobStatus {
 /// What the error advises, and then the command that tries again or ends the job.
 fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
     if health.lost > 0 {
-        return LOST_HINT.to_owned();
+        return album.map_or_else(|| LOST_HINT.to_owned(), lost_hint_in);
     }
 
     let in_album = album.map(album_flag).unwrap_or_default();
