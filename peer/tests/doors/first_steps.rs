@@ -49,7 +49,7 @@ fn the_next_line_is_the_password_and_never_chat() {
     home.ok(&["login", "alice", "--password-file", "pw"]);
 
     let failing = format!("/login bob\n{PASSWORD}\n/register a b\n{PASSWORD}\n{PASSWORD}\n");
-    let run = home.run(&["--keep-going"], &format!("{failing}/login alice\n{PASSWORD}\nhello\n"));
+    let run = home.run(&["--keep-going"], &format!("{failing}/login alice\n{PASSWORD}\n/say hello\n"));
     assert!(run.code == 3 && run.out.contains("logged in as alice"), "{run:?}");
     let run = home.run(&[], &format!("/changePassword\n{PASSWORD}\n{PASSWORD}\n{PASSWORD}s\n"));
     assert!(run.code == 2 && run.err.contains("the two passwords differ"), "{run:?}");
@@ -77,6 +77,83 @@ fn a_generated_password_serves_until_it_is_replaced() {
     assert!(run.code == 0 && !world.path("alice/first-password").exists(), "{run:?}");
     home.ok(&["login", "alice", "--password-file", "pw"]);
     assert_eq!(home.run(&["login", "alice"], "").code, 3);
+}
+
+#[test]
+fn no_line_between_a_question_and_the_next_command_is_chat() {
+    let world = World::new();
+    let home = world.home("alice");
+    home.run(&[], "/register alice\n/createAlbum trip\n");
+    let generated = std::fs::read_to_string(world.path("alice/first-password")).unwrap();
+
+    let run = home.run(&[], &format!("/changePassword\n{generated}\n{PASSWORD}\n{PASSWORD}\n"));
+    assert!(run.code == 0 && run.err.contains("line 3 is taken as the new password"), "{run:?}");
+    home.ok(&["login", "alice", "--password-file", "pw"]);
+
+    for lines in [
+        "/changePassword\nPW\nPW\nPW\nPW",
+        "/changePassword\nPW\nother\nPW\nPW",
+        "/changePassword\n/old-one\nPW\nPW",
+        "/changePassword\n\n# the old one\nPW",
+        "/login alice\nPW\nPW2\n//PW",
+        "/logn alice\nPW",
+    ] {
+        home.run(&["--keep-going"], &format!("{}\n/list\nhello\n", lines.replace("PW", PASSWORD)));
+    }
+    let chat = home.ok(&["chat"]);
+    assert!(chat.matches("hello").count() == 6 && !chat.contains(PASSWORD), "{chat}");
+}
+
+#[test]
+fn a_mistyped_repetition_changes_nothing() {
+    let world = World::new();
+    let home = world.home("alice");
+
+    for (question, proof) in
+        [("/register alice".to_owned(), "register"), (format!("/changePassword\n{PASSWORD}"), "login")]
+    {
+        let run = home.run(&[], &format!("{question}\nsesame\nsesamy\n"));
+        assert!(run.code == 2 && run.err.contains("differ, and neither was set"), "{run:?}");
+        home.ok(&[proof, "alice", "--password-file", "pw"]);
+    }
+}
+
+#[test]
+fn hints_and_replies_fit_what_was_typed() {
+    let world = World::new();
+    let _peer = world.up("bob", &["--register"]);
+    world.image("a.bmp", 1);
+
+    for (lines, expected) in [
+        ("/logn f", "/log or /login"),
+        ("/addImage a.bmp", "/createAlbum NAME"),
+        ("/enterAlbum trip", "/addUser bob"),
+        ("/createAlbum own\n/enterAlbum trip", "/addUser bob"),
+        ("/rateImage 3 a.bmp", "/rateImage a.bmp 3"),
+        ("/rateImage a.bmp 6", "/rateImage a.bmp 5"),
+        ("/turn 90 a.bmp", "/turn a.bmp 90"),
+        ("/addImage x.jpg abc 100\n/addImage x.jpg abc 100", "added x.jpg again"),
+        ("/addImage x.jpg abc 100", "added x.jpg again"),
+    ] {
+        let run = world.home("bob").run(&[], &format!("{lines}\n"));
+        assert!(run.out.contains(expected) || run.err.contains(expected), "{lines}: {run:?}");
+    }
+}
+
+#[test]
+fn news_of_another_album_names_it() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "x.jpg", "abc", "100"]);
+    world.sync(&["alice", "bob"]);
+
+    let mut bob = Person::sit(&world, "bob");
+    bob.line("");
+    bob.does("/createAlbum own", "created");
+    bob.line("");
+    alice.ok(&["rate-image", "x.jpg", "4"]);
+    bob.above("in trip: alice rated x.jpg");
 }
 
 #[test]

@@ -119,7 +119,13 @@ impl<'a> Script<'a> {
             return Some(code);
         }
 
-        let code = match read_line(self.invocation, &line, *ui) {
+        // A line that is no valid command may be a password that begins with a slash, and more answers may follow it.
+        let meaning = read_line(self.invocation, &line, *ui);
+        if !matches!(meaning, Ok(LineMeaning::Nothing) | Err(_)) {
+            self.after_question = AfterQuestion::Nothing;
+        }
+
+        let code = match meaning {
             Ok(LineMeaning::Nothing) => 0,
             Ok(LineMeaning::Quit) => return None,
             Ok(LineMeaning::Help(text)) => {

@@ -3,7 +3,8 @@
 //! The line after the command answers the question, as it would at the prompt, unless that line is a command, a comment or empty.
 //! If `/register` gets no answer, the home keeps a generated password.
 //!
-//! A line without a slash is otherwise chat. So an answer is taken out of the script even if its command fails.
+//! A line without a slash is otherwise chat. Any such line after a question may be a password, so there is no chat until the next
+//! valid command.
 
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use super::Script;
 use crate::doors::password::{self, NoPassword};
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
+use commands::command_line::TypedLine;
 use commands::extension::AddedFlags;
 use commands::ui::Ui;
 use commands::{
@@ -23,6 +25,8 @@ use commands::{
 /// How long a command waits for the next line if it can also do without an answer. Whoever writes into the pipe may be waiting
 /// for the command's reply.
 const ANSWER_WAIT: Duration = Duration::from_millis(500);
+
+const CHAT_HINT: &str = "if it is meant as chat, begin the line with /say";
 
 const ASKING_COMMANDS: [&str; 11] = [
     "register", "login", "recover", "join", "change-password", "recovery-words", "escrow", "approve-device",
@@ -35,6 +39,8 @@ pub struct Question {
     if_answered: Result<DoorTask>,
     /// What to do if they do not.
     otherwise: Result<DoorTask>,
+    /// The generated password that the command replaces. The script need not give it, but may.
+    generated_old: Option<Secret>,
 }
 
 impl Question {
@@ -61,11 +67,13 @@ impl Question {
         let mut if_answered = command.into_task(&invocation.context(&flags_with_input));
 
         // As at the prompt, nobody is asked for an old password that was generated.
+        let mut generated_old = None;
         if let Ok(DoorTask::NeedsPassword { command, .. }) = &mut if_answered
             && let PasswordCommand::ChangePassword(OwnerProof::Password(old)) = command
             && let Some(generated) = invocation.context(flags).generated_password()
         {
             *old = generated;
+            generated_old = FirstPassword::of(&invocation.settings.home.value).read();
         }
 
         // `--password-stdin` without a password ends as `auth`, whatever else is wrong.
@@ -73,7 +81,7 @@ impl Question {
             Err(failure) if failure.code == Code::Exists => Err(Failure { code: Code::Auth, ..failure }),
             task => task,
         };
-        Some(Question { if_answered, otherwise })
+        Some(Question { if_answered, otherwise, generated_old })
     }
 
     /// How many lines answer it.
@@ -82,6 +90,12 @@ impl Question {
         let asks_for_old =
             *command == PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin));
         usize::from(asks_for_old) + usize::from(*from == PasswordSource::Stdin)
+    }
+
+    /// Whether its last answer is a new password.
+    fn asks_for_new(&self) -> bool {
+        let Ok(DoorTask::NeedsPassword { command, from }) = &self.if_answered else { return false };
+        *from == PasswordSource::Stdin && command.sets_new_password()
     }
 
     /// The name to register, if the line is a `/register` that names no source of a password.
@@ -101,26 +115,34 @@ pub enum AfterQuestion {
     /// They are chat, as anywhere else.
     #[default]
     Nothing,
-    /// This answer may be repeated. The prompt demands that of a new password, so after one another text is a typing error.
-    Repetition { answer: Secret, is_new: bool },
-    /// The command has failed, or has not waited for its answer. The lines are skipped.
+    /// This new password was set before the next line had come. That line may repeat it.
+    Repetition(Secret),
+    /// The command needs no further answer, has failed, or has not waited. The lines are skipped.
     UnusedAnswers,
     /// The account was made with a generated password before the next line had come. An answer replaces that password.
     LateAnswer,
 }
 
-/// Whether a line begins with a command that may ask for a password, even if the rest of it is wrong.
+/// Whether a line begins with a command that may ask for a password, even if it is misspelt or the rest of it is wrong.
 pub fn may_ask(line: &str) -> bool {
     let first_word = command_line::trim_invisible(line).split_whitespace().next().unwrap_or_default();
     let command = commands::bare::command_named(first_word.trim_start_matches('/'));
 
-    let asks = command.is_some_and(|name| ASKING_COMMANDS.contains(&name));
+    let is_misspelt = |typed| terminal::nearest(typed, &ASKING_COMMANDS.map(str::to_owned)).is_some();
+    let asks = match command {
+        Some(name) => ASKING_COMMANDS.contains(&name),
+        None => first_word.strip_prefix('/').is_some_and(is_misspelt),
+    };
     asks && !line.contains("--password-file")
 }
 
 impl Script<'_> {
     /// Gets the answer to a question, and carries out its command. Returns the exit code.
-    pub(super) async fn run_question(&mut self, question: Question, ui: &Ui) -> u8 {
+    pub(super) async fn run_question(&mut self, mut question: Question, ui: &Ui) -> u8 {
+        if question.answer_count() > 0 || question.generated_old.is_some() {
+            self.after_question = AfterQuestion::UnusedAnswers;
+        }
+
         let new_user = question.new_user();
         let may_generate = match &new_user {
             Some(user) => match self.uses_built_in_central(user).await {
@@ -141,26 +163,27 @@ impl Script<'_> {
                 () = self.interrupt.pressed() => return CANCELLED,
             }
             let Some(answer) = self.lines.next_as(as_answer) else { break };
-            answers.push(answer);
-        }
-        self.answer_lines = answers.len();
+            self.answer_lines += 1;
 
-        let code = match (answers.last(), &new_user) {
-            (Some(answer), _) => {
-                let is_new = matches!(&question.if_answered, Ok(DoorTask::NeedsPassword { command, .. }) if command.sets_new_password());
-                self.after_question = AfterQuestion::Repetition { answer: answer.clone(), is_new };
-                self.run_answered(question.if_answered, &answers, ui).await
+            let is_generated_old =
+                question.generated_old.take().is_some_and(|old| old.0.trim() == answer.0.trim());
+            if !is_generated_old {
+                answers.push(answer);
             }
+        }
+
+        let has_new_password = question.asks_for_new() && answers.len() == question.answer_count();
+        let code = match (answers.last(), &new_user) {
+            (Some(answer), _) if has_new_password => {
+                let task = self.confirm_new_password(answer, ui).await.and(question.if_answered);
+                self.run_answered(task, &answers, ui).await
+            }
+            (Some(_), _) => self.run_answered(question.if_answered, &answers, ui).await,
             (None, Some(user)) if may_generate => {
                 self.after_question = AfterQuestion::LateAnswer;
                 self.register_with_generated_password(user.clone(), ui).await
             }
-            (None, _) => {
-                if question.answer_count() > 0 {
-                    self.after_question = AfterQuestion::UnusedAnswers;
-                }
-                self.run_answered(question.otherwise.map_err(mention_next_line), &[], ui).await
-            }
+            (None, _) => self.run_answered(question.otherwise.map_err(mention_next_line), &[], ui).await,
         };
 
         if code != 0 {
@@ -170,35 +193,52 @@ impl Script<'_> {
         code
     }
 
+    /// Compares the new password that was just read with its repetition, if one follows. Errors: `usage` if they differ.
+    async fn confirm_new_password(&mut self, password: &Secret, ui: &Ui) -> Result<()> {
+        let line_number = self.line_number + self.answer_lines;
+        let _ = tokio::time::timeout(ANSWER_WAIT, self.lines.wait_for_next()).await;
+
+        if let Some(repetition) = self.lines.next_as(as_answer) {
+            self.answer_lines += 1;
+            if repetition != *password {
+                return Err(passwords_differ("neither was set"));
+            }
+        } else {
+            self.after_question = AfterQuestion::Repetition(password.clone());
+        }
+
+        ui.print_message(&format!("line {line_number} is taken as the new password\n"));
+        Ok(())
+    }
+
     /// Deals with a line that still belongs to the last question, and returns its exit code. Returns `None` for any other line.
     pub(super) async fn run_rest_of_answer(&mut self, line: &str, ui: &Ui) -> Option<u8> {
-        match std::mem::take(&mut self.after_question) {
-            AfterQuestion::Repetition { answer, .. } if answer.0 == line => Some(0),
-            AfterQuestion::Nothing | AfterQuestion::Repetition { is_new: false, .. } => None,
-            AfterQuestion::Repetition { is_new: true, .. } => {
-                as_answer(line)?;
-                let message = "the two passwords differ, and the first one was set";
-                let hint = "if this line is meant as chat, begin it with /say";
-                Some(report_failure(ui, &Failure::new(Code::Usage, message, hint)))
-            }
-            AfterQuestion::UnusedAnswers => {
-                as_answer(line)?;
-                self.after_question = AfterQuestion::UnusedAnswers;
-                ui.print_message(&format!(
-                    "line {} is skipped, because it may be a password\n",
-                    self.line_number
-                ));
-                Some(0)
-            }
-            AfterQuestion::LateAnswer => {
-                let answer = as_answer(line)?;
-                self.after_question = AfterQuestion::Repetition { answer: answer.clone(), is_new: true };
+        if matches!(self.after_question, AfterQuestion::Nothing) {
+            return None;
+        }
 
+        let expected = std::mem::replace(&mut self.after_question, AfterQuestion::UnusedAnswers);
+        match (expected, as_answer(line)) {
+            (AfterQuestion::Repetition(password), Some(answer)) if password == answer => Some(0),
+            (AfterQuestion::Repetition(_), Some(_)) => {
+                Some(report_failure(ui, &passwords_differ("the first one was set before the second came")))
+            }
+            (AfterQuestion::LateAnswer, Some(answer)) => {
                 let file = self.invocation.settings.home.value.join(node::household::FIRST_PASSWORD);
                 let command =
                     PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::File(file)));
                 let task = DoorTask::NeedsPassword { command, from: PasswordSource::Stdin };
-                Some(self.run_answered(Ok(task), &[answer], ui).await)
+
+                let task = self.confirm_new_password(&answer, ui).await.map(|()| task);
+                Some(self.run_answered(task, &[answer], ui).await)
+            }
+            (_, None) if !is_chat_with_slash(line) => None,
+            _ => {
+                ui.print_message(&format!(
+                    "line {} is skipped, because it may be a password; {CHAT_HINT}\n",
+                    self.line_number
+                ));
+                Some(0)
             }
         }
     }
@@ -239,6 +279,16 @@ fn as_answer(line: &str) -> Option<Secret> {
     let text = command_line::trim_invisible(line);
     let is_answer = !text.is_empty() && !text.starts_with(['#', '/']);
     is_answer.then(|| Secret(line.to_owned()))
+}
+
+fn is_chat_with_slash(line: &str) -> bool {
+    command_line::trim_invisible(line).starts_with('/')
+        && matches!(command_line::read(line), Ok(TypedLine::Chat(_)))
+}
+
+fn passwords_differ(outcome: &str) -> Failure {
+    let hint = format!("the line after a new password has to repeat it; {CHAT_HINT}");
+    Failure::new(Code::Usage, format!("the two passwords differ, and {outcome}"), hint)
 }
 
 /// Adds the other way to a hint that asks for a password file.

@@ -283,3 +283,18 @@ fn on_a_full_disk_nobody_is_added_and_the_others_keep_running() {
     assert_eq!(up.end(), 0);
     assert!(Command::new("umount").arg("-l").arg(world.path("alice")).status().unwrap().success());
 }
+
+#[test]
+fn a_generated_password_shows_no_recovery_words_outside_a_household() {
+    let world = World::new();
+    let home = world.home("alice");
+    home.run(&[], "/register alice\n/createAlbum trip\n");
+
+    let gallery = super::Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    for route in ["api/person/words", "api/person/words-kept"] {
+        let answer = browser.post(route, "Content-Type: application/json", b"{}");
+        assert!(answer.text().contains("not shown here"), "{route}: {}", answer.text());
+    }
+    assert!(world.path("alice/first-password").exists());
+}
