@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 
-use crate::{Result, first_cause};
+use crate::Result;
 
 /// How long the service may send nothing, before an answer or in the middle of one. While it works on something, it
 /// sends an event every few seconds.
@@ -59,7 +59,11 @@ impl Answer {
                 self.unread.extend_from_slice(&piece.into_data().unwrap_or_default());
                 Ok(true)
             }
-            Ok(Some(Err(error))) => Err(broken(format!("the answer broke off: {}", first_cause(&error)))),
+            Ok(Some(Err(_))) => Err(Failure::new(
+                Code::Unreachable,
+                "the job service went away in the middle of its answer",
+                "try again when it is back",
+            )),
             Err(_) => Err(broken("the service fell silent in the middle of its answer".into())),
         }
     }

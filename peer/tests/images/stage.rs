@@ -174,3 +174,30 @@ fn no_browser_may_name_a_lab() {
     assert_eq!(access(StageAct::KeepAtLab { new_name: None, lab: lab() }), Access::Terminal);
     assert_eq!(access(StageAct::Keep { new_name: None }), Access::Visitor);
 }
+
+#[test]
+fn an_offline_member_cannot_act_and_a_kept_result_has_its_own_name() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("sunset.bmp", 1);
+    alice.ok(&["add-image", "sunset.bmp"]);
+    alice.ok(&["filter", "sunset.bmp", "invert", "--as", "dusk.png"]);
+    alice.ok(&["stage", "open", "sunset.bmp"]);
+    alice.ok(&["stage", "propose", "sepia", "--time", "10m"]);
+
+    alice.ok(&["offline"]);
+    for act in ["vote 1", "propose invert", "ask", "keep", "close", "open sunset.bmp"] {
+        let words: Vec<&str> = ["stage"].into_iter().chain(act.split(' ')).collect();
+        let refused = alice.run(&words, "");
+        assert!(refused.code != 0 && refused.err.contains("this peer is offline"), "{refused:?}");
+    }
+    assert!(stage(&world, "alice")["round"]["mine"].is_null());
+
+    alice.ok(&["online"]);
+    alice.ok(&["stage", "vote", "1"]);
+    together(&world, &["alice"], "the winner", |it| it["style"] == "sepia");
+
+    let kept = alice.json(&["stage", "keep", "--as", "dusk.png"]);
+    assert_eq!(alice.json(&["verify", kept["result"].as_str().unwrap()])["recipe"], "sepia");
+}

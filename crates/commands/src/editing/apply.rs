@@ -6,7 +6,7 @@ use filters::{PictureFeature, Recipe};
 
 use crate::editing::generated_background::BackgroundWish;
 #[doc(hidden)]
-pub use crate::editing::nobody::finds_nobody;
+pub use crate::editing::person_search::finds_nobody;
 use crate::prelude::*;
 
 /// Largest number of threads that `--threads` takes.

@@ -60,8 +60,26 @@ impl BackgroundWish {
 
         // Zeros take as much room in the recipe as the two hashes will.
         let trial = wish.with_background(&format!("{:064},{:016}", 0, 0));
-        read_recipe(node, Some(&id.hex()), &trial).await?;
+        read_recipe(node, Some(&id.hex()), &trial).await.map_err(|failure| wish.explain_plus(failure))?;
         Ok(Some(wish))
+    }
+
+    /// Says where the text ends, if what follows it is no filter.
+    fn explain_plus(&self, failure: Failure) -> Failure {
+        match self.steps.get(self.position + 1) {
+            Some(next_step) if next_step.trim().is_empty() || names_algorithm(next_step) => {
+                let hint = format!(
+                    "the text for {} ends at a +, where the next filter begins; {}",
+                    self.call.name, failure.hint
+                );
+                Failure { hint, ..failure }
+            }
+            _ => failure,
+        }
+    }
+
+    pub(crate) fn call(&self) -> &AlgorithmCall {
+        &self.call
     }
 
     /// Has the lab generate the picture and adds it, unless the album has it for this photo and text. Returns the ordinary recipe.

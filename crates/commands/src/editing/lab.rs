@@ -15,6 +15,7 @@ use lab_client::{AlgorithmCall, Client, File, FileStatus};
 use node::together::load_background;
 use tokio::sync::OnceCell;
 
+use crate::editing::lab_hints;
 use crate::editing::versions::{
     apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as, version_of_algorithm,
 };
@@ -35,7 +36,10 @@ impl Order {
     pub async fn read(node: &Handle, album: Option<&str>, text: &str) -> Result<Order> {
         match names_algorithm(text) {
             true => AlgorithmCall::parse(text).map(Order::Algorithm),
-            false => read_recipe(node, album, text).await.map(Order::Filters),
+            false => {
+                let recipe = read_recipe(node, album, text).await;
+                recipe.map(Order::Filters).map_err(|failure| lab_hints::ask_for_text(failure, text))
+            }
         }
     }
 
@@ -183,11 +187,8 @@ impl Lab {
         let file = self.request(bytes).await?;
         if file.result_id.is_none() {
             let why = file.error.unwrap_or_else(|| "it was cancelled at the job service".into());
-            return Err(Failure::new(
-                Code::Internal,
-                why,
-                "try another text, or ask whoever runs the worker",
-            ));
+            let hint = lab_hints::after_failed_algorithm(&why);
+            return Err(Failure::new(Code::Internal, why, hint));
         }
         let bytes = self.fetch_result(&file.file_id).await?;
         let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure())?;

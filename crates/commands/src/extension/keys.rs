@@ -23,6 +23,9 @@ pub struct AddedKeys {
     /// Of `filter`, `preview`, `apply` and `stage keep`: the photos in which `background` or `backdrop` has found no person.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nobody_found: Vec<String>,
+    /// Of `filter`: the image that has the very bytes of the result, though it was not made of this photo.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_file_as: Option<String>,
 }
 
 /// What people read for [`AddedKeys::nobody_found`].
@@ -41,6 +44,11 @@ impl AddedKeys {
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
+        }
+
+        if let Some(name) = &self.same_file_as {
+            page.out =
+                format!("nothing was added: the result is the same file as {}\n", terminal::clean(name));
         }
 
         if let Some(name) = &self.added_again {

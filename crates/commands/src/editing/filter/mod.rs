@@ -24,10 +24,10 @@ use self::plan::plan;
 use crate::arguments::recipe_words::strict_form;
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
-use crate::editing::nobody::sources_without_person;
+use crate::editing::nobody::{source_without_person, sources_without_person};
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
-use crate::extension::nobody_note;
+use crate::extension::{AddedKeys, nobody_note};
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
 };
@@ -283,24 +283,31 @@ pub(crate) async fn add_version(
 ) -> Result<Reply> {
     version.name = new_name.unwrap_or(version.name);
     let hash = version.hash;
+    let made = version.clone();
     let outcome = add_images(node, id, vec![(source.clone(), version)], IfKnown::LeaveOut).await?;
     let read_entry = move |node: &mut Node| {
         let album = node.engine.album(&id)?;
         let view = album.images_of_blob(&hash).into_iter().next()?;
-        Some(FilteredImage {
+        let filtered = FilteredImage {
             album: album.name().to_owned(),
             image: node.image_entry(album, &view),
             source,
             new: !outcome.added.is_empty(),
-        })
+        };
+        Some((filtered, view.image))
     };
-    let filtered = node.with(read_entry).await?.ok_or_else(|| {
+    let (filtered, stored) = node.with(read_entry).await?.ok_or_else(|| {
         let message = "the version was removed as it was added";
         Failure::new(Code::NotFound, message, "/getImages shows what is here")
     })?;
 
-    let nobody_found = sources_without_person(node, id, std::slice::from_ref(&filtered.image)).await;
-    Ok(Reply::Filtered(filtered).with_nobody_found(nobody_found))
+    // Two photos can give the same file, as when a background covers both. The album's entry then describes the other photo.
+    let source_of = |image: &Image| image.version.as_ref().map(|version| version.source);
+    let is_of_other_photo = !filtered.new && source_of(&stored) != source_of(&made);
+    let same_file_as = is_of_other_photo.then(|| filtered.image.name.clone());
+
+    let nobody_found = Vec::from_iter(Box::pin(source_without_person(node, id, made)).await);
+    Ok(Reply::Filtered(filtered).with_keys(AddedKeys { nobody_found, same_file_as, ..AddedKeys::default() }))
 }
 
 impl Command for FilterMany {

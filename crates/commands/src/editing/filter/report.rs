@@ -1,6 +1,7 @@
 //! What the command `filter` answers, as data and as text: [`FilteredImage`] for one image, [`FilteredImages`] for `--all`.
 //! A *version* is the image that a recipe of filters makes of a *source* image.
 
+use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::together::{self, Share};
 use crate::prelude::*;
 use crate::printing::page;
@@ -74,6 +75,10 @@ impl FilteredImages {
 }
 
 impl Show for FilteredImage {
+    fn warning(&self) -> Option<String> {
+        warn_of_filter_in_text(self.image.recipe.as_deref()?)
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
@@ -85,11 +90,16 @@ impl Show for FilteredImage {
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
         let name = as_argument(&self.image.name);
-        page_with_next(out, format!("/open {name}, /save {name} PATH, /rateImage {name} 5"))
+        let next = format!("/open {name}, /save {name} PATH, /rateImage {name} 5");
+        Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) }
     }
 }
 
 impl Show for FilteredImages {
+    fn warning(&self) -> Option<String> {
+        warn_of_filter_in_text(&self.recipe)
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let recipe = shorten(&self.recipe, RECIPE_COLUMNS);
         if self.total == 0 {
@@ -123,6 +133,7 @@ impl Show for FilteredImages {
             false => format!("{}\n{}", parts.join(", "), lay_out_rows("  ", &rows)),
         };
         let mut notes = together::shares_text(&self.shares);
+        notes.extend(self.warning());
         notes.extend(
             self.failed.iter().map(|failed| page::item_line(&failed.source, &failed.message, &failed.hint)),
         );

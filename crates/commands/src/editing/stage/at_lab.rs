@@ -14,7 +14,7 @@ use node::stage::Refusal;
 
 use super::explain_refusal;
 use crate::editing::generated_background::BackgroundWish;
-use crate::editing::lab::{Lab, Order};
+use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::prelude::*;
 
 /// The algorithms that this computer has proposed for the image on an album's stage. It is stored under the album's id, since the
@@ -39,32 +39,44 @@ pub(super) async fn read_recipes(
     let mut recipes = typed_recipes.to_vec();
     let mut wishes = Vec::new();
 
-    for recipe in &mut recipes {
+    for (index, recipe) in recipes.iter_mut().enumerate() {
         if let Some(wish) = BackgroundWish::read(node, id, recipe).await? {
             wishes.push((recipe, wish));
             continue;
         }
 
-        let order = Order::read(node, Some(&id.hex()), recipe).await?;
+        let explain = |failure| suggest_quotes(failure, &typed_recipes[..index], &typed_recipes[index]);
+        let order = Order::read(node, Some(&id.hex()), recipe).await.map_err(explain)?;
         *recipe = order.to_string();
 
         // The lab refuses a workload for an algorithm that no worker offers. So nobody votes on a mistyped name.
         if matches!(order, Order::Algorithm(_)) {
-            Lab::open(node, lab_url, order).await?.leave().await;
+            Lab::open(node, lab_url, order).await.map_err(explain)?.leave().await;
         }
     }
     if wishes.is_empty() {
         return Ok(recipes);
     }
 
-    // Nothing is generated for a vote that the stage will refuse.
+    // Nothing is generated for a vote that the stage will refuse, or in which the name of an algorithm is mistyped.
     if typed_recipes.len() > PROPOSALS_MAX || !(VOTE_MS_MIN..=VOTE_MS_MAX).contains(&vote_ms) {
         return Err(explain_refusal(Refusal::Form));
     }
 
     let photo = photo_on_stage(node, id).await?;
-    for (recipe, wish) in wishes {
-        *recipe = wish.generate(node, id, &photo, lab_url, progress_sender).await?.to_string();
+    for (_, wish) in &wishes {
+        if Box::pin(wish.known_recipe(node, id, photo.hash)).await?.is_none() {
+            let order = Order::Algorithm(wish.call().clone());
+            Box::pin(Lab::open(node, lab_url, order)).await?.leave().await;
+        }
+    }
+
+    for (index, (recipe, wish)) in wishes.into_iter().enumerate() {
+        match Box::pin(wish.generate(node, id, &photo, lab_url, progress_sender)).await {
+            Ok(generated) => *recipe = generated.to_string(),
+            Err(failure) if index == 0 => return Err(failure),
+            Err(failure) => return Err(mention_backgrounds(failure, typed_recipes)),
+        }
     }
 
     if photo_on_stage(node, id).await?.hash != photo.hash {
@@ -72,6 +84,56 @@ pub(super) async fn read_recipes(
         return Err(Failure::new(Code::Exists, message, "the backgrounds are in the album: /getImages"));
     }
     Ok(recipes)
+}
+
+/// Without quotes, each further word of a text is taken for a recipe of its own.
+fn suggest_quotes(failure: Failure, earlier_recipes: &[String], word: &str) -> Failure {
+    let has_text = |recipe: &str| {
+        recipe.contains(':') && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some())
+    };
+
+    match earlier_recipes.last() {
+        Some(recipe) if failure.code == Code::Usage && has_text(recipe) && !word.contains(':') => {
+            let hint = format!("a text of several words needs quotes: '{recipe} {word} …'; {}", failure.hint);
+            Failure { hint, ..failure }
+        }
+        _ => failure,
+    }
+}
+
+/// For a failure after generating has begun: says that the album has changed nevertheless.
+pub(super) fn mention_backgrounds(failure: Failure, typed_recipes: &[String]) -> Failure {
+    if typed_recipes.iter().all(|recipe| BackgroundWish::parse(recipe).is_none()) {
+        return failure;
+    }
+
+    let hint = format!("{}; the backgrounds generated so far are in the album: /getImages", failure.hint);
+    Failure { hint, ..failure }
+}
+
+/// The proposal whose algorithm, or whose generated background, has this text. Fails if several have it.
+pub(super) fn proposal_with_text(album: &Album, proposed: &[String], text: &str) -> Result<Option<String>> {
+    let wanted = text.trim().to_lowercase();
+    let has_text =
+        |recipe: &&String| call_behind(album, recipe).is_some_and(|call| call.text.to_lowercase() == wanted);
+
+    let mut matches = proposed.iter().filter(has_text);
+    let first = matches.next().cloned();
+    if matches.next().is_some() {
+        let message = format!("several proposals have the text {text:?}");
+        return Err(Failure::new(Code::Usage, message, "vote by number; /stage lists them"));
+    }
+    Ok(first)
+}
+
+fn call_behind(album: &Album, recipe: &str) -> Option<AlgorithmCall> {
+    if AlgorithmCall::is_in(recipe) {
+        return AlgorithmCall::parse(recipe).ok();
+    }
+
+    let background = BlobHash(recipe.parse::<filters::Recipe>().ok()?.background_file()?);
+    let version = album.images_of_blob(&background).into_iter().next()?.image.version?;
+    AlgorithmCall::parse(&version.recipe).ok().filter(|_| AlgorithmCall::is_in(&version.recipe))
 }
 
 /// Lets a member vote for `background:NAME:TEXT` in the words in which it was proposed. Any other text stays as it is.

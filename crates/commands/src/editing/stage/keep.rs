@@ -47,7 +47,8 @@ pub(super) async fn keep_result(
         let filter = Filter { album: album_label, name, recipe, new_name, together: false };
         run_boxed(filter, node, progress_sender).await?
     };
-    let keys = reply.added_keys();
+    // The stage names the kept file itself.
+    let keys = AddedKeys { same_file_as: None, ..reply.added_keys() };
     let entry = FilteredImage::try_from(reply)?.image;
     let image = BlobHash::from_hex(&entry.hash);
     let image =

@@ -182,6 +182,12 @@ impl Command for Stage {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: album_label, act } = self;
+
+        // Alone, this device would coordinate a stage of its own, which could later replace what the others have decided.
+        if act != StageAct::Look {
+            node.require_online()?;
+        }
+
         let label = album_label.clone();
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
@@ -203,9 +209,11 @@ impl Command for Stage {
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
                 let recipes =
                     at_lab::read_recipes(node, id, &typed_recipes, vote_ms, &lab, progress_sender).await?;
-                take_turn(node, id).await?;
+                let explain = |failure| at_lab::mention_backgrounds(failure, &typed_recipes);
+                take_turn(node, id).await.map_err(explain)?;
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes: recipes.clone(), vote_ms })
-                    .await?;
+                    .await
+                    .map_err(explain)?;
                 at_lab::remember_lab(node, id, recipes, &lab).await?;
             }
             StageAct::Vote { recipe } => {
@@ -340,6 +348,10 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
     };
     // If the vote is over, that is what the user learns instead.
     if round.is_open && !round.proposed.contains(&recipe) {
+        if let Some(recipe) = at_lab::proposal_with_text(album_here(node, id)?, &round.proposed, own_words)? {
+            return Ok(stage::MemberAct::Vote { round: round.number, recipe });
+        }
+
         let message = format!("nobody proposed {own_words:?}");
         return Err(Failure::new(
             Code::NotFound,

@@ -5,6 +5,7 @@
 use lab_client::AlgorithmCall;
 use messages::News;
 
+use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
 use crate::prelude::*;
@@ -117,9 +118,17 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
         at: rfc3339(event.at),
         news: node.stage_news(event),
     });
+
+    // Several images may have the name that the event gives. The album adds the digits that tell them apart.
+    let name_here = |hash: &BlobHash, announced: &str| {
+        let views = node.engine.album(&id).map(|album| album.images_of_blob(hash)).unwrap_or_default();
+        let view = views.into_iter().find(|view| view.image.name == announced);
+        view.map_or_else(|| announced.to_owned(), |view| view.name)
+    };
+
     Ok(StageState {
         album,
-        image: Some(show.name.clone()),
+        image: Some(name_here(&show.image, &show.name)),
         hash: Some(show.image.hex()),
         is_turned: album_here(node, id)?.turn(&show.image) != 0,
         term,
@@ -129,13 +138,17 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
         round,
         style: show.style.clone(),
         made: result_progress,
-        result: show.kept.as_ref().map(|(_, name)| name.clone()),
+        result: show.kept.as_ref().map(|(hash, name)| name_here(hash, name)),
         present: stage.present(now) as u64,
         events: events.collect(),
     })
 }
 
 impl Show for StageState {
+    fn warning(&self) -> Option<String> {
+        self.round.as_ref()?.proposed.iter().find_map(|recipe| warn_of_filter_in_text(recipe))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let Some(image) = &self.image else {
             return page_with_next(format!("no stage is open in {}", clean(&self.album)), "/stage open NAME");
@@ -144,7 +157,8 @@ impl Show for StageState {
         if let Some(round) = &self.round {
             out.push_str(&round.table(paint));
         }
-        let notes = self.progress_note() + self.algorithm_note() + &self.turn_note() + &self.queue_note();
+        let mut notes = self.progress_note() + self.algorithm_note() + &self.turn_note() + &self.queue_note();
+        notes.extend(self.warning());
         let next = match (self.seconds_to_vote().is_some(), &self.style, &self.result) {
             (true, ..) => "/stage vote RECIPE",
             (false, Some(_), None) => "/stage keep, /stage propose RECIPE…",
