@@ -15,9 +15,11 @@ import math
 import struct
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
 from pathlib import Path
 
+ROUTE = "/sdapi/v1/txt2img"
 # By this exit code the worker knows that the text is wrong, so that another attempt would not help.
 REFUSED = 65
 # Models work on blocks of pixels. Sides that are multiples of this fit the usual ones.
@@ -66,14 +68,30 @@ def describe_refusal(refusal: urllib.error.HTTPError) -> str:
     except (ValueError, KeyError, AttributeError):
         reason = refusal.reason
 
-    hint = " (AUTOMATIC1111 must be started with --api)" if refusal.code == 404 else ""
+    hints = {
+        401: " (give the login in the address: http://USER:PASSWORD@HOST:PORT)",
+        404: " (check the address; AUTOMATIC1111 must be started with --api)",
+    }
+    hint = hints.get(refusal.code, "")
     return " ".join(f"{refusal.code}: {reason}{hint}".split())
+
+
+def make_request(server: str, settings: dict[str, object]) -> urllib.request.Request:
+    """The address may have a login, and may end with the route or its beginning."""
+    address = urllib.parse.urlsplit(server if "://" in server else f"http://{server}")
+    login, _, host = address.netloc.rpartition("@")
+    folder = f"{address.path}/".partition("/sdapi/")[0].rstrip("/")
+
+    request = urllib.request.Request(f"{address.scheme}://{host}{folder}{ROUTE}", json.dumps(settings).encode(), {"Content-Type": "application/json"})
+    if login:
+        credentials = base64.b64encode(urllib.parse.unquote_to_bytes(login)).decode()
+        request.add_unredirected_header("Authorization", f"Basic {credentials}")
+    return request
 
 
 def paint(server: str, settings: dict[str, object]) -> bytes:
     """Asks the server, and returns the picture's file. The worker limits the time."""
-    address = server if "://" in server else f"http://{server}"
-    request = urllib.request.Request(f"{address.rstrip('/')}/sdapi/v1/txt2img", json.dumps(settings).encode(), {"Content-Type": "application/json"})
+    request = make_request(server, settings)
 
     # A proxy for the internet cannot reach a server on this computer or in its network.
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

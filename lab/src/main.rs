@@ -17,6 +17,8 @@ mod kinds;
 mod listening;
 mod needs;
 mod objects;
+#[path = "../../crates/commands/src/editing/person_search.rs"]
+mod person_search;
 mod records;
 mod rpc;
 mod separate;
@@ -74,6 +76,7 @@ fn main() -> ExitCode {
     // `decoder` and `studio`.
     let child_exit =
         decoder::child::run(std::env::args_os()).or_else(|| studio::run_child(std::env::args_os()));
+    let child_exit = child_exit.or_else(|| worker::guard::run_child(std::env::args_os()));
     child_exit.unwrap_or_else(run_command)
 }
 

@@ -57,6 +57,14 @@ pub struct ErrorData {
     /// Whether another attempt could succeed.
     #[serde(default, rename = "again")]
     pub may_succeed_later: bool,
+    /// Whether the user's text or recipe was refused, which says nothing against the worker.
+    #[serde(default, rename = "refused", skip_serializing_if = "std::ops::Not::not")]
+    pub is_refusal: bool,
+}
+
+impl ErrorData {
+    /// For a failure that another attempt may not have.
+    pub const TEMPORARY: ErrorData = ErrorData { may_succeed_later: true, is_refusal: false };
 }
 
 /// The code of all errors here. JSON-RPC reserves -32000 to -32099 for a server's own errors.
@@ -149,8 +157,8 @@ impl Message {
         }
     }
 
-    pub fn failure(id: Value, message: String, may_succeed_later: bool) -> Message {
-        let error = RpcError { code: JOB_FAILED, message, data: ErrorData { may_succeed_later } };
+    pub fn failure(id: Value, message: String, data: ErrorData) -> Message {
+        let error = RpcError { code: JOB_FAILED, message, data };
         Message { id: Some(id), error: Some(error), ..Message::default() }
     }
 

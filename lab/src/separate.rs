@@ -63,7 +63,10 @@ impl Separate {
             let label =
                 if song_count > 1 { format!("song {} of {song_count}: ", index + 1) } else { String::new() };
             match self.separate_one(song, &folder, &separator, label, ctrl_c) {
-                Ok(Some(separated)) => report(song, &separated),
+                Ok(Some(separated)) => {
+                    report(song, &separated);
+                    self.warn_of_older_mix(&folder);
+                }
                 Ok(None) => {
                     eprintln!("stopped; nothing {}was written", if index > 0 { "more " } else { "" });
                     // The exit status by which shells know that Ctrl-C ended a program.
@@ -79,6 +82,19 @@ impl Separate {
         let Some(first) = failures.first() else { return Ok(()) };
         let message = format!("{} of {song_count} songs could not be taken apart", failures.len());
         Err(error::new(first.code, message, &first.hint))
+    }
+
+    /// A mix that this run has not written may be of another song. It may also be the user's own work, so it is not deleted.
+    fn warn_of_older_mix(&self, folder: &Path) {
+        let mix = folder.join(format!("{MIX}.flac"));
+
+        if self.mix.is_empty() && mix.exists() {
+            let path = mix.display().to_string();
+            eprintln!(
+                "{} is older and was not made of these parts; --mix with --force replaces it",
+                terminal::clean(&path)
+            );
+        }
     }
 
     /// The folder of each song. Of songs with the same name, the second gets `NAME-2-stems`.

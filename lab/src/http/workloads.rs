@@ -146,8 +146,13 @@ pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
         return Ok(AlgorithmCall::parse(text)?.to_string());
     }
     let hint = match &wrong {
-        RecipeError::UnknownFilter { .. } if !algorithms.is_empty() => {
-            format!("{}; the workers' algorithms are {}", wrong.hint(), Vec::from_iter(algorithms).join(", "))
+        RecipeError::UnknownFilter { name, .. } if !algorithms.is_empty() => {
+            let algorithms = Vec::from_iter(algorithms);
+            let advice = match terminal::nearest(name, &algorithms) {
+                Some(algorithm) => format!("did you mean {algorithm}?"),
+                None => format!("{};", wrong.hint()),
+            };
+            format!("{advice} the workers' algorithms are {}", algorithms.join(", "))
         }
         _ => wrong.hint(),
     };

@@ -24,7 +24,11 @@ use super::{
     to_json,
 };
 use crate::error::{Result, explained, internal};
+use crate::person_search::finds_nobody;
 use crate::state::blocking;
+
+const NOBODY_NOTE: &str =
+    "nobody was found, or only somebody very small: nearly all was treated as background";
 
 pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
     name: "filter",
@@ -127,7 +131,15 @@ fn make_file(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
     let media = result_media(source.probe.media, &raster);
     let metadata = source.metadata.after_recipe(&source.probe, recipe);
     let encoded = codec::encode_file(media, &raster, &metadata).map_err(|error| explained(&error))?;
-    Ok(result_file(encoded.bytes, media, (raster.width, raster.height), still_note(source)))
+    let size = (raster.width, raster.height);
+    drop(raster);
+
+    let nobody_note = finds_nobody(recipe, &source.raster).then(|| NOBODY_NOTE.to_owned());
+    let note = still_note(source)
+        .into_iter()
+        .chain(nobody_note)
+        .reduce(|first, second| format!("{first}; {second}"));
+    Ok(result_file(encoded.bytes, media, size, note))
 }
 
 /// As [`make_file`], for an album, where a filtered picture is called a *version*.

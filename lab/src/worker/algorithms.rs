@@ -5,16 +5,11 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
 use lab_client::AlgorithmCall;
 use messages::Code;
-use rustix::process::{Pid, Signal, kill_process_group};
-use tokio::io::AsyncReadExt as _;
-use tokio::process::{ChildStderr, Command};
 
-use super::TOKEN_VARIABLE;
 use super::guard::Guard;
 use crate::error::{self, Result, internal};
 use crate::needs::TAGS_MAX;
@@ -23,10 +18,6 @@ const INPUT: &str = "{input}";
 const OUTPUT: &str = "{output}";
 const TEXT: &str = "{text}";
 const SHELLS: [&str; 7] = ["sh", "bash", "dash", "ash", "ksh", "zsh", "fish"];
-/// How much of the end of a program's error messages is kept, in bytes.
-const MESSAGES_BYTES_MAX: usize = 2_000;
-/// Longest line of them that the user sees, in characters.
-const MESSAGE_CHARS_MAX: usize = 300;
 /// The exit code by which a program says that the text or the picture is wrong, so that it is not asked again. It is `EX_DATAERR`
 /// of sysexits.h.
 const REFUSED: i32 = 65;
@@ -143,31 +134,21 @@ impl Algorithms {
         let algorithm = algorithm.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
         algorithm.check_text(&call.text)?;
         let folder = tempfile::Builder::new().prefix("calotype-lab-").tempdir()?;
-        let mut guard = Guard::start(folder.path())?;
         let (input, output) = (folder.path().join("input.png"), folder.path().join("output.png"));
         tokio::fs::write(&input, png).await?;
         let values = [(INPUT, input.as_os_str()), (OUTPUT, output.as_os_str()), (TEXT, call.text.as_ref())];
-        let mut command = Command::new(&algorithm.words[0]);
-        command.args(algorithm.words[1..].iter().map(|word| fill(word, &values))).env_remove(TOKEN_VARIABLE);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).process_group(0);
-        let mut child = command.spawn().map_err(|error| internal(format!("cannot start {name}: {error}")))?;
-        let group = ProcessGroup(child.id().and_then(|id| Pid::from_raw(id as i32)));
-        guard.watch(&child).await?;
-        let messages = last_message(child.stderr.take());
-        let wait = async {
-            let status = child.wait().await;
-            // What it has started may still hold the pipe.
-            drop(group);
-            status
-        };
-        let Ok((status, message)) =
-            tokio::time::timeout(self.time_max, async { tokio::join!(wait, messages) }).await
-        else {
+        let arguments = algorithm.words[1..].iter().map(|word| fill(word, &values));
+
+        let cannot_start = |error: std::io::Error| internal(format!("cannot start {name}: {error}"));
+        let mut guard = Guard::start(folder.path(), &algorithm.words[0], arguments).map_err(cannot_start)?;
+        let Ok(ending) = tokio::time::timeout(self.time_max, guard.wait()).await else {
             let why = format!("{name} was stopped after {}", humantime::format_duration(self.time_max));
             // By this code it is not tried again on this worker.
             return Err(error::new(Code::TooLarge, why, ""));
         };
-        let (status, message) = (status?, message.replace(&format!("{}/", folder.path().display()), ""));
+        let (status, message) = ending.map_err(cannot_start)?;
+        let message = message.replace(&format!("{}/", folder.path().display()), "");
+
         match tokio::fs::metadata(&output).await {
             _ if status.code() == Some(REFUSED) => {
                 Err(error::new(Code::Usage, format!("{name} refuses this{message}"), ""))
@@ -180,32 +161,6 @@ impl Algorithms {
             _ => Err(error::new(Code::Damaged, format!("{name} wrote no picture{message}"), "")),
         }
     }
-}
-
-/// Kills a program and all that it has started, when it is dropped.
-struct ProcessGroup(Option<Pid>);
-
-impl Drop for ProcessGroup {
-    fn drop(&mut self) {
-        if let Some(leader) = self.0 {
-            let _ = kill_process_group(leader, Signal::KILL);
-        }
-    }
-}
-
-/// Reads a program's error messages to their end. Returns the last line after a colon, or nothing.
-async fn last_message(pipe: Option<ChildStderr>) -> String {
-    let Some(mut pipe) = pipe else { return String::new() };
-    let (mut end, mut piece) = (Vec::new(), vec![0; MESSAGES_BYTES_MAX]);
-    while let Ok(length @ 1..) = pipe.read(&mut piece).await {
-        end.extend_from_slice(&piece[..length]);
-        end.drain(..end.len().saturating_sub(MESSAGES_BYTES_MAX));
-    }
-    let text = String::from_utf8_lossy(&end);
-    let line = text.split(['\n', '\r']).rfind(|line| !line.trim().is_empty());
-    let shown =
-        |line: &str| line.chars().filter(|c| !c.is_control()).take(MESSAGE_CHARS_MAX).collect::<String>();
-    line.map(|line| format!(": {}", shown(line))).unwrap_or_default()
 }
 
 #[cfg(test)]

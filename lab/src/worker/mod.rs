@@ -8,7 +8,7 @@
 pub mod algorithms;
 mod connect;
 mod container;
-mod guard;
+pub mod guard;
 pub mod local;
 mod machine;
 mod running_jobs;

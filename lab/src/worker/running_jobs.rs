@@ -14,7 +14,7 @@ use tokio::task::{AbortHandle, JoinSet};
 
 use crate::error::{Error, Result, internal};
 use crate::kinds::{self, JobContext};
-use crate::rpc::{Message, RunParams};
+use crate::rpc::{ErrorData, Message, RunParams};
 
 /// Most lines about failed jobs that wait to be printed. Further ones are dropped.
 const UNPRINTED_LINES_MAX: usize = 256;
@@ -44,8 +44,7 @@ impl RunningJobs {
                 else {
                     let why = "this worker does not know this kind of job".into();
                     // Another worker may know it.
-                    let may_succeed_later = true;
-                    return Some(Message::failure(id, why, may_succeed_later));
+                    return Some(Message::failure(id, why, ErrorData::TEMPORARY));
                 };
                 // The id of the request begins with that of the job's task (the work on one picture or song), and a slash.
                 let task = id.as_str().and_then(|id| id.split('/').next()).unwrap_or_default().to_owned();
@@ -89,7 +88,8 @@ impl RunningJobs {
                 // If the file or the recipe is to blame, another attempt would fail too.
                 let may_succeed_later =
                     ![Code::Usage, Code::NotAnImage, Code::TooLarge, Code::Damaged].contains(&failure.code);
-                Message::failure(request.id, failure.message, may_succeed_later)
+                let is_refusal = failure.code == Code::Usage;
+                Message::failure(request.id, failure.message, ErrorData { may_succeed_later, is_refusal })
             }
         })
     }

@@ -30,7 +30,7 @@ use self::usage::Usage;
 use crate::accounts::Purpose;
 use crate::error::{self, Error, Result};
 use crate::needs::{TAGS_MAX, is_label};
-use crate::rpc::{BEAT_INTERVAL, BEATS_MISSED_MAX, Hello, MachineLoad, Message, Welcome};
+use crate::rpc::{BEAT_INTERVAL, BEATS_MISSED_MAX, ErrorData, Hello, MachineLoad, Message, Welcome};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, new_id};
 use crate::{songs, worker_list};
 
@@ -233,11 +233,11 @@ impl WorkerConnection {
             // It may have failed only because this service takes no more requests. Its lease runs out, which costs no attempt.
             return Ok(());
         }
-        let (why, may_succeed_later) = match message.error {
-            Some(error) => (error.message, error.data.may_succeed_later),
-            None => ("the worker sent neither a result nor an error".to_owned(), true),
+        let (why, data) = match message.error {
+            Some(error) => (error.message, error.data),
+            None => ("the worker sent neither a result nor an error".to_owned(), ErrorData::TEMPORARY),
         };
-        self.record_failure(&lease, why, may_succeed_later).await?;
+        self.record_failure(&lease, why, data).await?;
         self.give_jobs().await
     }
 }

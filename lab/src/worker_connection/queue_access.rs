@@ -16,7 +16,7 @@ use super::usage::{Busy, better_workers};
 use super::{TOKEN_VALIDITY_MS, WorkerConnection};
 use crate::accounts::renew_token;
 use crate::error::{Error, Result};
-use crate::rpc::{Message, RunParams};
+use crate::rpc::{ErrorData, Message, RunParams};
 use crate::state::NEW_JOBS;
 use crate::worker_list::{self, WorkerInfo};
 use crate::{kinds, needs, tasks};
@@ -64,10 +64,7 @@ impl WorkerConnection {
             // The database does not answer.
             Err(error) if matches!(error.0.code, Code::Busy | Code::Unreachable) => Err(error),
             // The output was refused: the worker has not stored the bytes that it names, for example.
-            Err(error) => {
-                let may_succeed_later = true;
-                self.record_failure(&lease, error.0.message, may_succeed_later).await
-            }
+            Err(error) => self.record_failure(&lease, error.0.message, ErrorData::TEMPORARY).await,
         }
     }
 
@@ -76,9 +73,9 @@ impl WorkerConnection {
         &mut self,
         lease: &Lease,
         mut why: String,
-        may_succeed_later: bool,
+        data: ErrorData,
     ) -> Result<()> {
-        let retry = if may_succeed_later {
+        let retry = if data.may_succeed_later {
             Retry::Anywhere { within_ms: i64::try_from(self.lab.retry_time.as_millis()).unwrap_or(i64::MAX) }
         } else if kinds::depends_on_worker(&lease.kind) {
             Retry::Elsewhere
@@ -86,10 +83,12 @@ impl WorkerConnection {
             Retry::Never
         };
 
-        if retry == Retry::Never {
+        if retry == Retry::Never || data.is_refusal {
             self.health.count_bad_job();
         } else {
             self.health.count_failure(Instant::now());
+        }
+        if retry != Retry::Never {
             why = format!("{why} (worker {})", self.hello.name);
         }
 

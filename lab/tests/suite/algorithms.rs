@@ -61,7 +61,7 @@ async fn imagemagick_is_listed_gets_its_jobs_and_its_results_are_not_verifiable(
 }
 
 /// A running `calotype up`, which is killed when this is dropped.
-struct RunningPeer(std::process::Child);
+pub struct RunningPeer(pub std::process::Child);
 
 impl Drop for RunningPeer {
     fn drop(&mut self) {

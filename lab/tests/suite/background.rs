@@ -112,3 +112,20 @@ async fn a_background_is_kept_exactly_as_long_as_its_workload() {
     ann.send("DELETE", &format!("/workloads/{id}?forget=true"), &[], b"").await.unwrap();
     assert_eq!(kept(), 0);
 }
+
+/// A picture of one colour, with nobody in it.
+pub fn empty_sky(blue: u8) -> Vec<u8> {
+    png(&Raster::new(64, 64, Channels::Rgb, Samples::U8([90, 140, blue].repeat(64 * 64))).unwrap())
+}
+
+#[tokio::test]
+async fn a_result_says_when_nobody_was_found() {
+    let service = Service::start(1, &[]);
+    let ann = service.login("ann").await;
+    let id = workload(&ann, "background:white").await.workload_id;
+    assert_eq!(worked_on(&ann, &id, &png(&photo())).await.error, None);
+
+    let file = worked_on(&ann, &id, &empty_sky(220)).await;
+    assert!(file.result_id.is_some());
+    assert!(file.error.unwrap().starts_with("nobody was found"));
+}

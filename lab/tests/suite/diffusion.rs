@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex};
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::{Json, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -17,8 +17,17 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/algorithms/stable_dif
 
 type Requests = Arc<Mutex<Vec<Value>>>;
 
-async fn txt2img(State(requests): State<Requests>, Json(request): Json<Value>) -> (StatusCode, Json<Value>) {
+async fn txt2img(
+    State(requests): State<Requests>,
+    headers: HeaderMap,
+    Json(request): Json<Value>,
+) -> (StatusCode, Json<Value>) {
     requests.lock().unwrap().push(request.clone());
+
+    let login = format!("Basic {}", STANDARD.encode("ann:p@ss"));
+    if request["prompt"] == "private" && headers.get("authorization").is_none_or(|given| *given != login) {
+        return (StatusCode::UNAUTHORIZED, Json(json!({ "detail": "Not authenticated" })));
+    }
 
     let error = match request["prompt"].as_str().unwrap() {
         "cpp" => json!({ "error": "generate_image returned no results" }),
@@ -46,7 +55,10 @@ async fn the_server_gets_only_text_and_shape_and_its_errors_reach_the_user() {
     let router =
         Router::new().route("/sdapi/v1/txt2img", axum::routing::post(txt2img)).with_state(requests.clone());
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let option = format!("--algorithm=dream=python3 '{SCRIPT}' http://{}/", listener.local_addr().unwrap());
+    let address = listener.local_addr().unwrap();
+    let option = format!("--algorithm=dream=python3 '{SCRIPT}' http://{address}/");
+    let with_login =
+        format!("--algorithm=login=python3 '{SCRIPT}' http://ann:p%40ss@{address}/sdapi/v1/txt2img");
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let service = hyper_util::service::TowerToHyperService::new(router.clone());
@@ -57,7 +69,7 @@ async fn the_server_gets_only_text_and_shape_and_its_errors_reach_the_user() {
 
     let service = Service::start(0, &[]);
     let ann = service.login("ann").await;
-    let _worker = service.worker("studio", &[&option]);
+    let _worker = service.worker("studio", &[&option, &with_login]);
     let dream = async |text: &str| {
         let id = order(&ann, json!({ "filter": format!("algorithm:dream:{text}") })).await;
         worked_on(&ann, &id, &png(&raster(40, 30, 1))).await
@@ -73,6 +85,11 @@ async fn the_server_gets_only_text_and_shape_and_its_errors_reach_the_user() {
         assert!(error.starts_with("dream refuses this: the text must"), "{error}");
     }
     assert_eq!(*requests.lock().unwrap(), [json!({ "prompt": text, "width": 576, "height": 448 })]);
+
+    let error = dream("private").await.error.unwrap();
+    assert!(error.contains("401: Not authenticated (give the login"), "{error}");
+    let id = order(&ann, json!({ "filter": "login:private" })).await;
+    assert_eq!(worked_on(&ann, &id, &png(&raster(40, 30, 1))).await.error, None);
 
     for (text, reason) in [("cpp", "generate_image returned no results"), ("web ui", "CUDA out of memory")] {
         let error = dream(text).await.error.unwrap();

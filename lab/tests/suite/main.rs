@@ -15,6 +15,7 @@ mod ending;
 mod equalize;
 mod films;
 mod folders;
+mod generated;
 mod hosted;
 mod many;
 mod music;

@@ -147,3 +147,29 @@ fn opus_and_webm_are_read_with_ffmpeg_but_a_playlist_is_not() {
     let refused = run(folder.path(), &["list.m3u8"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("not a song"), "{refused:?}");
 }
+
+#[test]
+fn an_older_mix_is_kept_and_named() {
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(run(folder.path(), &[SONG, "--mix", "bass"]).stderr, b"");
+
+    let again = run(folder.path(), &[SONG, "--force"]);
+    assert!(again.stderr.starts_with(b"tone-stems/mix.flac is older"), "{again:?}");
+    assert!(again.status.success() && folder.path().join("tone-stems/mix.flac").exists());
+}
+
+#[test]
+fn a_video_without_sound_is_called_so() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+
+    for name in ["silent.webm", "silent.mp4"] {
+        let words = ["-v", "error", "-f", "lavfi", "-i", "testsrc2=size=16x16:duration=1", name];
+        output_of(Command::new("ffmpeg").args(words).current_dir(&folder));
+
+        let refused = run(folder.path(), &[name]);
+        assert!(String::from_utf8_lossy(&refused.stderr).contains("has no sound"), "{refused:?}");
+    }
+}

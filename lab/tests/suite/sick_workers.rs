@@ -171,6 +171,54 @@ async fn a_program_its_children_and_its_picture_end_with_the_worker() {
     assert_eq!(worked_on(&ann, &id, &png(&raster(9, 9, 1))).await.error, None);
 }
 
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread")]
+async fn descendants_in_another_group_or_session_end_with_the_job() {
+    if !are_installed(&["env", "setsid", "timeout"]) {
+        return;
+    }
+
+    for ending in ["program", "time", "worker"] {
+        let service = Service::start(0, &[]);
+        let ann = service.login("ann").await;
+        let folder = service.path().display();
+        let child = format!(r#"sh -c 'echo $$ >>{folder}/ids; while [ -e {folder} ]; do sleep 1; done'"#);
+        let script = format!("timeout 600 {child} &\n(setsid {child} &)\n{}\n", wait_for_go(service.path()));
+        std::fs::write(service.path().join("script"), script).unwrap();
+
+        let option = format!("--algorithm=hang=sh {folder}/script");
+        let time = if ending == "time" { "5s" } else { "1h" };
+        let worker =
+            worker_with_signals(&service, "--default-signal=HUP", &[&option, "--algorithm-timeout", time]);
+        let id = order(&ann, json!({ "filter": "algorithm:hang" })).await;
+        upload(&ann, &id, &png(&raster(9, 9, 1))).await;
+
+        let read_ids = async || {
+            std::fs::read_to_string(service.path().join("ids")).ok().filter(|ids| ids.lines().count() == 2)
+        };
+        let ids = until("both children", read_ids).await;
+        match ending {
+            "program" => std::fs::write(service.path().join("go"), "").unwrap(),
+            "worker" => worker.signal("KILL"),
+            _ => {}
+        }
+        until(ending, async || (!ids.lines().any(is_running)).then_some(())).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_texts_do_not_count_against_the_worker() {
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+    let _worker = service.worker("strict", &["--algorithm=dream=sh -c 'exit 65'"]);
+
+    for text in ["fog", "rain", "--help"] {
+        let id = order(&ann, json!({ "filter": format!("algorithm:dream:{text}") })).await;
+        worked_on(&ann, &id, &png(&raster(9, 9, 1))).await;
+    }
+    worker_is(&ann, "strict", |worker| worker["jobs_failed"] == 3 && worker["failures_in_a_row"] == 0).await;
+}
+
 fn is_running(process_id: &str) -> bool {
     std::fs::read_to_string(format!("/proc/{process_id}/stat")).is_ok_and(|state| !state.contains(") Z"))
 }

@@ -1,0 +1,116 @@
+//! What `calotype` says about generated pictures, and about the usual mistakes with them.
+
+use std::process::Stdio;
+
+use crate::album::Album;
+use crate::algorithms::RunningPeer;
+use crate::background::empty_sky;
+use crate::service::{Running, Service, png, raster, until, workers_are};
+
+/// A worker whose `dream` always paints the same picture, except for two texts.
+async fn dreaming_worker(service: &Service) -> Running {
+    let folder = service.path().display();
+    let script = format!(
+        r#"case $3 in
+            refuse) exit 65;;
+            fail) exit 1;;
+        esac
+        command -p cp {folder}/dream.png "$2""#
+    );
+    std::fs::write(service.path().join("script"), script).unwrap();
+    std::fs::write(service.path().join("dream.png"), png(&raster(64, 64, 77))).unwrap();
+
+    let worker = service.worker("studio", &[&format!("--algorithm=dream=sh {folder}/script")]);
+    workers_are(&service.login("ann").await, 1).await;
+    worker
+}
+
+/// Runs a line with `--lab`, checks that it says `expected`, and returns all that it says.
+fn says(album: &Album<'_>, service: &Service, line: &str, expected: &str) -> String {
+    let words = shlex::split(&format!("{line} --lab {}", service.address)).unwrap();
+    let output = album.run(&words.iter().map(String::as_str).collect::<Vec<_>>());
+
+    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(said.contains(expected), "{line}: {said}");
+    said
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mistakes_and_failures_are_explained() {
+    let service = Service::start(0, &[]);
+    let _worker = dreaming_worker(&service).await;
+    let Some(album) = Album::new(service.path()) else { return };
+
+    for (recipe, expected) in [
+        ("dream:castle+style:ink", "+style:ink is part of the text"),
+        ("background:dream:salt + pepper", "ends at a +"),
+        ("background:dream:C++ code", "ends at a +"),
+        ("background:draem:sea", "did you mean dream?"),
+        ("background:dream", "needs a text"),
+        ("dream:refuse", "try another text"),
+        ("dream:fail", "try again later"),
+    ] {
+        says(&album, &service, &format!("filter 0.png '{recipe}'"), expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answer_that_breaks_off_says_that_the_service_went_away() {
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+    let id = crate::service::workload(&ann, "invert").await.workload_id;
+    let uploaded = ann.post(&format!("/images?workload_id={id}"), "image/png", &empty_sky(0)).await.unwrap();
+    let image_id = uploaded.json::<lab_client::Image>().await.unwrap().image_id;
+    let events = ann.get(&format!("/files/{image_id}/events")).await.unwrap();
+
+    drop(service);
+    let failure = events.bytes().await.unwrap_err();
+    assert!(failure.message.starts_with("the job service went away"), "{failure}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_same_result_for_a_second_photo_is_called_so() {
+    let service = Service::start(0, &[]);
+    let _worker = dreaming_worker(&service).await;
+    let Some(album) = Album::new(service.path()) else { return };
+    for (name, blue) in [("sky.png", 220), ("sea.png", 221)] {
+        std::fs::write(service.path().join(name), empty_sky(blue)).unwrap();
+        album.done(&["add-image", name]);
+    }
+
+    says(&album, &service, "filter sky.png background:dream:beach", "nobody was found in sky.png");
+    let said = says(&album, &service, "filter sea.png background:dream:beach", "nobody was found in sea.png");
+    assert!(said.contains("the same file as sky.background.png"), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_stage_adds_nothing_unseen_and_takes_votes_by_text() {
+    let service = Service::start(0, &[]);
+    let _worker = dreaming_worker(&service).await;
+    let Some(album) = Album::new(service.path()) else { return };
+    let _peer = RunningPeer(
+        album.command(&["up", "--ready-file", "peer-ready"]).stdout(Stdio::null()).spawn().unwrap(),
+    );
+    until("the peer", async || service.path().join("peer-ready").exists().then_some(())).await;
+
+    let propose = |recipes: &str, expected: &str| {
+        says(&album, &service, &format!("stage propose {recipes} --time 10m"), expected)
+    };
+    let has_background = || album.run(&["info", "one.png"]).status.success();
+    album.done(&["stage", "open", "0.png"]);
+
+    propose("background:dream:a red barn", "needs quotes");
+    propose("background:dream:one background:draem:two", "did you mean dream?");
+    assert!(!has_background());
+    propose("background:dream:one background:dream:refuse", "so far are in the album");
+    assert!(has_background());
+
+    for (index, text) in ["a castle, in fog", "One"].into_iter().enumerate() {
+        propose("'dream:a castle, in fog' background:dream:one", "background:one.png");
+        let stage = album.done(&["stage", "vote", text]);
+        assert_eq!(stage["round"]["mine"].as_str().unwrap(), stage["round"]["proposed"][index]);
+
+        album.done(&["stage", "close"]);
+        album.done(&["stage", "open", "0.png"]);
+    }
+}
