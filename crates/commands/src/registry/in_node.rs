@@ -67,10 +67,11 @@ impl Requests for Request {
     }
 
     async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        let can_read_keys = matches!(self, Request::Extended(_));
-        let reply = self.carry_out_boxed(node, progress_sender).await?;
-
-        Ok(if can_read_keys { reply } else { reply.without_keys() })
+        match self {
+            // Nearly every typed command comes in this envelope. It skips `Request::run`, whose frame is large without optimisation.
+            Request::Extended(extended) => crate::command::run_boxed(extended, &node, &progress_sender).await,
+            request => request.carry_out_boxed(node, progress_sender).await.map(Reply::without_keys),
+        }
     }
 }
 
