@@ -159,7 +159,10 @@ def main() -> None:
         types.of(name, REGISTRY)
     listed = REGISTRY.read_text("utf-8").partition("\ncommands! {")[2].partition("\n}")[0]
     replies = re.findall(r"\w\(([\w<>]+)\)", re.sub(r"typed \S+|//.*", "", listed))
-    print(f"type Reply = {{schema: 1}} & ({' | '.join(types.of(name, REGISTRY) for name in replies)});")
+    # The envelope is never printed: its keys stand beside those of the reply in it.
+    replies.remove("ExtendedReply")
+    added_keys = types.of("AddedKeys", REGISTRY)
+    print(f"type Reply = {{schema: 1}} & {added_keys} & ({' | '.join(types.of(name, REGISTRY) for name in replies)});")
     for name, text in re.findall(r"^## (.*?)\n(.*?^\})", GOLDENS.read_text("utf-8"), re.MULTILINE | re.DOTALL):
         print(f"({json.dumps(json.loads(text))}) satisfies Reply; // {name}")
 
