@@ -68,6 +68,9 @@ mod up;
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
 const CANCELLED: u8 = 130;
 
+/// Twice the usual size. Without optimisation, each request that carries out another one takes several hundred kilobytes of stack.
+const THREAD_STACK_BYTES: usize = 4 << 20;
+
 /// How the program was started: the settings, the flags, and the folder. All doors need this.
 struct Invocation {
     settings: Settings,
@@ -259,7 +262,8 @@ fn start_logging(verbosity: u8, is_service: bool) {
 
 /// Runs asynchronous work and returns its exit code.
 fn block_on(work: impl Future<Output = Result<u8>>) -> Result<u8> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(|e| {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let runtime = builder.thread_stack_size(THREAD_STACK_BYTES).enable_all().build().map_err(|e| {
         let hint = "end other programs and try again";
         Failure::new(Code::Internal, format!("no threads to work with: {e}"), hint)
     })?;

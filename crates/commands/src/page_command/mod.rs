@@ -298,7 +298,7 @@ fn request_for(command: &str) -> Option<Rule> {
         }),
 
         // The account.
-        "register" => at_home(|page| Ok(page.new_account()?)),
+        "register" => at_home(|page| page.new_account()),
         "login" => at_home(|page| Ok(Login { user: page.get("user")?, password: page.get("password")? })),
         "set-name" => at_home(|page| Ok(SetName { name: page.get("name")? })),
         "devices" => at_home(|_| Ok(Request::Devices)),
