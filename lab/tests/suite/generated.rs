@@ -80,7 +80,7 @@ async fn the_same_result_for_a_second_photo_is_called_so() {
 
     says(&album, &service, "filter sky.png background:dream:beach", "nobody was found in sky.png");
     let said = says(&album, &service, "filter sea.png background:dream:beach", "nobody was found in sea.png");
-    assert!(said.contains("the same file as sky.background.png"), "{said}");
+    assert!(said.contains("the same file as sky.background.webp"), "{said}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
