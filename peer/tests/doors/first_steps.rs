@@ -149,9 +149,9 @@ fn news_of_another_album_names_it() {
     world.sync(&["alice", "bob"]);
 
     let mut bob = Person::sit(&world, "bob");
-    bob.line("");
-    bob.does("/createAlbum own", "created");
-    bob.line("");
+    bob.until("the prompt", |screen| screen.has("bob@trip"));
+    bob.types("/createAlbum own\r");
+    bob.until("the other prompt", |screen| screen.has("bob@own"));
     alice.ok(&["rate-image", "x.jpg", "4"]);
     bob.above("in trip: alice rated x.jpg");
 }
