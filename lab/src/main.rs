@@ -17,8 +17,6 @@ mod kinds;
 mod listening;
 mod needs;
 mod objects;
-#[path = "../../crates/commands/src/editing/person_search.rs"]
-mod person_search;
 mod records;
 mod rpc;
 mod separate;

@@ -13,6 +13,8 @@
 
 pub mod boxes;
 pub mod clip;
+#[doc(hidden)]
+pub mod person_search;
 
 use std::borrow::Cow;
 use std::ops::ControlFlow;

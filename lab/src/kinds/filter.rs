@@ -18,13 +18,13 @@ use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 use versions::clip::{BoundedFile, OpenedClip};
+use versions::person_search::finds_nobody;
 
 use super::{
     JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, frames, from_json, result_media,
     to_json,
 };
 use crate::error::{Result, explained, internal};
-use crate::person_search::finds_nobody;
 use crate::state::blocking;
 
 const NOBODY_NOTE: &str =

@@ -5,9 +5,9 @@ use clap::value_parser;
 use filters::{PictureFeature, Recipe};
 
 use crate::editing::generated_background::BackgroundWish;
-#[doc(hidden)]
-pub use crate::editing::person_search::finds_nobody;
 use crate::prelude::*;
+#[doc(hidden)]
+pub use versions::person_search::finds_nobody;
 
 /// Largest number of threads that `--threads` takes.
 pub const THREADS_MAX: u32 = 256;

@@ -7,7 +7,6 @@ mod generated_background;
 pub(crate) mod lab;
 mod lab_hints;
 mod nobody;
-mod person_search;
 pub(crate) mod recipe_names;
 pub(crate) mod stage;
 pub(crate) mod stage_made;

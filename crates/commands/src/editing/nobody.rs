@@ -2,8 +2,8 @@
 
 use crdt::fact::Image;
 use filters::Recipe;
+use versions::person_search::{finds_nobody, steps_before_search};
 
-use crate::editing::person_search::{finds_nobody, steps_before_search};
 use crate::extension::AddedKeys;
 use crate::prelude::*;
 

@@ -1,5 +1,4 @@
-//! Decides whether `background` or `backdrop` finds a person in a picture. The job service includes this file too, so it uses
-//! only `filters`.
+//! Decides whether `background` or `backdrop` finds a person in a picture.
 //!
 //! A recipe only gives pixels. So the person is looked for once more here, on a small copy: it is what `background:none` leaves.
 
@@ -13,7 +12,7 @@ const CUT_OUT: &str = "resize:512+background:none";
 const PIXELS_PER_SPECK: usize = 20;
 
 /// How many steps come before the first that looks for a person. `None` if none does.
-pub(super) fn steps_before_search(recipe: &Recipe) -> Option<usize> {
+pub fn steps_before_search(recipe: &Recipe) -> Option<usize> {
     recipe.steps().iter().position(|step| matches!(step, Step::Background(_) | Step::Backdrop(_)))
 }
 
