@@ -135,9 +135,12 @@ impl<'a> Suggester<'a> {
 
     fn by_spelling(&self, name: &str) -> Option<Vec<String>> {
         if let Some(command) = nearest_of_same_sense(name, &self.names) {
-            // A word may lie between two commands, as `logn` does between `log` and `login`.
-            let is_one_slip_away =
-                |known: &&String| **known != command && strsim::damerau_levenshtein(name, known) == 1;
+            // A word may lie between a command and a longer one, as `logn` does between `log` and `login`.
+            let is_one_slip_away = |known: &&String| {
+                **known != command
+                    && known.starts_with(&command)
+                    && strsim::damerau_levenshtein(name, known) == 1
+            };
             let others: Vec<String> = self.names.iter().filter(is_one_slip_away).cloned().collect();
             let second = nearest_of_same_sense(name, &others).filter(|_| !command.starts_with(name));
 
