@@ -94,11 +94,15 @@ pub(super) fn with_any_word(
 /// Starts the edit for one entry. If the album has it under this name, it gets a new dot.
 fn start_adding(node: &mut Node, id: AlbumId, (name, image): (String, Image)) -> Result<StartedEdit> {
     let album = album_here(node, id)?;
-    let known = album
-        .images_of_blob(&image.hash)
-        .into_iter()
-        .find(|view| view.image.name == name && view.image.version.is_none());
-    let draft = known.map(|entry| again::draft(node, album, &entry));
+    let mut known = album.images_of_blob(&image.hash);
+    known.retain(|view| view.image.name == name);
+
+    // The user must not sign another member's recipe, so beside such a version the entry is written as it was typed.
+    let repeatable = known.iter().find(|view| view.image.version.is_none() || Some(view.user) == node.user());
+    if repeatable.is_none() && !known.is_empty() {
+        return start_adding_images(node, id, vec![(name, image)], IfKnown::AddAgain);
+    }
+    let draft = repeatable.map(|entry| again::draft(node, album, entry));
 
     let (outcome, durable) = start_adding_images(node, id, vec![(name, image)], IfKnown::LeaveOut)?;
     match draft {
