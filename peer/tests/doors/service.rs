@@ -159,7 +159,7 @@ fn without_a_service_the_first_click_serves_the_gallery_and_the_second_only_open
     follow_opened_link(&world);
 
     std::fs::write(world.path("system/bin/xdg-open"), "#!/bin/sh\nexit 3\n").unwrap();
-    let failed = command.output().unwrap();
+    let failed = command.stderr(std::process::Stdio::piped()).output().unwrap();
     assert!(String::from_utf8_lossy(&failed.stderr).contains("no browser opens"), "{failed:?}");
 }
 

@@ -134,7 +134,7 @@ fn words_past_their_limits_are_refused_and_a_shell_may_expand_the_names() {
 fn renaming_and_turning_leave_the_file_as_it_is() {
     let world = World::new();
     let alice = alone(&world);
-    let hashes = each(&alice, "hash", &[]);
+    let mut hashes = each(&alice, "hash", &[]);
     alice.ok(&["rate-image", "a.bmp", "5"]);
     alice.ok(&["rename-image", "a.bmp", "St.Peter"]);
     assert!(fails(&alice, &["rename-image", "b.bmp", "St.Peter.bmp"], 1).contains("already"));
@@ -145,8 +145,9 @@ fn renaming_and_turning_leave_the_file_as_it_is() {
     assert_eq!(alice.names(), ["St.Peter.bmp", "rome 002.bmp", "rome 003.bmp", "rome 001.bmp"]);
     alice.ok(&["undo"]);
     assert_eq!(alice.names(), ["St.Peter.bmp", "b.bmp", "c.bmp", "d.bmp"]);
-    // Adding the file again does not bring the old name back.
+    // Adding the file again does not bring the old name back. It makes the image the newest.
     alice.ok(&["add-image", "a.bmp"]);
+    hashes.as_array_mut().unwrap().rotate_left(1);
     assert!(alice.ok(&["why", "St.Peter.bmp"]).contains("alice added it as a.bmp"));
 
     alice.ok(&["turn", "St.Peter.bmp", "-90"]);

@@ -64,7 +64,11 @@ fn a_missing_preview_is_named_and_made_when_the_film_is_added_again() {
     assert_eq!(reply["no_preview"], json!({"ffmpeg gets no picture out of it": ["a.mp4"]}));
     assert!(home.json(&["add-image", "a.mp4"])["no_preview"].is_null());
     assert!(has_preview(&home, "a.mp4"));
-    home.ok(&["undo"]);
+    // Each of the three adds has named one file, and so was a command.
+    for _ in 0..3 {
+        assert_eq!(home.names(), ["a.mp4"]);
+        home.ok(&["undo"]);
+    }
     assert!(home.names().is_empty(), "the preview is no command that could be undone");
     home.ok(&["restore", "a.mp4"]);
     assert!(has_preview(&home, "a.mp4"));
