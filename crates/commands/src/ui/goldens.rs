@@ -153,7 +153,7 @@ fn news_of_another_album_offers_commands_for_that_album() {
 
     assert_eq!(line(&changes, "trip"), "2 more changes in old: /log --album old shows them");
     assert_eq!(line(&changes, "old"), "2 more changes in old: /log shows them");
-    assert_eq!(line(&chat, "trip"), "bob: try /undo");
+    assert_eq!(line(&chat, "trip"), "in old: bob: try /undo");
 }
 
 /// The pages of `/net` (what was sent and received) and `/getOrSet` (the album's OR-set) on terminals of 80 and of 20
