@@ -202,6 +202,12 @@ impl Vault {
         let store = self.store()?;
         self.list_log(&store).await?;
         let root = lock(&self.handle.vaults.0).root.clone();
+
+        // A visit that began before the key was lent may have found files closed since.
+        if root.is_some() {
+            self.state().catalog.try_closed_again();
+        }
+
         let readers: Vec<_> =
             [self.me().await?.author.device].into_iter().chain(root).chain(self.link_key()).collect();
         let (mut ops, mut bytes) = (Vec::new(), 0);
