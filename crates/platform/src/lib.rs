@@ -5,6 +5,8 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+#[doc(hidden)]
+pub mod deleting;
 pub mod desktop;
 pub mod dirs;
 pub mod disk;
@@ -15,6 +17,8 @@ pub mod names;
 pub mod private;
 pub mod process;
 pub mod sandbox;
+#[doc(hidden)]
+pub mod scratch;
 pub mod service;
 pub mod signals;
 pub mod tcp;

@@ -89,7 +89,7 @@ impl Folder {
             let written =
                 write(&unfinished, &bytes, progress).and_then(|()| disk::rename(&unfinished, &path));
             if written.is_err() {
-                let _ = disk::remove_file(&unfinished);
+                let _ = platform::scratch::remove_file(&unfinished);
             }
             written.and_then(|()| sync_name(&path))
         })
@@ -143,6 +143,7 @@ impl Folder {
         .await
     }
 
+    #[allow(clippy::disallowed_methods, reason = "`Store` asks for the permit")]
     pub(crate) async fn delete(&self, name: &str) -> Result<()> {
         let path = self.top.join(name);
         self.run("delete in", move |top, _| {
@@ -247,7 +248,7 @@ fn remove_abandoned(top: &Path) {
     for entry in fs::read_dir(top).into_iter().flatten().map_while(io::Result::ok) {
         let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
         if entry.file_name().to_string_lossy().starts_with(UNFINISHED) && age() > Some(ABANDONED_AFTER) {
-            let _ = disk::remove_file(entry.path());
+            let _ = platform::scratch::remove_file(entry.path());
         }
     }
 }

@@ -303,8 +303,23 @@ impl Store {
     }
 
     /// Deletes a file. One that is not there is no failure.
+    #[allow(clippy::disallowed_methods, reason = "the lint forbids this function too")]
     pub async fn delete(&self, name: &str) -> Result<()> {
         self.delete_and_tell(name).await.map(drop)
+    }
+
+    /// As [`Store::delete`], for a file with users' bytes.
+    #[doc(hidden)]
+    #[allow(clippy::disallowed_methods, reason = "the caller has a permit")]
+    pub async fn delete_with(&self, _permit: platform::deleting::Permit, name: &str) -> Result<()> {
+        self.delete(name).await
+    }
+
+    /// As [`Store::delete`], for one of the program's own files, such as a probe or a marker.
+    #[doc(hidden)]
+    #[allow(clippy::disallowed_methods, reason = "this is the helper that the lint points to")]
+    pub async fn delete_scratch(&self, name: &str) -> Result<()> {
+        self.delete(name).await
     }
 
     /// As [`Store::delete`], and tells whether the store keeps the file all the same. Only buckets say so.

@@ -84,9 +84,9 @@ mod tests {
         sync_folder(&folder).unwrap();
         set_modified(&folder, time).unwrap();
         assert_eq!(folder.metadata().unwrap().modified().unwrap(), time);
-        remove_file(folder.join("one")).unwrap();
+        crate::scratch::remove_file(folder.join("one")).unwrap();
         assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
-        remove_folder(&folder).unwrap();
+        crate::scratch::remove_folder(&folder).unwrap();
         assert_eq!(sync_folder(&folder).unwrap_err().kind(), std::io::ErrorKind::NotFound);
     }
 }

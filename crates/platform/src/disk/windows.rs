@@ -189,6 +189,7 @@ pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
 }
 
 /// As [`fs::remove_file`], also for a read-only file on FAT.
+#[allow(clippy::disallowed_methods, reason = "the lint forbids this function too")]
 pub fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
     let path = path.as_ref();
     // A folder is refused with the same error as a file that is in use.
@@ -199,6 +200,7 @@ pub fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
 }
 
 /// As [`fs::remove_dir_all`], also for read-only files on FAT.
+#[allow(clippy::disallowed_methods, reason = "the lint forbids this function too")]
 pub fn remove_folder(path: impl AsRef<Path>) -> io::Result<()> {
     patiently(|| fs::remove_dir_all(&path).inspect_err(|_| make_writable(path.as_ref())))
 }

@@ -125,7 +125,7 @@ impl Service for Unit {
         // These fail if the user's manager does not run. Then neither does the service, and the files are all there is.
         let _ = self.systemctl(&["disable", &self.name]);
         if self.link().is_symlink() {
-            std::fs::remove_file(self.link())?;
+            crate::scratch::remove_file(self.link())?;
         }
         unix::remove(&self.file)?;
         // Only now, since this process may be the service.

@@ -60,7 +60,7 @@ pub(super) fn write(file: &Path, text: &str) -> io::Result<()> {
 
 /// Removes the file of a service, if it is there. One that a person has written is kept as `NAME.old`.
 pub(super) fn remove(file: &Path) -> io::Result<()> {
-    match keep_if_foreign(file).and_then(|()| std::fs::remove_file(file)) {
+    match keep_if_foreign(file).and_then(|()| crate::scratch::remove_file(file)) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(in_file(file, &error)),
         _ => Ok(()),
     }
@@ -98,7 +98,7 @@ pub(super) mod tests {
     /// The calls since the last look, with the folder of the system left out.
     pub fn calls(root: &Path) -> Vec<String> {
         let text = std::fs::read_to_string(root.join("calls")).unwrap();
-        std::fs::remove_file(root.join("calls")).unwrap();
+        crate::scratch::remove_file(root.join("calls")).unwrap();
         text.lines().map(|line| line.replace(root.to_str().unwrap(), "")).collect()
     }
 
