@@ -56,8 +56,8 @@ pub async fn convert(mut song: File, mut flac: &File, mut refusal: Error) -> Res
     command.args(["-sample_fmt", "s16", "-f", "flac", "pipe:1"]);
     command.stdin(song).stdout(flac.try_clone()?).stderr(Stdio::piped());
 
-    // In its own group, so that Ctrl-C reaches only this program, which then ends ffmpeg.
-    let mut ffmpeg = command.process_group(0).kill_on_drop(true).spawn()?;
+    // Ctrl-C reaches only this program, which then ends ffmpeg.
+    let mut ffmpeg = platform::process::start_tied_async(command.kill_on_drop(true))?;
     let _memory_watch = ffmpeg.id().map(video::watch).transpose()?;
 
     let messages = first_messages(ffmpeg.stderr.take());

@@ -95,7 +95,10 @@ fn child_of(pid: u32) -> Option<u32> {
     let tasks = std::fs::read_dir(format!("/proc/{pid}/task")).ok()?;
     tasks.flatten().find_map(|task| {
         let children = std::fs::read_to_string(task.path().join("children")).ok()?;
-        children.split_whitespace().next()?.parse().ok()
+        // The shell that ends the decoders with this process is a child too.
+        let is_decoder =
+            |id: &&str| std::fs::read_to_string(format!("/proc/{id}/comm")).is_ok_and(|name| name != "sh\n");
+        children.split_whitespace().find(is_decoder)?.parse().ok()
     })
 }
 

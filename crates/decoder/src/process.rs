@@ -20,7 +20,7 @@ const PIPE_BYTES: usize = 512 << 10;
 
 /// A running decoder process and its pipes.
 pub(crate) struct DecoderProcess {
-    pub child: Child,
+    pub child: platform::process::Tied<Child>,
     pub stdin: ChildStdin,
     pub stdout: ChildStdout,
 }
@@ -77,8 +77,8 @@ impl Decoder {
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .kill_on_drop(true);
-        let mut child = command.spawn().map_err(|error| DecodeError::NotStarted(error.to_string()))?;
-        platform::process::end_with_this_process(child.id());
+        let mut child = platform::process::start_tied_async(&mut command)
+            .map_err(|error| DecodeError::NotStarted(error.to_string()))?;
         match (child.stdin.take(), child.stdout.take()) {
             (Some(stdin), Some(stdout)) => {
                 // With fewer bytes the processes would wait for each other more often.

@@ -94,7 +94,7 @@ pub fn file_argument(path: &Path) -> OsString {
 
 /// A running ffmpeg or ffprobe, and the file that gets its error messages. Dropping it ends the process.
 struct FfmpegProcess {
-    child: Child,
+    child: platform::process::Tied<Child>,
     messages: File,
     watch: Option<MemoryWatch>,
 }
@@ -111,8 +111,7 @@ impl FfmpegProcess {
         let stderr = messages.try_clone().map_err(start_failure)?;
         // Ctrl-C at the terminal reaches only calotype, which then ends ffmpeg.
         platform::process::shield_from_terminal(command);
-        let child = command.stderr(stderr).spawn().map_err(start_failure)?;
-        platform::process::end_with_this_process(Some(child.id()));
+        let child = platform::process::start_tied(command.stderr(stderr)).map_err(start_failure)?;
         Ok(FfmpegProcess { child, messages, watch: None })
     }
 

@@ -3,6 +3,7 @@
 
 mod backup;
 mod central;
+mod children;
 mod floods;
 mod full_disk;
 pub mod helpers;

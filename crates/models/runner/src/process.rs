@@ -27,7 +27,7 @@ pub struct Worker {
 
 /// Dropping it kills the process.
 struct Process {
-    child: Child,
+    child: platform::process::Tied<Child>,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
     last_answer: Instant,
@@ -79,8 +79,8 @@ impl Process {
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .kill_on_drop(true);
-        let mut child = command.spawn().map_err(|error| failure(&format!("cannot be started: {error}")))?;
-        platform::process::end_with_this_process(child.id());
+        let mut child = platform::process::start_tied_async(&mut command)
+            .map_err(|error| failure(&format!("cannot be started: {error}")))?;
         let (stdin, stdout) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
         Ok(Process { child, stdin, stdout: BufReader::new(stdout), last_answer: Instant::now() })
     }

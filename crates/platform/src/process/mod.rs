@@ -9,6 +9,7 @@ mod programs;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
+mod tied;
 
 use std::io;
 use std::path::PathBuf;
@@ -20,6 +21,10 @@ pub use memory::Memory;
 pub use memory_watch::MemoryWatch;
 pub use programs::{installed_program, is_installed};
 pub use system::*;
+#[cfg(unix)]
+pub(crate) use tied::between_starts;
+#[doc(hidden)]
+pub use tied::{Tied, start_tied, start_tied_async};
 
 /// A path that starts the running program once more. On Linux it does so even if an update has replaced the program's file.
 pub fn own_program() -> io::Result<PathBuf> {

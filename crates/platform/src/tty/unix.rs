@@ -36,7 +36,11 @@ pub fn has_unread_keys() -> bool {
 
 /// Suspends this process and its group, as the terminal does for Ctrl-Z.
 pub fn suspend() -> io::Result<()> {
-    Ok(rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?)
+    // A half-started child would be stopped too. The thread that starts it waits for it and cannot be stopped meanwhile, so the
+    // shell would never get the terminal back.
+    crate::process::between_starts(|| {
+        Ok(rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?)
+    })
 }
 
 /// The terminal's modes at some time, to restore them later. Without a terminal this does nothing.

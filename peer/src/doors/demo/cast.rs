@@ -53,7 +53,7 @@ pub struct Peer {
     pub name: &'static str,
     /// The demo's folder.
     dir: PathBuf,
-    child: Option<Child>,
+    child: Option<platform::process::Tied<Child>>,
     control: Control,
     /// Id of the process. 0 until it was started.
     pid: u32,
@@ -100,7 +100,8 @@ impl Peer {
         let _ = std::fs::remove_file(&ready_file);
         let mut command = command(&self.dir, &self.home(), self.name)?;
         command.arg("up").arg("--ready-file").arg(&ready_file).args(flags);
-        let mut child = command.spawn().map_err(|e| io_failure(&format!("start {}", self.name), &e))?;
+        let mut child = platform::process::start_tied_async(&mut command)
+            .map_err(|e| io_failure(&format!("start {}", self.name), &e))?;
         let ready: Ready = wait_until(&format!("{} gets ready", self.name), async || {
             // `Err` would mean "try again". A process that has exited ends the wait, with a failure as its result.
             if let Ok(Some(status)) = child.try_wait() {

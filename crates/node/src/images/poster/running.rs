@@ -44,8 +44,7 @@ impl Turn {
     pub(super) async fn output_of(&self, command: &mut Command) -> Result<Option<Vec<u8>>, Failure> {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
         let read = async {
-            let mut child = command.spawn()?;
-            platform::process::end_with_this_process(child.id());
+            let mut child = platform::process::start_tied_async(command)?;
             let _watch = child.id().map(video::watch).transpose()?;
             let mut output = Vec::new();
             // If it wants to write more than is taken, the closed pipe ends it.
