@@ -9,12 +9,17 @@
 mod datagrams;
 #[cfg(test)]
 mod tests;
+mod unanswered;
 mod upnp;
 
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::num::NonZeroU16;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
+
+use unanswered::Asked;
+#[doc(hidden)]
+pub use unanswered::Unanswered;
 
 /// How long a mapping is asked for, in seconds. After a crash it stays that long at most, unless the router knows no leases.
 const LEASE_SECONDS: u32 = 3600;
@@ -24,6 +29,21 @@ const OUTER_PORT_MIN: u16 = 1024;
 const RENEWAL_MIN: Duration = Duration::from_secs(5);
 /// Longest time between two renewals. A router that has restarted has forgotten the mapping, and gets it back by the next one.
 const RENEWAL_MAX: Duration = Duration::from_secs(5 * 60);
+/// Longest time until a renewal is repeated whose answer was lost.
+const REPEAT_MAX: Duration = Duration::from_secs(30);
+
+/// How long a router is waited for.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Pace {
+    /// Somebody is waiting for a code: a silent router takes about three seconds.
+    Quick,
+    /// As long as the protocols' standards say: a silent router takes about two and a half minutes.
+    Patient,
+    /// For a mapping that exists.
+    Renewal,
+}
 
 /// What to ask of which router.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,17 +104,35 @@ pub struct Mapping {
     grant: Grant,
     /// Where a UPnP router takes requests; `None` with the other protocols.
     service: Option<upnp::Service>,
+    /// When the router last confirmed it, by the wall clock, since a lease also runs while this computer sleeps.
+    confirmed_at: SystemTime,
+    /// This computer's address at that time.
+    own_ip: Option<Ipv4Addr>,
+    /// Whether the last renewal got no answer.
+    is_renewal_lost: bool,
 }
 
 impl Request {
     /// Asks for the mapping. With a router that never answers this takes about three seconds.
     pub async fn send(self) -> Result<Mapping, Error> {
+        self.send_at(Pace::Quick, &Unanswered::default()).await
+    }
+
+    /// Asks for the mapping. The caller gives back what is `unanswered` together with the mapping, or instead of it.
+    #[doc(hidden)]
+    pub async fn send_at(self, pace: Pace, unanswered: &Unanswered) -> Result<Mapping, Error> {
+        // A patient request begins with the protocol whose silence is known soonest.
+        let protocols = match pace {
+            Pace::Patient => [Protocol::Upnp, Protocol::Pcp, Protocol::NatPmp],
+            Pace::Quick | Pace::Renewal => [Protocol::Pcp, Protocol::NatPmp, Protocol::Upnp],
+        };
         let mut best_error = Error::Silent;
 
-        for protocol in [Protocol::Pcp, Protocol::NatPmp, Protocol::Upnp] {
-            match self.send_by(protocol).await {
+        for protocol in protocols {
+            match self.send_by(protocol, pace, unanswered).await {
                 Ok(mapping) => return mapping.checked().await,
                 // A refusal says most, and silence least.
+                Err(_) if best_error == Error::BehindAnotherRouter => {}
                 Err(error @ (Error::Refused(_) | Error::BehindAnotherRouter)) => best_error = error,
                 Err(error) if best_error == Error::Silent => best_error = error,
                 Err(_) => {}
@@ -103,17 +141,29 @@ impl Request {
         Err(best_error)
     }
 
-    async fn send_by(self, protocol: Protocol) -> Result<Mapping, Error> {
+    async fn send_by(
+        self,
+        protocol: Protocol,
+        pace: Pace,
+        unanswered: &Unanswered,
+    ) -> Result<Mapping, Error> {
         let mut service = None;
         let grant = match protocol {
-            Protocol::Pcp => datagrams::map_by_pcp(self, self.port).await?,
-            Protocol::NatPmp => datagrams::map_by_nat_pmp(self, self.port).await?,
+            Protocol::Pcp => datagrams::map_by_pcp(self, self.port, pace, unanswered).await?,
+            Protocol::NatPmp => datagrams::map_by_nat_pmp(self, self.port, pace, unanswered).await?,
             Protocol::Upnp => {
-                let found = service.insert(upnp::Service::find(self).await?);
-                found.map(self).await?
+                let found = service.insert(upnp::Service::find(self, pace).await?);
+                found.map(self, unanswered).await?
             }
         };
-        Ok(Mapping { request: self, grant, service })
+        Ok(Mapping {
+            request: self,
+            grant,
+            service,
+            confirmed_at: SystemTime::now(),
+            own_ip: self.own_ip().ok(),
+            is_renewal_lost: false,
+        })
     }
 
     /// This machine's address as the router sees it. Connecting a UDP socket sends nothing; it only picks a route.
@@ -142,17 +192,53 @@ impl Mapping {
 
     /// How long to wait before [`Mapping::renew`].
     pub fn renew_after(&self) -> Duration {
+        // RFC 6887, section 11.2.1, tries again when half of the remaining lease has passed.
+        if self.is_renewal_lost {
+            return (self.lease_left() / 2).clamp(RENEWAL_MIN, REPEAT_MAX);
+        }
         self.grant.lease.map_or(RENEWAL_MAX, |lease| (lease / 2).clamp(RENEWAL_MIN, RENEWAL_MAX))
     }
 
     /// Extends the lease. After an error the caller gives the mapping back, and sends a new [`Request`].
     pub async fn renew(&mut self) -> Result<(), Error> {
+        self.send_renewal(&Unanswered::default()).await
+    }
+
+    /// Like [`Mapping::renew`], but a missing answer is no error while the lease lasts. [`Mapping::renew_after`] is shorter then.
+    #[doc(hidden)]
+    pub async fn keep(&mut self, unanswered: &Unanswered) -> Result<(), Error> {
+        let Err(error) = self.send_renewal(unanswered).await else { return Ok(()) };
+
+        // A closed port counts as silence too, but is an answer: the router's service has ended.
+        let datagram = Asked { request: self.request, protocol: self.grant.protocol, upnp: None };
+        self.is_renewal_lost = error == upnp::TOO_SLOW || unanswered.contains(&datagram);
+
+        let leads_here = self.own_ip == self.request.own_ip().ok();
+        if self.is_renewal_lost && leads_here && !self.lease_left().is_zero() { Ok(()) } else { Err(error) }
+    }
+
+    /// A mapping without a lease is believed for as long as the lease that was asked for.
+    fn lease_left(&self) -> Duration {
+        let asked_lease = Duration::from_secs(LEASE_SECONDS.into());
+        let lease = self.grant.lease.map_or(asked_lease, |lease| lease.min(asked_lease));
+        lease.saturating_sub(self.confirmed_at.elapsed().unwrap_or(lease))
+    }
+
+    async fn send_renewal(&mut self, unanswered: &Unanswered) -> Result<(), Error> {
         let outer_port = NonZeroU16::new(self.grant.outer_port).unwrap_or(self.request.port);
         self.grant = match (&self.service, self.grant.protocol) {
-            (Some(service), _) => service.renew(self.request, outer_port.get()).await?,
-            (None, Protocol::Pcp) => datagrams::map_by_pcp(self.request, outer_port).await?,
-            (None, _) => datagrams::map_by_nat_pmp(self.request, outer_port).await?,
+            (Some(service), _) => service.renew(self.request, outer_port.get(), unanswered).await?,
+            (None, Protocol::Pcp) => {
+                datagrams::map_by_pcp(self.request, outer_port, Pace::Renewal, unanswered).await?
+            }
+            (None, _) => {
+                datagrams::map_by_nat_pmp(self.request, outer_port, Pace::Renewal, unanswered).await?
+            }
         };
+
+        self.confirmed_at = SystemTime::now();
+        self.own_ip = self.request.own_ip().ok();
+        self.is_renewal_lost = false;
         self.grant.check()
     }
 
@@ -160,8 +246,8 @@ impl Mapping {
     pub async fn give_back(self) -> Result<(), Error> {
         match (&self.service, self.grant.protocol) {
             (Some(service), _) => service.unmap(self.grant.outer_port).await,
-            (None, Protocol::Pcp) => datagrams::unmap_by_pcp(self.request).await,
-            (None, _) => datagrams::unmap_by_nat_pmp(self.request).await,
+            (None, Protocol::Pcp) => datagrams::unmap_by_pcp(self.request, datagrams::FOUR_TRIES).await,
+            (None, _) => datagrams::unmap_by_nat_pmp(self.request, datagrams::FOUR_TRIES).await,
         }
     }
 

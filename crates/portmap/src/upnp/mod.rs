@@ -10,7 +10,9 @@ use std::time::Duration;
 use hyper::StatusCode;
 use url::Url;
 
-use crate::{Error, Grant, LEASE_SECONDS, OUTER_PORT_MIN, Protocol, Request};
+use crate::unanswered::{Asked, Unanswered};
+use crate::{Error, Grant, LEASE_SECONDS, OUTER_PORT_MIN, Pace, Protocol, Request};
+pub(crate) use transport::TOO_SLOW;
 #[cfg(test)]
 pub(crate) use transport::{ANSWER_BYTES_MAX, SEARCH_PORT};
 
@@ -22,6 +24,8 @@ const SERVICE_TYPES: [&str; 3] = [
 ];
 /// Most services of one router that are looked at.
 const SERVICES_MAX: usize = 3;
+/// How long the outer address is waited for. A mapping can do without it.
+const OUTER_ADDRESS_WAIT: Duration = Duration::from_secs(5);
 /// How many outer ports are tried if other machines have them.
 const PORTS_TRIED: u16 = 4;
 /// The router's error if another machine has the outer port.
@@ -34,7 +38,7 @@ const INVALID_ARGUMENTS: u16 = 402;
 const DESCRIPTION: &str = "calotype";
 
 /// Where a router takes requests for mappings.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Service {
     gateway: Ipv4Addr,
     service_type: &'static str,
@@ -73,8 +77,8 @@ impl OuterAddress {
 }
 
 impl Service {
-    pub(crate) async fn find(request: Request) -> Result<Self, Error> {
-        let location = transport::search(request).await?;
+    pub(crate) async fn find(request: Request, pace: Pace) -> Result<Self, Error> {
+        let location = transport::search(request, pace).await?;
         let (status, description) = transport::fetch(request.gateway, &location, None).await?;
         if status != StatusCode::OK {
             return Err(Error::Unusable("it has no description where it says"));
@@ -94,13 +98,13 @@ impl Service {
 
     /// Maps the port with the number of the inner one, or one of the next ports if it is taken. They are not random, so that a
     /// mapping which a crash has left behind is found again.
-    pub(crate) async fn map(&self, request: Request) -> Result<Grant, Error> {
-        // This comes first, so that nothing is waited for once the mapping exists. A caller that stops waiting cannot give it back.
+    pub(crate) async fn map(&self, request: Request, unanswered: &Unanswered) -> Result<Grant, Error> {
+        // This comes first, so that nothing is waited for once the mapping exists.
         let outer_address = self.outer_address().await;
 
         for step in 0..PORTS_TRIED {
             let outer_port = request.port.get().wrapping_add(step).max(OUTER_PORT_MIN + step);
-            match self.map_port(request, outer_port, outer_address).await {
+            match self.map_port(request, outer_port, outer_address, unanswered).await {
                 Err(error) if error == refusal(CONFLICT) => {}
                 Err(Error::Refused(_)) if outer_address.is_outside_internet() => {
                     return Err(Error::BehindAnotherRouter);
@@ -111,9 +115,14 @@ impl Service {
         Err(refusal(CONFLICT))
     }
 
-    pub(crate) async fn renew(&self, request: Request, outer_port: u16) -> Result<Grant, Error> {
+    pub(crate) async fn renew(
+        &self,
+        request: Request,
+        outer_port: u16,
+        unanswered: &Unanswered,
+    ) -> Result<Grant, Error> {
         let outer_address = self.outer_address().await;
-        self.map_port(request, outer_port, outer_address).await
+        self.map_port(request, outer_port, outer_address, unanswered).await
     }
 
     /// Makes or renews the mapping of exactly this outer port.
@@ -122,7 +131,11 @@ impl Service {
         request: Request,
         outer_port: u16,
         outer_address: OuterAddress,
+        unanswered: &Unanswered,
     ) -> Result<Grant, Error> {
+        let asked = Asked { request, protocol: Protocol::Upnp, upnp: Some((self.clone(), outer_port)) };
+        unanswered.note(&asked);
+
         let mut result = self.lease_port(request, outer_port).await;
 
         // Some routers report a conflict with our own mapping, instead of replacing it.
@@ -131,6 +144,9 @@ impl Service {
             result = self.lease_port(request, outer_port).await;
         }
 
+        if matches!(result, Ok(_) | Err(Error::Refused(_))) {
+            unanswered.settle(&asked);
+        }
         Ok(Grant { protocol: Protocol::Upnp, outer_ip: outer_address.ip(), outer_port, lease: result? })
     }
 
@@ -159,6 +175,14 @@ impl Service {
             && has("NewPortMappingDescription", DESCRIPTION)
     }
 
+    /// For a port that was asked for without an answer: it may belong to another computer.
+    pub(crate) async fn unmap_if_own(&self, request: Request, outer_port: u16) -> Result<(), Error> {
+        if self.has_own_mapping(request, outer_port).await {
+            self.unmap(outer_port).await?;
+        }
+        Ok(())
+    }
+
     pub(crate) async fn unmap(&self, outer_port: u16) -> Result<(), Error> {
         self.call("DeletePortMapping", &mapping_key(outer_port)).await?.map(drop).map_err(refusal)
     }
@@ -176,7 +200,8 @@ impl Service {
     }
 
     async fn outer_address(&self) -> OuterAddress {
-        let Ok(Ok(answer)) = self.call("GetExternalIPAddress", "").await else {
+        let question = self.call("GetExternalIPAddress", "");
+        let Ok(Ok(Ok(answer))) = tokio::time::timeout(OUTER_ADDRESS_WAIT, question).await else {
             return OuterAddress::Unknown;
         };
 

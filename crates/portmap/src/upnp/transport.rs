@@ -13,7 +13,7 @@ use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::timeout;
 use url::{Host, Position, Url};
 
-use crate::{Error, Request};
+use crate::{Error, Pace, Request};
 
 pub(crate) const SEARCH_PORT: u16 = 1900;
 /// The multicast group in which UPnP devices are searched for.
@@ -26,8 +26,12 @@ const GROUP_SEARCH_WAIT: Duration = Duration::from_millis(1_100);
 const SEARCH_BYTES_MAX: usize = 2_048;
 /// Longest body of an HTTP answer, in bytes. Descriptions have a few thousand.
 pub(crate) const ANSWER_BYTES_MAX: usize = 128 * 1024;
-/// Longest duration of one HTTP request, from connecting to the last byte.
-const FETCH_WAIT: Duration = Duration::from_secs(3);
+/// Longest duration of one HTTP request, from connecting to the last byte. UPnP allows a device this long.
+const FETCH_WAIT: Duration = Duration::from_secs(30);
+/// The error after that time.
+pub(crate) const TOO_SLOW: Error = Error::Unusable("it takes too long");
+/// How often a patient search is sent. UDP loses packets, and Wi-Fi does not repeat those to a group.
+const PATIENT_SEARCHES: usize = 3;
 
 /// A request to a service.
 pub(super) struct Soap {
@@ -37,7 +41,7 @@ pub(super) struct Soap {
 }
 
 /// Finds out where the gateway has its description.
-pub(super) async fn search(request: Request) -> Result<Url, Error> {
+pub(super) async fn search(request: Request, pace: Pace) -> Result<Url, Error> {
     let socket = UdpSocket::bind((request.own_ip()?, 0)).await.map_err(|_| Error::Silent)?;
     let question = format!(
         "M-SEARCH * HTTP/1.1\r\nHOST: {SEARCH_GROUP}:{SEARCH_PORT}\r\nMAN: \"ssdp:discover\"\r\nMX: 1\r\n\
@@ -46,7 +50,10 @@ pub(super) async fn search(request: Request) -> Result<Url, Error> {
 
     // UPnP 1.0 knows only the search in the group. A gateway on loopback is in no network that has one.
     let second_receiver = if request.gateway.is_loopback() { request.gateway } else { SEARCH_GROUP };
-    for (receiver, wait) in [(request.gateway, DIRECT_SEARCH_WAIT), (second_receiver, GROUP_SEARCH_WAIT)] {
+    let steps = [(request.gateway, DIRECT_SEARCH_WAIT), (second_receiver, GROUP_SEARCH_WAIT)];
+    let searches = if pace == Pace::Patient { PATIENT_SEARCHES } else { 1 };
+
+    for (receiver, wait) in steps.repeat(searches) {
         if socket.send_to(question.as_bytes(), (receiver, SEARCH_PORT)).await.is_ok()
             && let Ok(Some(location)) = timeout(wait, receive_location(&socket, request.gateway)).await
         {
@@ -110,7 +117,7 @@ pub(super) async fn fetch(
 
     match timeout(FETCH_WAIT, exchange(address, request)).await {
         Ok(answer) => answer.ok_or(Error::Unusable("it is too long, broken off or not HTTP")),
-        Err(_) => Err(Error::Unusable("it takes too long")),
+        Err(_) => Err(TOO_SLOW),
     }
 }
 

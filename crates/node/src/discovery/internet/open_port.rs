@@ -11,7 +11,7 @@ use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::time::Duration;
 
-use portmap::{Grant, Mapping, Request};
+use portmap::{Grant, Mapping, Pace, Request, Unanswered};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -23,10 +23,12 @@ use crate::{blobs, reach};
 const LINGER: Duration = Duration::from_secs(10);
 /// Pause before a router that gave no mapping is asked again.
 const RETRY_AFTER: Duration = Duration::from_secs(5 * 60);
-/// How long a request may still take when the node ends. Its answer is needed to give the port back.
-const LAST_ANSWER_WAIT: Duration = Duration::from_millis(500);
+/// How long a request by UPnP may still take when the node ends.
+const LAST_ANSWER_WAIT: Duration = Duration::from_secs(30);
+/// How often its answer is looked for meanwhile.
+const LAST_ANSWER_POLL: Duration = Duration::from_millis(100);
 /// How long giving the port back may take.
-const GIVE_BACK_WAIT: Duration = Duration::from_millis(1_500);
+const GIVE_BACK_WAIT: Duration = Duration::from_secs(5);
 
 /// What the settings say about the router. The default asks it nothing.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -137,14 +139,22 @@ impl Node {
     }
 }
 
-/// Keeps a mapping while one is needed. When `stop` is cancelled, it gives the port back and ends, within two seconds.
+/// Keeps a mapping while one is needed. When `stop` is cancelled, it gives the port back and ends.
 pub(crate) async fn keep_mapping(handle: Handle, stop: CancellationToken) {
     let Ok(internet) = handle.with(|node| node.internet.clone()).await else { return };
     if !internet.is_on() {
         return;
     }
 
-    let mut keeper = Keeper { handle, open_port: internet.open_port(), mapping: None, has_warned: false };
+    let unanswered = Unanswered::default();
+    let mut keeper = Keeper {
+        handle,
+        open_port: internet.open_port(),
+        mapping: None,
+        unanswered: &unanswered,
+        pace: Pace::Quick,
+        has_warned: false,
+    };
     let mut wishes = internet.open_port().wishes.subscribe();
     let mut answered_round = None;
     let mut next_request = Instant::now();
@@ -156,8 +166,11 @@ pub(crate) async fn keep_mapping(handle: Handle, stop: CancellationToken) {
         if is_wanted && (answered_round != Some(wished.round) || Instant::now() >= next_request) {
             let last_moment = async {
                 stop.cancelled().await;
-                sleep(LAST_ANSWER_WAIT).await;
+                wait_for_last_answer(&unanswered).await;
             };
+
+            // Somebody may be waiting for the first answer of a round, but nobody for a later one.
+            keeper.pace = if answered_round == Some(wished.round) { Pace::Patient } else { Pace::Quick };
             tokio::select! {
                 pause = keeper.ask(wished.round) => next_request = Instant::now() + pause,
                 () = last_moment => break,
@@ -165,7 +178,7 @@ pub(crate) async fn keep_mapping(handle: Handle, stop: CancellationToken) {
             answered_round = Some(wished.round);
         }
 
-        let is_left_over = !is_wanted && keeper.mapping.is_some();
+        let is_left_over = !is_wanted && (keeper.mapping.is_some() || !unanswered.is_empty());
         tokio::select! {
             () = stop.cancelled() => {}
             _ = wishes.changed() => {}
@@ -179,10 +192,22 @@ pub(crate) async fn keep_mapping(handle: Handle, stop: CancellationToken) {
     keeper.give_back().await;
 }
 
+async fn wait_for_last_answer(unanswered: &Unanswered) {
+    let until = Instant::now() + LAST_ANSWER_WAIT;
+    loop {
+        sleep(LAST_ANSWER_POLL).await;
+        if !unanswered.has_upnp() || Instant::now() >= until {
+            return;
+        }
+    }
+}
+
 struct Keeper<'a> {
     handle: Handle,
     open_port: &'a OpenPort,
     mapping: Option<Mapping>,
+    unanswered: &'a Unanswered,
+    pace: Pace,
     /// Whether the log has a line about a failure since the last mapping.
     has_warned: bool,
 }
@@ -203,8 +228,12 @@ impl Keeper<'_> {
             };
         }
 
+        // The router may only be slow, or a packet was lost.
+        let is_worth_patience = self.pace == Pace::Quick && matches!(state, MappingState::Failed(_));
+        let pause = if is_worth_patience { Duration::ZERO } else { RETRY_AFTER };
+
         self.open_port.report.send_replace(Report { state, round: Some(round) });
-        self.mapping.as_ref().map_or(RETRY_AFTER, Mapping::renew_after)
+        self.mapping.as_ref().map_or(pause, Mapping::renew_after)
     }
 
     async fn listens_for_others(&self) -> bool {
@@ -253,28 +282,53 @@ impl Keeper<'_> {
 
     async fn renew_or_map(&mut self, request: Request) -> Result<Grant, portmap::Error> {
         if let Some(mapping) = self.mapping.as_mut().filter(|mapping| mapping.request() == request)
-            && mapping.renew().await.is_ok()
+            && mapping.keep(self.unanswered).await.is_ok()
         {
             return Ok(mapping.grant());
         }
-        self.give_back().await;
+        if self.mapping.is_some() {
+            self.give_back().await;
+        }
 
-        let grant = self.mapping.insert(request.send().await?).grant();
+        let mapping = tokio::select! {
+            result = request.send_at(self.pace, self.unanswered) => result?,
+            () = self.wait_for_other_wishes(), if self.pace == Pace::Patient => return Err(portmap::Error::Silent),
+        };
+        let grant = self.mapping.insert(mapping).grant();
         tracing::info!(port = grant.outer_port, protocol = %grant.protocol, "the router has mapped a port");
         self.has_warned = false;
         Ok(grant)
     }
 
-    async fn give_back(&mut self) {
-        let Some(mapping) = self.mapping.take() else { return };
-        let state = MappingState::GivenBack(mapping.grant());
-        self.open_port.report.send_replace(Report { state, round: None });
+    /// A patient request takes minutes, so it makes way for a new round, and ends with the last need.
+    async fn wait_for_other_wishes(&self) {
+        let mut wishes = self.open_port.wishes.subscribe();
+        let round = wishes.borrow().round;
 
-        // In another network the old router's address may be that of any machine.
-        let gateway = blobs::blocking(platform::machine::default_gateway).await;
-        if gateway == Some(mapping.request().gateway) {
-            let result = timeout(GIVE_BACK_WAIT, mapping.give_back()).await;
-            tracing::debug!(?result, "gave the port back");
+        let _ = wishes.wait_for(|now| now.round != round || !now.wants_mapping()).await;
+        wait_for_last_answer(self.unanswered).await;
+    }
+
+    async fn give_back(&mut self) {
+        if self.mapping.is_none() && self.unanswered.is_empty() {
+            return;
         }
+        let gateway = blobs::blocking(platform::machine::default_gateway).await;
+
+        let mapping = self.mapping.take();
+        if let Some(mapping) = &mapping {
+            let state = MappingState::GivenBack(mapping.grant());
+            self.open_port.report.send_replace(Report { state, round: None });
+        }
+
+        let give_mapping_back = async {
+            // In another network the old router's address may be that of any machine.
+            if let Some(mapping) = mapping.filter(|mapping| gateway == Some(mapping.request().gateway)) {
+                let result = mapping.give_back().await;
+                tracing::debug!(?result, "gave the port back");
+            }
+        };
+        let give_all_back = async { tokio::join!(give_mapping_back, self.unanswered.give_back(gateway)) };
+        let _ = timeout(GIVE_BACK_WAIT, give_all_back).await;
     }
 }

@@ -4,6 +4,8 @@
 #![cfg(target_os = "linux")]
 #![allow(clippy::unwrap_used)]
 
+mod slow_routers;
+
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex};
@@ -39,6 +41,10 @@ struct Quirks {
     has_media_server: bool,
     /// Outer ports below this one belong to other machines.
     first_free_port: u16,
+    /// How long it takes to confirm a mapping that it has made.
+    confirms_after: Duration,
+    /// How many searches get lost.
+    lost_searches: usize,
 }
 
 #[derive(Default)]
@@ -81,7 +87,7 @@ fn description(control_url: &str) -> String {
 }
 
 impl Router {
-    async fn start(quirks: Quirks) -> Self {
+    async fn start(mut quirks: Quirks) -> Self {
         let gateway = new_address();
         let datagrams = UdpSocket::bind((gateway, crab_nat::GATEWAY_PORT)).await.unwrap();
         let searches = UdpSocket::bind((gateway, SEARCH_PORT)).await.unwrap();
@@ -104,7 +110,9 @@ impl Router {
                     Ok((_, from)) = datagrams.recv_from(&mut datagram) => if let Some(answer) = &quirks.datagram {
                         datagrams.send_to(answer, from).await.unwrap();
                     },
-                    Ok((_, from)) = searches.recv_from(&mut search) => if !quirks.ignores_search {
+                    Ok((_, from)) = searches.recv_from(&mut search) => if quirks.lost_searches > 0 {
+                        quirks.lost_searches -= 1;
+                    } else if !quirks.ignores_search {
                         if quirks.has_media_server {
                             answers.send_to(media_server.as_bytes(), from).await.unwrap();
                         }
@@ -137,6 +145,9 @@ async fn answer_http(mut tcp: TcpStream, quirks: Quirks, table: Arc<Mutex<Table>
     let answer = answer_request(&request, tcp.peer_addr().unwrap().ip(), &quirks, &mut table.lock().unwrap());
     if answer.is_empty() {
         std::future::pending::<()>().await;
+    }
+    if request.contains("AddPortMapping") {
+        tokio::time::sleep(quirks.confirms_after).await;
     }
     let _ = tcp.write_all(answer.as_bytes()).await;
 }
@@ -182,7 +193,8 @@ fn upnp_only() -> Quirks {
 
 async fn error_with(quirks: Quirks) -> Error {
     let router = Router::start(quirks).await;
-    let error = router.request.send_by(Protocol::Upnp).await.unwrap_err();
+    let error =
+        router.request.send_by(Protocol::Upnp, Pace::Quick, &Unanswered::default()).await.unwrap_err();
     assert!(router.mapped_ports().is_empty());
     error
 }
