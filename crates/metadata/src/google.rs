@@ -53,14 +53,14 @@ pub fn read_google_album(bytes: &[u8]) -> Option<String> {
     (!title.is_empty()).then(|| title.to_owned())
 }
 
-fn parse(bytes: &[u8]) -> Result<Value, Unreadable> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<Value, Unreadable> {
     if bytes.len() > JSON_BYTES_MAX {
         return Err(Unreadable::TooLarge("JSON"));
     }
     serde_json::from_str(&decode_text(bytes)).map_err(|_| Unreadable::Damaged("JSON"))
 }
 
-fn position(place: &Value) -> Option<(f64, f64)> {
+pub(crate) fn position(place: &Value) -> Option<(f64, f64)> {
     let read = |axis: Axis, key: &str| axis.read(place[key].to_string().trim_matches('"'), "");
     read(LATITUDE, "latitude").zip(read(LONGITUDE, "longitude"))
 }

@@ -15,6 +15,7 @@
 mod apple;
 mod embedded;
 mod google;
+mod immich_go;
 mod iptc;
 pub mod limits;
 mod mask;
@@ -29,6 +30,8 @@ mod xmp;
 pub use apple::{AppleRow, is_apple_list, read_apple};
 pub use embedded::{Embedded, read_embedded};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
+#[doc(hidden)]
+pub use immich_go::read_immich_go;
 pub use mask::NameMask;
 pub use orientation::Orientation;
 pub use position::read_position;

@@ -22,6 +22,7 @@ mod library;
 mod many;
 mod notes;
 pub mod open;
+mod other_programs;
 mod purging;
 pub mod read_back;
 mod restoring;

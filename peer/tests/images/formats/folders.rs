@@ -14,14 +14,14 @@ const PASSED_OVER: [(&str, &str); 10] = [
     ("GX010001.thm", "small copy"),
     ("THMBNL", "small copy"),
     ("Sub", "small copy"),
-    ("resources", "own copies"),
+    ("Fotos.photoslibrary", "Apple"),
     ("#recycle", "deleted"),
     (".private", "hidden"),
     (".shy.bmp", "hidden"),
     ("gone", "leads nowhere"),
     ("up", "above"),
 ];
-const TAKEN: [&str; 6] = ["Grüße – 1.bmp", "a.bmp", "b.bmp", "cake.bmp", "linked.bmp", "original.bmp"];
+const TAKEN: [&str; 5] = ["Grüße – 1.bmp", "a.bmp", "b.bmp", "cake.bmp", "linked.bmp"];
 
 fn write_card(world: &World) {
     let files = [

@@ -17,7 +17,11 @@ pub fn run(data: &[u8]) {
     assert!(metadata::read_apple(data).is_err() || metadata::is_apple_list(data));
     let typed = metadata::read_position(&String::from_utf8_lossy(data));
     assert!(typed.is_none_or(|(north, east)| north.abs() <= 90.0 && east.abs() <= 180.0));
-    for words in [Ok(embedded), read_xmp(data), read_google(data)].into_iter().flatten() {
+    for words in [Ok(embedded), read_xmp(data), read_google(data)]
+        .into_iter()
+        .flatten()
+        .chain(metadata::read_immich_go(data))
+    {
         assert!(words.stars_of("alice").is_none_or(|stars| stars <= 5));
         // Whatever the texts are, they stay texts: the sidecar is XML, and has no further property.
         let words = Words { exported: Some(words.exported.unwrap_or_else(export)), ..words };

@@ -234,7 +234,11 @@ impl AddedImages {
     fn unsupported_files_text(&self) -> String {
         let line = |(why, paths): (&String, &Vec<String>)| {
             let names: Vec<String> = paths.iter().map(|path| file_name(path).to_owned()).collect();
-            format!("  not added, {}: {}\n", shorten(why, 40), human::list_names(&names, 5))
+            let mut text = format!("  not added, {}: {}\n", shorten(why, 40), human::list_names(&names, 5));
+            if why == node::import::APPLE_LIBRARY {
+                text += &format!("    {}\n", node::import::APPLE_LIBRARY_HINT);
+            }
+            text
         };
         self.left_out
             .iter()

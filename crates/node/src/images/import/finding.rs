@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 
 use messages::Code;
 
+use super::libraries::{self, APPLE_LIBRARY, APPLE_LIBRARY_HINT};
 use super::side_files::{
-    CAMERA_COPY_ENDINGS, UNFINISHED, has_ending, is_side_file, is_unfinished, reason_to_pass_over,
+    CAMERA_COPY_ENDINGS, PROGRAM_COPY, UNFINISHED, has_ending, is_side_file, is_unfinished,
+    reason_to_pass_over,
 };
 use super::{FailedFile, failed_file};
 
@@ -61,6 +63,14 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
             on_found(FoundPath::File(path.clone()));
             continue;
         }
+
+        // A pattern such as `~/Pictures/*` names a library too, so its name is no wish to share all of it.
+        if libraries::is_apple_library(&path.canonicalize().unwrap_or_else(|_| path.clone())) {
+            let message = format!("it is {APPLE_LIBRARY}");
+            on_found(FoundPath::Failed(failed_file(path, Code::Denied, message, APPLE_LIBRARY_HINT)));
+            continue;
+        }
+
         let mut image_count = 0;
         let depth = 0;
         search_folder(path, depth, &mut BTreeSet::new(), &mut |found| {
@@ -103,7 +113,9 @@ fn search_folder(
         };
         let leads_up =
             || path.is_symlink() && path.canonicalize().is_ok_and(|target| true_path.starts_with(target));
-        match reason_to_pass_over(&path, kind.is_dir()) {
+        match reason_to_pass_over(&path, kind.is_dir())
+            .or_else(|| kind.is_dir().then(|| reason_on_disk(&path))?)
+        {
             Some(reason) if may_hold_pictures(&path, DEPTH_MAX) => {
                 on_found(FoundPath::PassedOver(path, reason))
             }
@@ -124,6 +136,15 @@ fn search_folder(
             }
         }
     }
+}
+
+/// Why a search leaves out a folder whose name does not tell.
+fn reason_on_disk(folder: &Path) -> Option<&'static str> {
+    let leads_into_library = folder.is_symlink() && libraries::leads_into_apple_library(folder);
+    if leads_into_library || libraries::is_apple_library(folder) {
+        return Some(APPLE_LIBRARY);
+    }
+    libraries::is_marked_as_immich_copies(folder).then_some(PROGRAM_COPY)
 }
 
 /// Whether a file is a photo or video by its name, or a folder has one. Links in it are not followed.

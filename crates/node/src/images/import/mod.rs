@@ -15,6 +15,7 @@ pub(crate) mod dating;
 mod file_state;
 mod film;
 mod finding;
+mod libraries;
 mod name_text;
 mod reading;
 mod side_files;
@@ -36,6 +37,9 @@ use crate::run::{Handle, clock_ms};
 pub use checking::CheckedFile;
 pub(crate) use finding::judge_by_name;
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
+pub(crate) use libraries::library_around;
+#[doc(hidden)]
+pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT};
 pub use name_text::name_as_text;
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 

@@ -3,6 +3,8 @@
 
 use std::path::Path;
 
+use super::libraries::{APPLE_LIBRARY, is_named_as_apple_library, is_named_as_immich_copies};
+
 /// Folders of thumbnails and deleted files, which NAS devices and Windows put beside the photos.
 const STORAGE_FOLDERS: [&str; 8] = [
     "@eadir", "@__thumb", "@recycle", "@recently-snapshot", "#recycle", "#snapshot", "$recycle.bin",
@@ -10,8 +12,6 @@ const STORAGE_FOLDERS: [&str; 8] = [
 ];
 /// GoPro's and DJI's films for the phone, and the first picture of a film.
 pub(super) const CAMERA_COPY_ENDINGS: [&str; 3] = ["lrv", "lrf", "thm"];
-/// Those of Apple's Photos, iPhoto and Aperture. They have the files that were imported in the folder `originals` or `Masters`.
-const LIBRARY_ENDINGS: [&str; 4] = ["photoslibrary", "photolibrary", "migratedphotolibrary", "aplibrary"];
 /// Files in which cameras and programs keep what they know of photos: sidecars, the edits of Apple, RawTherapee, ART, DxO, ON1,
 /// Capture One and Nikon, notes of Sony's films and of PhotoPrism, subtitles, tracks and the dates of camcorders' films.
 const SIDE_ENDINGS: [&str; 15] = [
@@ -19,7 +19,7 @@ const SIDE_ENDINGS: [&str; 15] = [
 ];
 pub(super) const UNFINISHED: &str = "a temporary file, until it is renamed";
 const CAMERA_COPY: &str = "the camera's small copy";
-const PROGRAM_COPY: &str = "a photo program's own copies";
+pub(super) const PROGRAM_COPY: &str = "a photo program's own copies";
 
 pub(super) fn has_ending(path: &Path, endings: &[&str]) -> bool {
     path.extension().is_some_and(|found| endings.iter().any(|ending| found.eq_ignore_ascii_case(ending)))
@@ -43,8 +43,6 @@ pub(super) fn is_unfinished(file: &Path) -> bool {
 pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'static str> {
     let lower = |path: Option<&Path>| Some(path?.file_name()?.to_string_lossy().to_ascii_lowercase());
     let (name, parent) = (lower(Some(path))?, lower(path.parent()).unwrap_or_default());
-    let is_derived =
-        has_ending(Path::new(&parent), &LIBRARY_ENDINGS) && !matches!(&name[..], "originals" | "masters");
     match &name[..] {
         _ if name.starts_with('.') && !is_picasas(path) => Some("hidden"),
         _ if !is_folder => has_ending(path, &CAMERA_COPY_ENDINGS).then_some(CAMERA_COPY),
@@ -53,7 +51,8 @@ pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'stat
         "sub" if matches!(&parent[..], "m4root" | "xdroot") => Some(CAMERA_COPY),
         // Safari keeps `a.jpg` in the folder `a.jpg.download`.
         _ if name.ends_with(".download") => Some(UNFINISHED),
-        _ if is_derived || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
+        _ if is_named_as_apple_library(path) => Some(APPLE_LIBRARY),
+        _ if is_named_as_immich_copies(path) || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
         _ => STORAGE_FOLDERS.contains(&&name[..]).then_some("thumbnails or deleted files"),
     }
 }

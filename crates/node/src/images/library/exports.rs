@@ -54,12 +54,22 @@ pub enum Withheld {
     Unknown(String),
 }
 
+const IN_IMMICHS_TRASH: &str = "in Immich's trash";
+
 impl Withheld {
+    /// Other programs match on all variants, so this reason cannot have one of its own.
+    pub(super) fn at_immich() -> Self {
+        Withheld::Unknown(IN_IMMICHS_TRASH.to_owned())
+    }
+
     pub fn failure(&self) -> Failure {
         let hint = "to share it all the same, copy the file alone to another folder";
         match self {
             Withheld::AtGoogle => Failure::new(Code::Denied, WITHHELD, hint),
             Withheld::AtApple => Failure::new(Code::Denied, "hidden or deleted in iCloud", hint),
+            Withheld::Unknown(why) if why == IN_IMMICHS_TRASH => {
+                Failure::new(Code::Denied, IN_IMMICHS_TRASH, hint)
+            }
             Withheld::Unknown(why) => Failure::new(
                 Code::Denied,
                 format!("it may be hidden in iCloud ({why})"),
@@ -70,7 +80,9 @@ impl Withheld {
 
     /// Whether a failure with this message follows the owner's wish, so that nothing went wrong.
     pub fn is_wish(message: &str) -> bool {
-        [Withheld::AtGoogle, Withheld::AtApple].iter().any(|it| it.failure().message == message)
+        [Withheld::AtGoogle, Withheld::AtApple, Withheld::at_immich()]
+            .iter()
+            .any(|it| it.failure().message == message)
     }
 
     /// What the name of a folder says of all files in it.

@@ -68,6 +68,7 @@ pub struct WordsReader {
     folders: Folders,
     apple_lists: AppleLists,
     album_titles: ByFolder<Option<String>>,
+    checked_for_library: ByFolder<()>,
     found: Mutex<FoundWords>,
 }
 
@@ -122,12 +123,17 @@ impl WordsReader {
         let mut told = OfExport::default();
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(told) };
         if let Some(sidecar) = google_sidecar(&self.folders.in_all_parts(folder), name) {
+            let mut trash = Withheld::AtGoogle;
             told.google = self.read_sidecar(&sidecar, |bytes| {
+                if let Some(words) = metadata::read_immich_go(bytes) {
+                    trash = Withheld::at_immich();
+                    return Ok(words);
+                }
                 told.is_dated_by_upload = metadata::is_dated_by_upload(bytes);
                 metadata::read_google(bytes)
             });
             if told.google.is_withheld {
-                return Err(Withheld::AtGoogle);
+                return Err(trash);
             }
             if told.google.about.take().is_some_and(|title| is_of_another(&sidecar, &title)) {
                 self.note_unreadable(&sidecar, "its title is that of another photo");
@@ -172,12 +178,23 @@ impl WordsReader {
         self.album_titles.get_or(folder, || self.album_title(folder))
     }
 
+    /// Looks once for each folder whether it lies in the library of another program.
+    fn warn_of_library(&self, folder: &Path) {
+        self.checked_for_library.get_or(folder, || {
+            if let Some(library) = crate::import::library_around(folder) {
+                let warning = "its program's database is not read, so photos that are hidden or deleted there are added too";
+                self.note_unreadable(library, warning);
+            }
+        });
+    }
+
     /// Reads the words of a file, and keeps them. It blocks.
     pub fn read(&self, path: &Path) -> Result<(), Withheld> {
         let origin = self.folders.origin(path);
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(()) };
         let of_export = self.read_export(&origin)?;
         self.google_album(path);
+        self.warn_of_library(folder);
         // Opening a pipe would wait for its writer.
         let Some(file) = path.is_file().then(|| File::open(path).ok()).flatten() else { return Ok(()) };
         let embedded = metadata::read_embedded(file);
