@@ -98,3 +98,20 @@ fn the_prompt_shows_the_state_and_the_fields_words_lead_to_the_commands() {
         assert!(run.err.contains(&format!("did you mean {meant}?")), "{run:?}");
     }
 }
+
+#[test]
+fn members_who_stay_online_are_not_called_offline() {
+    let world = World::new();
+    let _nodes = world.trip(&["alice", "bob"]);
+
+    let mut alice = Person::sit(&world, "alice");
+    alice.until("the link", |screen| screen.has("(1 peer) >"));
+    alice.types("/offline\r");
+    alice.until("the new prompt", |screen| screen.has("(offline) >"));
+
+    // News keeps its order, so a line about the link's end would stand before this one.
+    alice.types("/online\r");
+    world.home("bob").ok(&["say", "still here"]);
+    alice.until("the chat line", |screen| screen.has("still here"));
+    assert!(!String::from_utf8_lossy(&alice.bytes).contains("bob is offline"));
+}

@@ -70,6 +70,28 @@ fn members_see_a_link_fill_it_and_end_it() {
 }
 
 #[test]
+fn while_offline_a_link_is_not_updated_but_can_be_ended() {
+    let world = World::new();
+    let alice = begin(&world);
+    publish(&alice, &[]);
+    let before = pieces(&world).len();
+
+    alice.ok(&["offline"]);
+    alice.ok(&["add-image", "photo1.bmp"]);
+    assert_fails(&alice, &["published", "--update"], "offline");
+    assert_eq!(pieces(&world).len(), before);
+    assert_ne!(link(&alice)["state"], "current");
+
+    alice.ok(&["online"]);
+    alice.ok(&["published", "--update"]);
+    assert!(pieces(&world).len() > before);
+
+    alice.ok(&["offline"]);
+    alice.ok(&["published", "--end", "all"]);
+    assert_ends(&world, &alice);
+}
+
+#[test]
 fn a_link_outlasts_an_absent_or_damaged_web_space_but_not_its_time() {
     let world = World::new();
     let alice = begin(&world);

@@ -43,6 +43,8 @@ pub fn report_link_end(node: &Node, peer: PublicKey, end: LinkEnd, reason: Strin
     };
     let (user, label) = (node.name_of(&user), node.label_of(&peer));
     match end {
+        // This peer has ended the link itself, which says nothing about the other one.
+        LinkEnd::PeerLeft if node.handle.is_offline() => {}
         LinkEnd::PeerLeft => {
             report(node, None, News::PeerLeft { user, device: peer.hex(), label, reason });
         }
