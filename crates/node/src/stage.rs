@@ -127,7 +127,7 @@ impl Node {
                     // Nobody needs to know who coordinates while no stage is open.
                     let is_open = self.stages.of(&id).is_some_and(|stage| stage.show().is_some());
                     if is_open || !matches!(event.kind, EventKind::CoordinatorChanged { .. }) {
-                        self.report_stage_news(id, self.stage_news(&event));
+                        self.report_stage_news(id, self.stage_news_in(id, &event));
                     }
                     // If somebody watches, this starts making the picture that won. If the stage is closed, it drops the picture.
                     if self.handle.has_watchers() || !is_open {
@@ -165,6 +165,22 @@ impl Node {
     fn report_stage_news(&self, id: AlbumId, news: News) {
         let album = self.engine.album(&id).map(|album| album.name().to_owned());
         news::report(self, album, news);
+    }
+
+    /// An event of an album's stage as news. A picture is named as it is here, with the digits that tell equal names apart.
+    #[doc(hidden)]
+    pub fn stage_news_in(&self, id: AlbumId, event: &StageEvent) -> News {
+        let mut news = self.stage_news(event);
+
+        if let EventKind::MemberActed(_, MemberAct::Open { image, .. } | MemberAct::Keep { image, .. }) =
+            &event.kind
+            && let News::StageOpened { name, .. } | News::StageKept { name, .. } = &mut news
+            && let Some(album) = self.engine.album(&id)
+            && let Some(view) = album.images_of_blob(image).into_iter().find(|view| view.image.name == *name)
+        {
+            *name = view.name;
+        }
+        news
     }
 
     /// An event of a stage as news.

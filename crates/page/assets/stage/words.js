@@ -31,7 +31,7 @@ export function stageWords(stage, { user, here, mayKeep }) {
   if (style === AS_IT_IS) return { title: t("It stays as it is"), text: next };
   if (result) return { title: t("Kept as {name}", { name: result }), text: t("It is in the album, and so is its original.") };
   const look = proposalName(style);
-  const text = mayKeep ? t("Keep it in the album? Nothing is added unless somebody does.") : whoCanKeep(stage, user);
+  const text = mayKeep ? t("Keep it in the album? The result is added only if somebody does.") : whoCanKeep(stage, user);
   return { title: round?.winner ? wonText(look, round.ballots[round.winner]) : t("{look} won before; this time nobody voted", { look }), text };
 }
 

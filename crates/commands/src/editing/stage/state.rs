@@ -116,7 +116,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
         lamport: event.lamport,
         device: event.device.hex(),
         at: rfc3339(event.at),
-        news: node.stage_news(event),
+        news: node.stage_news_in(id, event),
     });
 
     // Several images may have the name that the event gives. The album adds the digits that tell them apart.
