@@ -33,7 +33,7 @@ pub struct Clip {
     frames_read: u64,
     /// How long to wait for a frame.
     patience: std::time::Duration,
-    child: Child,
+    child: platform::process::Tied<Child>,
     /// Only kept open: the decoder reads nothing after [`GO`]. Dropping `child` ends it.
     _stdin: ChildStdin,
     stdout: ChildStdout,

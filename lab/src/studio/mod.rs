@@ -17,6 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use messages::Code;
+use platform::process::{Tied, start_tied_async};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
@@ -64,14 +65,14 @@ pub enum ModelChoice {
 /// A child that has its models loaded. It is killed when this is dropped.
 struct SeparatorProcess {
     models: ModelChoice,
-    child: Child,
+    child: Tied<Child>,
     input: ChildStdin,
     output: ChildStdout,
 }
 
 /// A song file that is being read by a child.
 pub struct SongReader {
-    _child: Child,
+    _child: Tied<Child>,
     output: ChildStdout,
     /// How many pieces of the file could not be decoded. It is known only at the end.
     pub lost_pieces: u64,
@@ -102,7 +103,7 @@ impl Studio {
 
     /// Starts to read a song file from its beginning.
     pub fn open_song(&self, file: File) -> Result<SongReader> {
-        let mut child = child_command(&["read".into()])?.stdin(file).spawn()?;
+        let mut child = start_tied_async(child_command(&["read".into()])?.stdin(file))?;
         let output = child.stdout.take().ok_or_else(|| internal("no pipe"))?;
         Ok(SongReader { _child: child, output, lost_pieces: 0 })
     }
@@ -140,8 +141,9 @@ impl Studio {
         if let (ModelChoice::Own, Some(own_models)) = (models, &self.own_models) {
             arguments.push(own_models.folder.as_os_str().to_owned());
         }
-        let mut child =
-            child_command(&arguments)?.env("GLIBC_TUNABLES", KEEP_MEMORY).stdin(Stdio::piped()).spawn()?;
+        let mut child = start_tied_async(
+            child_command(&arguments)?.env("GLIBC_TUNABLES", KEEP_MEMORY).stdin(Stdio::piped()),
+        )?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (input, output) = pipes.ok_or_else(|| internal("no pipe"))?;
         let mut process = SeparatorProcess { models, child, input, output };
@@ -200,8 +202,7 @@ fn child_command(arguments: &[OsString]) -> Result<Command> {
     let program = if cfg!(test) { PathBuf::from("tr") } else { std::env::current_exe()? };
     let mut command = Command::new(program);
     command.arg(CHILD_ARGUMENT).args(arguments).env_clear().stdout(Stdio::piped()).stderr(Stdio::null());
-    // In its own group, so that Ctrl-C reaches only the worker. The worker then ends the child.
-    command.kill_on_drop(true).process_group(0);
+    command.kill_on_drop(true);
     Ok(command)
 }
 
