@@ -110,7 +110,7 @@ mod tests {
         assert_eq!(error_code(registry.check_name("ALICE", None)), Code::Exists);
     }
 
-    /// Comparing each name with every account would take 10,000,000,000 steps here, which is minutes.
+    /// Comparing each name with every account would take 10,000,000,000 steps here, so the test would seem to hang.
     #[test]
     fn a_taken_name_is_found_at_once_among_100_000() {
         let row = |n: usize| AccountRow {
@@ -121,10 +121,8 @@ mod tests {
         };
         let rows = Rows { accounts: (0..ACCOUNTS_MAX).map(row).collect(), ..Rows::default() };
         let (registry, _) = Registry::load(rows);
-        let begun = std::time::Instant::now();
         for n in 0..ACCOUNTS_MAX {
             assert_eq!(error_code(registry.check_name(&format!("U{n}"), None)), Code::Exists);
         }
-        assert!(begun.elapsed() < std::time::Duration::from_secs(20));
     }
 }

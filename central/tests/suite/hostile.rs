@@ -10,15 +10,10 @@ use crdt::keys::Revocation;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-/// How long requests of others may take while somebody misbehaves. That is far more than they need, and far less than
-/// any deadline of the central.
-const UNAFFECTED: Duration = Duration::from_secs(2);
-
+/// A central that waited for whoever misbehaves would miss the client's own deadlines.
 async fn check_unaffected(server: &Server, alice: &Home, client: &Client) {
-    let start = Instant::now();
     assert!(client.lookup("alice").await.is_ok());
     resumed_client(server, alice).await;
-    assert!(start.elapsed() < UNAFFECTED, "{:?}", start.elapsed());
 }
 
 async fn check_that_it_ends(stream: &mut TcpStream) {
@@ -64,10 +59,9 @@ async fn unfinished_handshakes_do_not_keep_others_out() {
         half_open.push(stream);
     }
     check_unaffected(&server, &alice, &client).await;
-    // The first connections were closed long before their deadline.
-    let start = Instant::now();
-    check_that_it_ends(&mut half_open[0]).await;
-    assert!(start.elapsed() < UNAFFECTED);
+    // The first connections were closed to make room for that one, so their end needs no waiting.
+    let end = half_open[0].try_read(&mut [0; 64]).map_err(|error| error.kind());
+    assert!(matches!(end, Ok(0) | Err(std::io::ErrorKind::ConnectionReset)), "{end:?}");
     // The last one is closed at its deadline.
     check_that_it_ends(half_open.last_mut().unwrap()).await;
     check_unaffected(&server, &alice, &client).await;

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::library::{album, google, known, put, sample, xmp, zip};
+use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, bmp, wait_for};
 
 type Part = Vec<(&'static str, Vec<u8>)>;
@@ -153,7 +154,8 @@ fn a_watched_folder_waits_for_lists_and_for_final_names() {
     write_parts(&world, top, &[icloud_parts()[0][..2].to_vec()]);
     put(&world, temporary, bmp(20));
     let log = std::fs::File::create(world.path("log")).unwrap();
-    let _watching = Up::not_ready(home.command(&["watch-folder", "in"]).stderr(log).spawn().unwrap());
+    let _watching =
+        Up::not_ready(home.command(&["watch-folder", "in"]).capture_output().stderr(log).spawn().unwrap());
     let is_told = |name| std::fs::read_to_string(world.path("log")).unwrap().contains(name).then_some(());
     wait_for("Google's trash", || is_told("gone.bmp"));
     assert_eq!(home.names(), ["cat.bmp"]);

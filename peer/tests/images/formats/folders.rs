@@ -6,6 +6,7 @@ use std::os::unix::fs::symlink;
 
 use super::{album, put, read};
 use crate::readers::output_of;
+use crate::world::output::Capture as _;
 use crate::world::{Up, World, bmp, wait_for};
 
 /// What is left out of [`write_card`], and a word of the reason.
@@ -94,7 +95,8 @@ fn a_watched_folder_brings_the_same_and_names_the_rest_once() {
     write_card(&world);
     put(&world, "card/layers.psd", b"8BPS");
     let log = std::fs::File::create(world.path("log")).unwrap();
-    let _watching = Up::not_ready(home.command(&["watch-folder", "card"]).stderr(log).spawn().unwrap());
+    let _watching =
+        Up::not_ready(home.command(&["watch-folder", "card"]).capture_output().stderr(log).spawn().unwrap());
     // By then it has looked several times.
     wait_for("the pictures", || (sorted(home.names()) == TAKEN).then_some(()));
     let told = String::from_utf8(read(&world, "log")).unwrap();
