@@ -82,6 +82,10 @@ pub trait Recipient: Sync {
     /// Adds files of one sender, durably. Returns one result for each path, in their order.
     fn add_files(&self, sender: Sender, paths: Vec<PathBuf>) -> BoxFuture<'_, Result<Vec<Result<Outcome>>>>;
 
+    /// Is told before [`Recipient::add_files`] when a file was last changed, in seconds since 1970, if its sender has said so.
+    #[doc(hidden)]
+    fn note_modified_time(&self, _path: PathBuf, _seconds: u64) {}
+
     /// Adds a comment or a heart, or takes one back, durably. `stored_ms` is when the storage got it, if it tells.
     fn add_words(
         &self,

@@ -156,6 +156,13 @@ impl Secrets {
         Some((head, open(&cipher, CONTENT_NONCE, &piece[HEAD_BYTES..])?))
     }
 
+    /// When the sender's device says that the file was last changed, in seconds since 1970.
+    pub(crate) fn modified_time(&self, piece: &[u8]) -> Option<u64> {
+        let json = open(&self.cipher_of(piece)?, HEAD_NONCE, piece.get(PREFIX_BYTES..HEAD_BYTES)?)?;
+        let head: serde_json::Value = serde_json::from_slice(&json).ok()?;
+        head["file"]["modified"].as_u64()
+    }
+
     fn cipher_of(&self, piece: &[u8]) -> Option<aead::LessSafeKey> {
         let prefix = piece.get(..PREFIX_BYTES).filter(|prefix| prefix[0] == VERSION)?;
         let own_key = SecretKey::from_slice(&self.private_key).ok()?;

@@ -4,12 +4,14 @@
 //! |---|---|---|
 //! | `answers/offer` | the publisher | how to send, what is left of the allowance, and the receipts (`offer.rs`) |
 //! | `answers/slots-…` | the publisher | in a bucket: the signatures for one week |
+//! | `receipts` | the publisher | the receipts of offers that were withdrawn (`receipts.rs`) |
 //! | `in/NUMBER` | visitors | in a bucket: a piece (`taking.rs`) |
 //! | `in/FOLDER/open` | the publisher | elsewhere: the web server takes pieces only while this is there |
 //! | `in/FOLDER/RANDOM` | visitors | elsewhere: a piece |
 
 mod offer;
 mod probe;
+mod receipts;
 mod taking;
 
 use std::collections::BTreeSet;
@@ -59,6 +61,12 @@ impl Setup {
     /// Tries whether a bucket can safely take answers, in a folder that no link has. It leaves nothing there.
     pub fn probe_bucket(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move { Storage::open(self.clone(), &random_name())?.probe().await })
+    }
+
+    /// The same for any kind of storage. Where that has folders, they stay behind empty; each call uses the same ones.
+    #[doc(hidden)]
+    pub fn probe_storage(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async move { Storage::open(self.clone(), &"0".repeat(32))?.probe().await })
     }
 
     /// The address of `in/` for signed requests. `None` if the place is no bucket.
@@ -125,6 +133,14 @@ impl Storage {
         let entries = self.store.list(&self.path(folder)).await?;
         let prefix = self.path("");
         Ok(entries.iter().filter_map(|entry| entry.name.strip_prefix(&prefix)).map(str::to_owned).collect())
+    }
+
+    /// The offer, the signatures, and what a probe has left. The page's script and style sheet are in the same folder, and are the
+    /// only names there with an ending.
+    async fn own_names(&self) -> Result<BTreeSet<String>> {
+        let mut names = self.names_in(OWN_FOLDER).await?;
+        names.retain(|name| !name.contains('.'));
+        Ok(names)
     }
 
     async fn delete(&self, names: Vec<String>) -> Result<()> {
@@ -262,7 +278,8 @@ impl<'a> Mailbox<'a> {
             let offered = async {
                 if is_renewal_due {
                     self.storage.require_root().await?;
-                    self.renew_offer(allowance, until_ms).await
+                    self.renew_offer(allowance, until_ms).await?;
+                    self.check_sending().await
                 } else if self.ledger.offered.is_outdated {
                     self.write_offer().await
                 } else {
@@ -284,7 +301,8 @@ impl<'a> Mailbox<'a> {
             self.withdraw_offer().await?;
             self.read_pieces(self.ledger.offered.allowance, false).await?;
             self.add_complete_files().await?;
-            self.discard().await
+            self.discard().await?;
+            self.leave_receipts().await
         })
     }
 
@@ -303,7 +321,7 @@ impl<'a> Mailbox<'a> {
         self.has_changed = true;
         self.commit().await?;
 
-        let mut names = Vec::from_iter(self.storage.names_in(OWN_FOLDER).await?);
+        let mut names = Vec::from_iter(self.storage.own_names().await?);
         if self.storage.bucket.is_none() {
             names.push(self.storage.piece_name(OPEN_MARK));
         }

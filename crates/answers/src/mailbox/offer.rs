@@ -78,7 +78,7 @@ impl Mailbox<'_> {
         let life = until_ms.map_or(OFFER_SECONDS, |until| until.saturating_sub(self.now_ms).div_ceil(1000));
         let closes = now + life.min(OFFER_SECONDS);
 
-        let mut unused = self.storage.names_in(OWN_FOLDER).await?;
+        let mut unused = self.storage.own_names().await?;
         let mut sets = self.ledger.offered.sets.clone();
         sets.retain(|set| set.from + SET_SECONDS > now);
 
@@ -106,6 +106,18 @@ impl Mailbox<'_> {
 
         self.write_offer().await?;
         self.storage.delete(unused.into_iter().collect()).await
+    }
+
+    /// Finds out whether visitors can still send. After a failure the renewal stays due, so each visit asks again until they can.
+    pub(super) async fn check_sending(&mut self) -> Result<()> {
+        let result = self.storage.send_test_piece().await;
+
+        if result.is_err() {
+            self.ledger.offered.renewed_at = 0;
+            self.has_changed = true;
+            self.commit().await?;
+        }
+        result
     }
 
     /// `None` if the storage is no bucket.

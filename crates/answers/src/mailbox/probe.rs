@@ -33,6 +33,21 @@ impl Storage {
         let deleted = self.delete(probe.made).await;
         found.and(deleted)
     }
+
+    /// Writes one small piece as a visitor does. A key may have been disabled since the probe, or a server's rule removed.
+    pub(super) async fn send_test_piece(&self) -> Result<()> {
+        let visitor = Visitor::of(&[&self.setup.address, &self.store.location()]);
+        let mut probe = Probe { storage: self, visitor, signer: None, made: Vec::new() };
+
+        let sent = match probe.send_one_piece().await {
+            // Many routers do not let a computer reach its own public address.
+            Err(failure) if failure.code == Code::Unreachable && self.bucket.is_none() => Ok(()),
+            sent => sent,
+        };
+
+        let deleted = self.delete(probe.made).await;
+        sent.and(deleted)
+    }
 }
 
 struct Probe<'a> {
@@ -52,6 +67,7 @@ struct Slot {
 impl Probe<'_> {
     async fn run(&mut self) -> Result<()> {
         let witness = self.check_address().await?;
+        self.prepare_signer().await?;
         self.check_other_origin().await?;
 
         self.made.push(self.storage.piece_name(OPEN_MARK));
@@ -87,6 +103,12 @@ impl Probe<'_> {
         self.check_closing().await
     }
 
+    async fn send_one_piece(&mut self) -> Result<()> {
+        self.prepare_signer().await?;
+        self.check_other_origin().await?;
+        self.write_piece(HEAD_BYTES).await.map(drop)
+    }
+
     /// Makes sure that the address shows this very storage, before anything is sent to it. Returns the name of the file that proves it.
     async fn check_address(&mut self) -> Result<String> {
         let name = format!("{OWN_FOLDER}/probe-{}", random_name());
@@ -102,7 +124,10 @@ impl Probe<'_> {
             let hint = "check --url, and that everybody may read there; a folder that is uploaded later has no way back";
             return Err(Failure::new(Code::Usage, why, hint));
         }
+        Ok(name)
+    }
 
+    async fn prepare_signer(&mut self) -> Result<()> {
         if self.storage.bucket.is_some() {
             let own_clock_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
             let now = self.storage.seconds(own_clock_ms).await?;
@@ -110,7 +135,7 @@ impl Probe<'_> {
             // Senders use signatures that were dated days before, so this one is too.
             self.signer = self.storage.signer(now.saturating_sub(24 * 60 * 60));
         }
-        Ok(name)
+        Ok(())
     }
 
     /// A browser asks before it writes to another origin than the page's.

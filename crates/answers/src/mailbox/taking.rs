@@ -299,10 +299,14 @@ impl Mailbox<'_> {
 
             let mut index = 0;
             while let Some(content) = reads.next().await {
-                let Some(content) = content? else {
+                let Some((content, modified)) = content? else {
                     useless = file.pieces.get(&index).cloned();
                     break;
                 };
+                if let Some(seconds) = modified {
+                    self.recipient.note_modified_time(path.to_owned(), seconds);
+                }
+
                 let length = (file.size - index * CONTENT_BYTES as u64).min(CONTENT_BYTES as u64);
                 target.write_all(&content[..length as usize]).await.map_err(disk_failure)?;
                 index += 1;
@@ -356,14 +360,14 @@ async fn read_head(storage: &Storage, secrets: &Secrets, (stored, bytes): &NewPi
     }))
 }
 
-/// The content of the first copy of a piece that opens.
+/// The content of the first copy of a piece that opens. A file's first piece may also say when it was last changed.
 async fn read_content(
     storage: &Storage,
     secrets: &Secrets,
     id: &str,
     file: &WaitingFile,
     index: u64,
-) -> Result<Option<Vec<u8>>> {
+) -> Result<Option<(Vec<u8>, Option<u64>)>> {
     for stored in file.pieces.get(&index).map_or(&[][..], Vec::as_slice) {
         let path = storage.path(&storage.piece_name(&stored.slot));
         let piece =
@@ -373,7 +377,8 @@ async fn read_content(
             && head.id == id
             && file.has_piece(&head, index)
         {
-            return Ok(Some(content));
+            let modified = if index == 0 { secrets.modified_time(&piece) } else { None };
+            return Ok(Some((content, modified)));
         }
     }
     Ok(None)

@@ -358,3 +358,23 @@ async fn unfinished_files_that_crowd_the_slots_wait_only_for_an_hour() {
     world.visit(2 * HOUR).await.unwrap();
     assert_eq!((world.piece_count(), &world.offer()["receipts"]), (1, &json!({OTHER_ID: "incomplete"})));
 }
+
+#[tokio::test]
+async fn the_page_s_script_and_the_receipts_outlive_renewals_and_the_end() {
+    let random = &mut ChaCha8Rng::seed_from_u64(20);
+    let world = World::new(random).await;
+    fs::write(world.path("answers/main.js"), "a script").unwrap();
+
+    // Answers are turned off, and on again with a new ledger.
+    for id in [ID, OTHER_ID] {
+        world.visit(2 * DAY).await.unwrap();
+        world.store(&world.pieces_of(id, b"a photo", random)[0], random);
+        world.mailbox(2 * DAY).close().await.unwrap();
+        *world.ledger.lock().unwrap() = serde_json::to_vec(&Ledger::new(random)).unwrap();
+    }
+
+    let sealed = fs::read(world.path("receipts")).unwrap();
+    let receipts: Value = serde_json::from_slice(&world.keys.open(b"receipts", &sealed).unwrap()).unwrap();
+    assert_eq!(receipts, json!({ID: "arrived", OTHER_ID: "arrived"}));
+    assert!(world.path("answers/main.js").exists());
+}
