@@ -101,7 +101,7 @@ impl Stacks {
         if !outlines.any(|it| it.is_version || it.media.is_some_and(|media| pairs::may_lie_beneath(&media))) {
             return Self::default();
         }
-        Self::of_entries(|take| {
+        Self::of_entries(Some(album), |take| {
             for (image, added_by) in album.entries() {
                 let as_added = |_| album.entries_from(&image.hash).next()?.1.taken;
                 take(&image, added_by, album.noted(&image.hash, Field::Taken).and_then(as_added));
@@ -111,7 +111,7 @@ impl Stacks {
 
     /// The stacks among these entries of an album, which may be removed ones. Their order does not matter.
     pub fn within(album: &Album, views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
-        Self::of_entries(|take| {
+        Self::of_entries(Some(album), |take| {
             for view in views {
                 let ImageView { id, image, added_by, .. } = view.borrow();
                 let as_added =
@@ -123,13 +123,17 @@ impl Stacks {
 
     /// As [`Stacks::within`], for entries whose dates nobody has mended.
     pub fn among(views: impl IntoIterator<Item = impl Borrow<ImageView>>) -> Self {
-        Self::of_entries(|take| {
+        Self::of_entries(None, |take| {
             views.into_iter().for_each(|view| take(&view.borrow().image, view.borrow().added_by, None))
         })
     }
 
-    /// `hand_over` calls its argument with each entry, who first added it, and the camera's date if that was mended.
-    fn of_entries(hand_over: impl FnOnce(&mut dyn FnMut(&Image, UserId, Option<String>))) -> Self {
+    /// `hand_over` calls its argument with each entry, who first added it, and the camera's date if that was mended. The album
+    /// tells which of them guests have sent.
+    fn of_entries(
+        album: Option<&Album>,
+        hand_over: impl FnOnce(&mut dyn FnMut(&Image, UserId, Option<String>)),
+    ) -> Self {
         let (mut files, mut pair_finder) = (Vec::new(), PairFinder::default());
         // A file, its part, and the file that it lies beneath.
         let mut links = Vec::new();
@@ -144,7 +148,7 @@ impl Stacks {
             let present: HashSet<&BlobHash> = files.iter().collect();
             links.retain(|(file, _, source)| file != source && present.contains(source));
         }
-        links.extend(pair_finder.finish());
+        links.extend(pair_finder.finish(album));
         // Several entries may say different things about one file.
         links.sort_unstable();
         links.dedup_by_key(|(file, ..)| *file);

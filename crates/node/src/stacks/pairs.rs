@@ -1,9 +1,10 @@
 //! Finds *pairs*: a photo with the RAW of the same shot, or with the film of a Live Photo. Cameras give both files one *stem*, the
-//! name without its ending. But every camera has an `IMG_0001`, so the files must also be of one member and one moment.
+//! name without its ending. But every camera has an `IMG_0001`, so the files must also be of one sender and one moment.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::UNIX_EPOCH;
 
+use crdt::Album;
 use crdt::fact::Image;
 use crdt::id::{BlobHash, UserId};
 
@@ -29,6 +30,7 @@ struct Candidate {
     /// A hash of the stem and of who added the file.
     group: u64,
     file: BlobHash,
+    added_by: UserId,
     /// `Top` for a photo.
     part: Part,
     /// All files of one import have the same.
@@ -44,6 +46,7 @@ impl PairFinder {
         self.files.push(Candidate {
             group: self.hasher.hash_one((stem(&image.name), added_by.0)),
             file: image.hash,
+            added_by,
             part,
             added_ms: image.at,
             taken_seconds: image
@@ -54,15 +57,27 @@ impl PairFinder {
     }
 
     /// Each RAW and film that has a photo, with its part and that photo.
-    pub(super) fn finish(mut self) -> Vec<(BlobHash, Part, BlobHash)> {
+    pub(super) fn finish(mut self, album: Option<&Album>) -> Vec<(BlobHash, Part, BlobHash)> {
         let mut pairs = Vec::new();
         if self.files.iter().all(|file| file.part == Part::Top) {
             return pairs;
         }
         self.files.sort_unstable_by_key(|file| file.group);
-        for group in self.files.chunk_by(|one, other| one.group == other.group) {
-            if (2..=STEM_FILES_MAX).contains(&group.len()) {
-                pair_within(group, &mut pairs);
+        for of_member in self.files.chunk_by_mut(|one, other| one.group == other.group) {
+            if !(2..=STEM_FILES_MAX).contains(&of_member.len()) {
+                continue;
+            }
+
+            // What guests and visitors send is added in the name of their link's maker, so the group is divided by its senders.
+            for file in of_member.iter_mut() {
+                let guest =
+                    album.and_then(|album| album.guest_behind(&file.file, file.added_ms, file.added_by));
+                file.group = self.hasher.hash_one(guest.map(|guest| (guest.link, guest.browser)));
+            }
+            of_member.sort_unstable_by_key(|file| file.group);
+
+            for of_sender in of_member.chunk_by(|one, other| one.group == other.group) {
+                pair_within(of_sender, &mut pairs);
             }
         }
         pairs

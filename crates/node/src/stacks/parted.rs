@@ -56,7 +56,7 @@ fn find_pairs_as_added(album: &Album, present: &Stacks) -> Stacks {
         return Stacks::default();
     }
 
-    Stacks::of_entries(|take| {
+    Stacks::of_entries(Some(album), |take| {
         let live = album.entry_refs().map(|entry| (entry.id(), entry.added_by()));
         let removed = album.gone().into_iter().map(|view| (view.id, view.added_by));
 
