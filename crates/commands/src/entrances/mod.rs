@@ -10,6 +10,7 @@ mod certificate;
 mod connection;
 mod folder;
 pub(crate) mod guest_keeper;
+mod household_tv;
 mod ports;
 mod record;
 pub(crate) mod shared_album;

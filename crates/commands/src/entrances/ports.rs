@@ -137,15 +137,19 @@ impl GalleryFolder {
         file.lock_shared().map(|()| file)
     }
 
-    /// The ports that the other homes of the household have chosen. These may not be running now, and want them back.
-    fn ports_of_siblings(&self) -> Vec<u16> {
+    /// The folders of the household's other homes.
+    pub(super) fn siblings(&self) -> Vec<GalleryFolder> {
         let own_folder = self.path("");
         let household = node::household::Household::of(own_folder.parent().unwrap_or(&own_folder));
         let people = household.people().unwrap_or_default().into_iter().map(|person| person.path);
 
-        let folders =
-            people.chain([household.first_home().to_owned()]).map(|home| GalleryFolder::of_home(&home));
-        let records = folders.filter(|folder| folder != self).filter_map(|folder| folder.read().ok());
+        let homes = people.chain([household.first_home().to_owned()]);
+        homes.map(|home| GalleryFolder::of_home(&home)).filter(|folder| folder != self).collect()
+    }
+
+    /// The ports that the other homes of the household have chosen. These may not be running now, and want them back.
+    fn ports_of_siblings(&self) -> Vec<u16> {
+        let records = self.siblings().into_iter().filter_map(|folder| folder.read().ok());
         records
             .flat_map(|record| record.entrances(clock_ms()))
             .map(|entrance| entrance.address.port())

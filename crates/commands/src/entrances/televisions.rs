@@ -31,6 +31,9 @@ pub struct Televisions {
     admitted: Vec<Television>,
     /// The albums' ids by the ids of the TVs of which they tell their members. An entry outlasts its TV until they know of the end.
     announced: BTreeMap<String, String>,
+    /// An address that stays open until this time, because a TV has gone from it to another home of the household.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forwarding: Option<(SocketAddr, u64)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -39,6 +42,9 @@ struct Invitation {
     /// Id of the album that the user has named for it.
     album: Option<String>,
     until: u64,
+    /// Whether another home of the household has opened it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_for_other_home: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -143,8 +149,35 @@ impl Televisions {
     /// Opens the invitation, or extends it. Returns when it ends.
     pub(crate) fn invite(&mut self, address: SocketAddr, album: Option<String>, now: u64) -> u64 {
         let until = now + INVITATION_LIFE_MS;
-        self.invitation = Some(Invitation { address, album, until });
+        self.invitation = Some(Invitation { address, album, until, is_for_other_home: false });
         until
+    }
+
+    /// Gives digits here too, while another home awaits a TV. An invitation of this home's own stays as it is.
+    pub(super) fn invite_for_other_home(&mut self, address: SocketAddr, now: u64) {
+        if self.invitation.as_ref().is_none_or(|open| open.is_for_other_home || open.until <= now) {
+            let until = now + INVITATION_LIFE_MS;
+            self.invitation = Some(Invitation { address, album: None, until, is_for_other_home: true });
+        }
+    }
+
+    /// Another home has let this TV in. If the TV was here, it loses its album, and the address stays open to send it on.
+    pub(super) fn give_up(&mut self, tv: &Television, now: u64) {
+        let has_its_code = self.codes.iter().any(|code| code.secret_hash == tv.secret_hash);
+        if has_its_code && let Some(address) = self.invited_at(now) {
+            let earlier_end = self.forwarding.map_or(0, |(_, until)| until);
+            self.forwarding = Some((address, tv.until.max(earlier_end)));
+        }
+
+        if has_its_code || self.invitation.as_ref().is_some_and(|open| open.is_for_other_home) {
+            self.close_invitation();
+        }
+        self.admitted.retain(|other| other.secret_hash != tv.secret_hash);
+    }
+
+    /// Where TVs are sent on to other homes now.
+    pub(super) fn forwards_at(&self, now: u64) -> Option<SocketAddr> {
+        self.forwarding.filter(|(_, until)| now < *until).map(|(address, _)| address)
     }
 
     pub(crate) fn close_invitation(&mut self) {
@@ -186,7 +219,11 @@ impl Televisions {
     }
 
     pub(crate) fn entrances(&self, now: u64) -> impl Iterator<Item = Entrance> {
-        self.live(now).map(|tv| tv.address).chain(self.invited_at(now)).map(entrance_at)
+        self.live(now)
+            .map(|tv| tv.address)
+            .chain(self.invited_at(now))
+            .chain(self.forwards_at(now))
+            .map(entrance_at)
     }
 
     /// Forgets what is over.

@@ -1,11 +1,13 @@
 //! `tv`: lets the browser of a television see one album. `entrances/televisions.rs` has the steps by which a TV comes in.
 
+use std::net::SocketAddr;
+
 use crate::arguments::when;
 use crate::entrances::shared_album::{require_right, shared_album};
-use crate::entrances::televisions::{Television, entrance_at, is_private_address};
+use crate::entrances::televisions::{Television, Televisions, WaitingCode, entrance_at, is_private_address};
 use crate::entrances::{
     Audience, GalleryFolder, Holder, Record, THIS_MACHINE, URL_COLUMNS, change_record, checked_label,
-    guest_keeper, lan_address, time_text, tv_announcing, unserved_note,
+    folder_of, guest_keeper, lan_address, time_text, tv_announcing, unserved_note,
 };
 use crate::prelude::*;
 
@@ -100,6 +102,9 @@ impl Command for InviteTv {
             Ok((folder.clone(), entrance, until))
         })
         .await?;
+
+        let own_folder = folder.clone();
+        blocking(move || own_folder.invite_tv_at_other_homes(entrance.address.ip())).await;
 
         Ok(Reply::TvAddress(TvAddress {
             url: entrance.origin(),
@@ -197,19 +202,20 @@ impl Command for AdmitTv {
         }
         let AlbumToShow { id, name, user } = AlbumToShow::resolve(node, album).await?;
 
+        let (own_folder, typed) = (folder_of(node).await?, digits.clone());
+        let at_other_home = blocking(move || own_folder.tv_code_at_other_home(&typed)).await;
+
         let (folder, tv) = change_record(node, move |folder, record| {
             let now = clock_ms();
+            let (code, address) = match (own_code(&record.televisions, &digits, now), at_other_home) {
+                (Err(_), Some((code, ip))) => {
+                    let port = folder.open_port(record, Audience::Televisions, (ip, 0), Holder::Other)?;
+                    (code, port.entrance.address)
+                }
+                (own, _) => own?,
+            };
+
             let televisions = &mut record.televisions;
-            let Some(address) = televisions.invited_at(now) else {
-                let why = format!("no TV shows the digits {digits}, as none is awaited");
-                let hint = "each /tv lets one TV in, within 15 minutes; type /tv again";
-                return Err(Failure::new(Code::NotFound, why, hint));
-            };
-            let Some(code) = televisions.code_with(&digits, now) else {
-                let why = format!("no TV shows the digits {digits}");
-                let hint = "digits change after five minutes; if the TV shows none, /tv gives it new ones";
-                return Err(Failure::new(Code::NotFound, why, hint));
-            };
             if televisions.live(now).filter(|tv| tv.secret_hash != code.secret_hash).count() >= TVS_MAX {
                 let why = format!("{TVS_MAX} TVs see an album, which is the most");
                 return Err(Failure::new(Code::TooLarge, why, "end one with /guestLinks --end ID"));
@@ -217,7 +223,7 @@ impl Command for AdmitTv {
 
             let tv = Television {
                 id: Record::new_id(),
-                secret_hash: code.secret_hash.clone(),
+                secret_hash: code.secret_hash,
                 address,
                 machine: code.machine,
                 album: id,
@@ -235,10 +241,31 @@ impl Command for AdmitTv {
         // The members of the album that the TV had before are told now, or else by the next look of the keeper.
         let _ = Box::pin(guest_keeper::catch_up(node, &folder)).await;
 
-        let address = tv.address;
-        let served = blocking(move || folder.is_served(address)).await;
+        // The TV is sent on only to an address that answers, so the other homes keep it until then.
+        let admitted = tv.clone();
+        let take_over = move || {
+            let served = folder.wait_until_served(admitted.address);
+            folder.take_tv_from_other_homes(&admitted);
+            served
+        };
+        let served = blocking(take_over).await;
         Ok(Reply::Tv(TvEntry::new(&tv, name, served)))
     }
+}
+
+/// The code of the TV that shows these digits at this home's address, and that address.
+fn own_code(televisions: &Televisions, digits: &str, now: u64) -> Result<(WaitingCode, SocketAddr)> {
+    let Some(address) = televisions.invited_at(now) else {
+        let why = format!("no TV shows the digits {digits}, as none is awaited");
+        let hint = "each /tv lets one TV in, within 15 minutes; type /tv again";
+        return Err(Failure::new(Code::NotFound, why, hint));
+    };
+    let Some(code) = televisions.code_with(digits, now) else {
+        let why = format!("no TV shows the digits {digits}");
+        let hint = "digits change after five minutes; if the TV shows none, /tv gives it new ones";
+        return Err(Failure::new(Code::NotFound, why, hint));
+    };
+    Ok((code.clone(), address))
 }
 
 /// The TV shows its digits in two groups, so people type a blank or a dash between them. Chinese keyboards give wide digits.

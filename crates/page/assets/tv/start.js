@@ -1,8 +1,8 @@
 // Starts a TV's page: follows what the server says it may show, and passes the remote control's keys on.
 /* global add, address, album, closeSlides, drawOverview, drawSlide, forgetAlbum, loadLanguage, onOverviewKey, onSlideKey */
-/* global openSlides, overview, readAlbum, remember, request, slides, t */
+/* global openSlides, overview, readAlbum, recall, remember, request, slides, t */
 
-/** @typedef {{invited: boolean, digits: string | null, album: {id: string, name: string, mark: string} | null}} State */
+/** @typedef {{invited: boolean, moved_to?: string, digits: string | null, album: {id: string, name: string, mark: string} | null}} State */
 
 var LOOK_MS = 2000;
 /** After so many looks without an answer the pictures go. The port of the last TV closes when that is ended. */
@@ -127,6 +127,9 @@ function look() {
     }
     if (!state) return lookLater();
 
+    // Another person of the household has typed the digits, and their home has an address of its own.
+    if (state.moved_to) return location.replace(state.moved_to + "/#" + recall("secret"));
+
     if (state.album) return followAlbum(state.album, followDigits.bind(null, state));
     hideAlbum();
     followDigits(state);
@@ -141,5 +144,11 @@ document.addEventListener("keydown", function (event) {
   else if (!onOverviewKey(key)) return;
   event.preventDefault();
 });
+
+// A TV that was sent on from another home brings its secret along.
+if (/^#[0-9a-f]{32,}$/.test(location.hash)) {
+  remember("secret", location.hash.slice(1));
+  location.replace("#");
+}
 
 loadLanguage(look);

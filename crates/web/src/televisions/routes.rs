@@ -23,6 +23,7 @@ use commands::api::{
     CheckTvAlbum, Code, MonthCounts, Months, Result, Tile, TileKind, TilePage, Tiles, TilesFrom,
     TimelineView, TvAlbum,
 };
+use commands::host::run_blocking;
 use commands::sharing::{Grant, new_secret};
 use node::run::clock_ms;
 
@@ -101,7 +102,14 @@ async fn state_of(gallery: &Gallery, connection: &Connection, secret: &str) -> R
         "digits": record.televisions.digits_of(secret, now),
         "album": null,
     });
-    let Some(tv) = television_with(&record, secret, connection) else { return Ok(state) };
+    let Some(tv) = television_with(&record, secret, connection) else {
+        let (folder, record, secret) =
+            (gallery.guard.records.folder.clone(), record.clone(), secret.to_owned());
+        if let Some(origin) = run_blocking(move || folder.origin_of_moved_tv(&record, &secret)).await? {
+            state["moved_to"] = json!(origin);
+        }
+        return Ok(state);
+    };
 
     let question = CheckTvAlbum { album: tv.album.clone(), maker: tv.maker.clone() };
     match gallery.node.ask(question.into()).await.and_then(TvAlbum::try_from) {
