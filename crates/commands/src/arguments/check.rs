@@ -11,6 +11,11 @@ pub(crate) fn user_name(text: &str) -> Result<String> {
         .map_err(|error| failure("user", text, &error, "letters, digits, - and _ are always fine"))
 }
 
+/// The account of a person whose name was typed with spaces: "Anna Berg" has the account "Anna-Berg".
+pub(crate) fn without_spaces(typed: &str) -> String {
+    typed.split(' ').filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-")
+}
+
 /// Checks the name of a new account by the rule of the central server, which keeps the accounts; returns it in normal form.
 pub(crate) fn new_user_name(text: &str) -> Result<String> {
     let name = user_name(text)?;

@@ -52,7 +52,8 @@ pub(crate) fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<
     let mut matching: Vec<&MemberView> =
         members.iter().filter(|member| node.name_of(&member.user) == name).collect();
     if matching.is_empty() {
-        matching = members.iter().filter(|member| member.name == name).collect();
+        let account = check::without_spaces(name);
+        matching = members.iter().filter(|member| member.name == account).collect();
     }
     if matching.is_empty() && name.len() >= DIGITS_MIN {
         let digits = name.to_ascii_lowercase();

@@ -33,7 +33,7 @@ impl AddUser {
 
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
-        self.user = check::user_name(&self.user)?;
+        self.user = check::user_name(&check::without_spaces(&self.user))?;
         Ok(DoorTask::Ask(self.into()))
     }
 }

@@ -36,7 +36,7 @@ pub struct VerifyUser {
 
 impl VerifyUser {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.user = check::user_name(&self.user)?;
+        self.user = check::user_name(&check::without_spaces(&self.user))?;
         self.confirm = context.flags.yes;
         Ok(DoorTask::Ask(self.into()))
     }

@@ -307,7 +307,8 @@ pub fn users_named(
 ) -> Result<BTreeSet<UserId>> {
     let names_by_user: BTreeMap<UserId, String> =
         album.members().map(|member| (member.user, node.name_of(&member.user))).collect();
-    let matching = names_by_user.iter().filter(|(_, user_name)| *user_name == name);
+    let account = crate::arguments::check::without_spaces(name);
+    let matching = names_by_user.iter().filter(|(_, user_name)| *user_name == name || **user_name == account);
     let users: BTreeSet<UserId> = matching.map(|(user, _)| *user).collect();
     if !users.is_empty() {
         return Ok(users);
