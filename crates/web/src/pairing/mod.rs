@@ -7,6 +7,7 @@
 
 mod browser_name;
 mod link;
+mod refusal_page;
 mod routes;
 
 use std::sync::Arc;
@@ -43,12 +44,16 @@ pub async fn admit(
     request: Request,
     next: Next,
 ) -> Answer {
+    let is_shown = refusal_page::is_wanted(request.headers());
     let answer = Box::pin(answer(&gallery.guard, &connection, request, next)).await;
     let mut answer = answer.unwrap_or_else(|Failure { message, .. }| {
         tracing::warn!("gallery: {message}");
         let why = "The gallery cannot read or write its list of browsers. Is the disk full?\n";
         text_response(StatusCode::SERVICE_UNAVAILABLE, why.to_owned())
     });
+    if is_shown {
+        answer = refusal_page::of(answer).await;
+    }
     guard::add_headers(&mut answer);
     answer
 }
@@ -64,6 +69,9 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
     }
     if request.uri().path() == "/" {
         return open_link(guard, connection, request, named.is_some()).await;
+    }
+    if request.uri().path() == refusal_page::SCRIPT_PATH {
+        return Ok(refusal_page::script());
     }
     let [by_session, by_lasting] = [SESSION_COOKIE, LASTING_COOKIE]
         .map(|name| find_browser(&record, connection, request.headers(), name));
