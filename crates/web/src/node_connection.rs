@@ -92,12 +92,27 @@ impl NodeConnection {
         mut progress: impl FnMut(&Progress),
     ) -> Result<Reply> {
         self.sender.require(request.access())?;
-        let answer = self.control().ask_until(request.clone(), stop, &mut progress).await;
+        let answer = self.control_for(&request).ask_until(request.clone(), stop, &mut progress).await;
         let is_lost = matches!(&answer, Err(failure) if was_ending(failure));
         if is_lost && self.replace_lost_node().await? {
-            return self.control().ask_until(request, stop, progress).await;
+            return self.control_for(&request).ask_until(request, stop, progress).await;
         }
         answer
+    }
+
+    /// A page gets the added keys only of the commands that are listed, since others may tell more than a phone is to know.
+    fn control_for(&self, request: &Request) -> Control {
+        const WITH_KEYS: [&str; 9] = [
+            "remove", "move-image", "keep-best", "purge", "undo", "answers", "published", "web-space",
+            "test-place",
+        ];
+
+        let command = match request {
+            Request::PageCommand(page) => page.command.as_str(),
+            Request::VisitorCommand(visitor) => visitor.0.command.as_str(),
+            _ => "",
+        };
+        if WITH_KEYS.contains(&command) { self.control().reading_keys() } else { self.control() }
     }
 
     /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.

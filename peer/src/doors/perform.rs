@@ -232,8 +232,10 @@ async fn confirm_and_purge(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let reply = ask_with_progress(purge.clone().into(), control, ui, stop).await?;
-    let Reply::PurgeQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
+    let reply = ask_with_progress(purge.clone().into(), &control.reading_keys(), ui, stop).await?;
+    let Reply::PurgeQuestion(question) = &reply.clone().without_keys() else {
+        return Ok(ui.print_reply(&reply)?);
+    };
     let text = render_reply(&reply, Paint::Plain, None).out;
     if !run_blocking(move || password::is_confirmed(&text, "Delete for good? Type yes: ")).await? {
         ui.print_message("nothing was deleted\n");

@@ -4,6 +4,7 @@ use messages::Failure;
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
+use super::links::{SendingResult, StillShown, WaitingPhotos};
 use crate::command::Show;
 use crate::printing::json_line;
 use crate::printing::page::Page;
@@ -20,6 +21,15 @@ pub struct AddedKeys {
     /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
+    /// Of `status`: the albums in which photos of visitors wait for a member.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub waiting_photos: Vec<WaitingPhotos>,
+    /// Of the commands that take photos out of an album: the published links that still show them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub still_shown: Vec<StillShown>,
+    /// Of `web-space`: whether visitors can send, if that was tried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sending: Option<Box<SendingResult>>,
     /// Of `filter`, `preview`, `apply` and `stage keep`: the photos in which `background` or `backdrop` has found no person.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nobody_found: Vec<String>,
@@ -44,6 +54,12 @@ impl AddedKeys {
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
+        }
+
+        page.out.extend(self.waiting_photos.iter().map(WaitingPhotos::line));
+        page.notes.extend(self.still_shown.iter().map(StillShown::line));
+        if let Some(sending) = &self.sending {
+            sending.amend(page);
         }
 
         if let Some(name) = &self.same_file_as {

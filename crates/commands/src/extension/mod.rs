@@ -14,6 +14,7 @@
 
 mod flags;
 mod keys;
+pub(crate) mod links;
 pub(crate) mod rating;
 
 pub use flags::{AddedFlags, ExtendedRequest};

@@ -43,6 +43,11 @@ impl ChosenPhotos {
         Ok(ChosenPhotos(Arc::new(tops)))
     }
 
+    /// These and some more, which are the tops of their stacks.
+    pub(crate) fn with(&self, tops: impl Iterator<Item = BlobHash>) -> Self {
+        ChosenPhotos(Arc::new(self.0.iter().copied().chain(tops).collect()))
+    }
+
     pub(crate) fn count(&self) -> u64 {
         self.0.len() as u64
     }

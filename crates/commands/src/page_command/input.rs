@@ -9,6 +9,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use crate::api::{AnswerWish, Destination, ImageChoice, PageImage, PageUploads, Register, SelectFlags};
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
+use crate::published::answering::sending_test::SendingTest;
 use crate::selection::image_choice::view_of_removed;
 use crate::web::gallery_acts::entries_with_hashes;
 
@@ -183,10 +184,23 @@ impl<'a> Input<'a> {
     pub fn answer_wish(&mut self) -> Result<AnswerWish> {
         Ok(AnswerWish {
             add: self.get("add")?,
+            up_to: self.get::<Option<std::num::NonZeroU64>>("up_to")?.map(u64::from),
             comment: self.get("comment")?,
             show: self.get("show_answers")?,
             ..AnswerWish::default()
         })
+    }
+
+    /// Whether a web space is to be tried as a visitor who sends, and with which second key.
+    pub fn sending_test(&mut self) -> Result<Option<SendingTest>> {
+        if !self.has("sending") {
+            return Ok(None);
+        }
+
+        let mut sending = self.within("sending")?;
+        let key = sending.has("answer_key").then(|| sending.answer_key()).transpose()?;
+        sending.finish()?;
+        Ok(Some(SendingTest { key }))
     }
 
     /// The second key of a bucket.

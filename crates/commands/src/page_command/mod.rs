@@ -651,9 +651,19 @@ impl PageCommand {
             let mut page = Input::new(node, album, fields, images, uploads).sent_by(sender);
             let request = rule.make_request(&mut page)?;
             sender.require(request.access())?;
-            page.finish().map(|()| request)
+
+            // The released request about a web space has no field for this.
+            let is_about_web_space = matches!(request, Request::ManageWebSpace(_));
+            let sending_test = if is_about_web_space { page.sending_test()? } else { None };
+            page.finish().map(|()| (request, sending_test))
         };
-        let request = node.read_snapshot(make_request).await??;
+        let request = match node.read_snapshot(make_request).await?? {
+            (Request::ManageWebSpace(request), Some(sending_test)) => {
+                return Box::pin(request.run_with(Some(sending_test), node)).await;
+            }
+            (request, _) => request,
+        };
+
         // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.
         // A code for another machine must end with its dialog.
         let ends_at_once = matches!(request, Request::Join(_) | Request::Approval);

@@ -203,6 +203,7 @@ impl Command for ChangeLink {
 
         let mut after = Box::pin(self.applied_to(before.clone(), node, album, progress_sender)).await?;
         after.answers = self.answers.applied_to(&before, &files.folder).await?;
+        after.carry_answers_over(&before, self.select.narrows());
         let (album_name, shown_before) = shown_files(node, album, &before, progress_sender).await?;
         let (_, shown_after) = shown_files(node, album, &after, progress_sender).await?;
         let mut report = ChangedLink {
@@ -365,7 +366,8 @@ async fn replace(
     }
 
     let make_keys = move || Keys::new(password.as_ref().map(|password| password.0.as_str()), &mut OsRng);
-    let link = Link {
+    let shows_own_answers = terms.answer_sources().contains(&terms.id);
+    let mut link = Link {
         id: Record::new_id(),
         folder: new_secret()[..16].to_owned(),
         keys: blocking(make_keys).await,
@@ -374,6 +376,9 @@ async fn replace(
         changes: Changes::default(),
         ..terms
     };
+    if shows_own_answers {
+        link.show_own_answers();
+    }
 
     let files = LinkFiles { folder: former.folder.clone(), id: link.id.clone() };
     let turn = files.wait_for_turn().await?;

@@ -63,6 +63,12 @@ pub(super) struct Link {
     /// What its visitors may send back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub answers: Option<AnswerTerms>,
+    /// The ids, present and former, whose answers it shows beside its selection; see `answering/own_answers.rs`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub shows_answers_of: BTreeSet<String>,
+    /// Whether it took answers before a change. Its page then keeps the senders' lists.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub took_answers: bool,
 }
 
 /// Counts how often the user has changed a link.
@@ -119,6 +125,7 @@ impl Link {
             is_ended: self.is_ended,
             opens_by_folder: self.opens_by_folder,
             problem: self.problem.take(),
+            took_answers: self.took_answers || self.answers.is_some(),
             changes,
             ..changed
         };

@@ -337,7 +337,11 @@ impl PublishedLink {
     /// `trip (grandma): current, 12 images, 3.1 MB, with a password`
     fn summary(&self) -> String {
         let LinkStatus { state, images, bytes, lacking, .. } = self.status;
+        let has_answer_error = self.answers.as_ref().is_some_and(|answers| answers.intake.error.is_some());
         let state = match state {
+            LinkState::Current if self.problem.is_none() && has_answer_error => {
+                "sent, but its answers need attention".to_owned()
+            }
             LinkState::Current if self.problem.is_none() => "current".to_owned(),
             LinkState::Current | LinkState::Broken => "sent, but does not open".to_owned(),
             LinkState::Sending if lacking == 0 => "being updated while calotype runs".to_owned(),

@@ -18,6 +18,7 @@ pub(crate) mod publish;
 mod selection;
 mod selection_text;
 mod space;
+pub(crate) mod still_shown;
 mod update;
 pub(crate) mod view_link;
 mod wanted;

@@ -158,6 +158,7 @@ impl Publish {
         destination.refuse_folder_with_home(node).await?;
         let (mut link, album) = self.into_link(node, destination.clone()).await?;
         link.answers = answers.applied_to(&link, &folder).await?;
+        link.show_own_answers();
 
         // This is said before anything is sent, so that there is time to stop.
         let plan = Plan { album: Some(link.album.clone()), select: link.select.clone(), grant: link.grant() };
@@ -258,6 +259,8 @@ impl Publish {
             problem: None,
             changes: Default::default(),
             answers: None,
+            shows_answers_of: BTreeSet::new(),
+            took_answers: false,
         };
         Ok((link, name))
     }

@@ -44,20 +44,25 @@ impl WebSpace {
 
     /// Not in a share, where deleting a folder deletes what others have put into it.
     pub async fn remove_empty_folders(&self) {
-        fn remove(path: PathBuf) {
-            let entries = std::fs::read_dir(&path).into_iter().flatten().flatten();
-            entries.filter(|it| it.file_type().is_ok_and(|it| it.is_dir())).for_each(|it| remove(it.path()));
-            let _ = std::fs::remove_dir(path);
-        }
         if let Address::Folder(top) = self.store.address() {
             let path = top.join(&self.folder);
-            blocking(move || remove(path)).await;
+            blocking(move || remove_empty_folders(path)).await;
         }
     }
 
     fn path(&self, name: &str) -> String {
         format!("{}{name}", self.folder)
     }
+}
+
+/// Removes a folder and those below it, as far as they have no files. Blocks.
+pub(super) fn remove_empty_folders(path: PathBuf) {
+    for entry in std::fs::read_dir(&path).into_iter().flatten().flatten() {
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            remove_empty_folders(entry.path());
+        }
+    }
+    let _ = std::fs::remove_dir(path);
 }
 
 impl Space for WebSpace {

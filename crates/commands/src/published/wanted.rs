@@ -102,7 +102,7 @@ impl Outgoing {
         mut take: impl FnMut(OutgoingPhoto) + Send,
     ) -> Result<Self> {
         let link = link.cloned();
-        let grant = link.as_ref().map(|link| link.grant()).unwrap_or_default();
+        let mut grant = link.as_ref().map(|link| link.grant()).unwrap_or_default();
 
         let mut select = match &link {
             Some(link) => link.select.clone(),
@@ -110,27 +110,30 @@ impl Outgoing {
         };
         let looked_up = select.look_up_place(node, Some(id.hex()), progress_sender).await.map(|()| select);
 
-        let own_grant = grant.clone();
         let read = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             let mut selection = match &link {
                 Some(link) => Selection::find(node, album, link, looked_up)?,
                 None => Selection { views: looked_up?.find(node, album)?.views, problem: None },
             };
-            let withheld =
-                Outside::of(node, album, own_grant.clone()).sift_with_reasons(&mut selection.views);
+
+            let answers = link.as_ref().map(|link| link.own_answers(node, album)).unwrap_or_default();
+            grant.chosen = grant.chosen.map(|chosen| chosen.with(answers.iter().map(|view| view.image.hash)));
+            selection.views.extend(answers);
+
+            let withheld = Outside::of(node, album, grant.clone()).sift_with_reasons(&mut selection.views);
 
             let heading = Heading {
                 album: album.name().to_owned(),
                 // It is about the whole album, which the visitors of chosen photos were not given.
-                description: album.description().filter(|_| own_grant.chosen.is_none()).map(str::to_owned),
-                originals: own_grant.originals,
+                description: album.description().filter(|_| grant.chosen.is_none()).map(str::to_owned),
+                originals: grant.originals,
                 answers: link.as_ref().map(|link| link.answer_kinds()).unwrap_or_default(),
                 until: link.and_then(|link| link.until).map(rfc3339),
             };
-            Ok::<_, Failure>((heading, selection, withheld, node::stacks::current(node, album)))
+            Ok::<_, Failure>((heading, selection, withheld, node::stacks::current(node, album), grant))
         };
-        let (heading, Selection { mut views, problem }, withheld, stacks) =
+        let (heading, Selection { mut views, problem }, withheld, stacks, grant) =
             node.read_snapshot(read).await??;
         views.sort_unstable_by(|a, b| {
             (&a.image.taken, &a.name, a.image.hash).cmp(&(&b.image.taken, &b.name, b.image.hash))

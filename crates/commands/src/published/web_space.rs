@@ -4,12 +4,15 @@ use node::vaults::Place;
 use remote::{Credentials, Deletion};
 
 use super::answering::key;
+use super::answering::sending_test::SendingTest;
 pub use super::cautions::Caution;
 use super::cautions::{Plan, Usage, kept_files, near_limit};
 pub use super::destination::Destination;
 use super::destination::Trial;
 use super::link::LinkFiles;
 use crate::entrances::{GalleryFolder, URL_COLUMNS, folder_of};
+use crate::extension::AddedKeys;
+use crate::extension::links::SendingResult;
 use crate::outsiders::Grant;
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
@@ -116,7 +119,15 @@ impl Command for ManageWebSpace {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        Box::pin(self.run_with(None, node)).await
+    }
+}
+
+impl ManageWebSpace {
+    /// With a `sending_test`, a web space is remembered only if visitors can send to it.
+    pub(crate) async fn run_with(self, sending_test: Option<SendingTest>, node: &Handle) -> Result<Reply> {
         let folder = folder_of(node).await?;
+        let mut sending = None;
 
         let report = match self.deed {
             WebSpaceDeed::Show { album, chosen } => {
@@ -127,11 +138,18 @@ impl Command for ManageWebSpace {
                     None => WebSpaceReport::default(),
                 }
             }
-            WebSpaceDeed::Test(Some(named)) => test(node, &folder, &named).await?,
+            WebSpaceDeed::Test(Some(named)) => {
+                let report = test(node, &folder, &named).await?;
+                sending = Box::pin(try_sending(sending_test, &folder, &named)).await;
+                report
+            }
             WebSpaceDeed::Test(None) => {
                 let destination = Destination::required(&folder).await?;
                 destination.refuse_folder_that_is_away(&folder).await?;
-                test(node, &folder, &destination).await?
+
+                let report = test(node, &folder, &destination).await?;
+                sending = Box::pin(try_sending(sending_test, &folder, &destination)).await;
+                report
             }
             WebSpaceDeed::TestStorage(place) => {
                 Box::pin(Trial::run(&place, None)).await?;
@@ -151,6 +169,14 @@ impl Command for ManageWebSpace {
                     return Err(problem);
                 }
 
+                if let Some(sending_test) = sending_test {
+                    Box::pin(sending_test.run(&folder, &destination)).await?;
+                    if let Some(key) = sending_test.key {
+                        key::remember(&folder, &destination.place.address, key).await?;
+                    }
+                    sending = Some(Box::new(SendingResult { problem: None }));
+                }
+
                 destination.renew_links(LinkFiles::all(&folder).await).await;
                 Destination::remember(&folder, Some(*destination)).await?;
                 Destination::note_named(&folder).await?;
@@ -167,8 +193,23 @@ impl Command for ManageWebSpace {
                 WebSpaceReport::default()
             }
         };
-        Ok(Reply::WebSpace(Box::new(report)))
+        Ok(Reply::WebSpace(Box::new(report)).with_keys(AddedKeys { sending, ..AddedKeys::default() }))
     }
+}
+
+/// `None` if nobody has asked for the test, and the web space is not used for answers.
+async fn try_sending(
+    asked: Option<SendingTest>,
+    folder: &GalleryFolder,
+    destination: &Destination,
+) -> Option<Box<SendingResult>> {
+    let sending_test = match asked {
+        Some(asked) => asked,
+        None => SendingTest::if_used(folder, &destination.place.address).await?,
+    };
+
+    let problem = sending_test.run(folder, destination).await.err();
+    Some(Box::new(SendingResult { problem }))
 }
 
 async fn test(node: &Handle, folder: &GalleryFolder, destination: &Destination) -> Result<WebSpaceReport> {

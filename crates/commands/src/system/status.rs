@@ -13,6 +13,7 @@ use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
+use crate::published::answering::waiting_photos::with_waiting_photos;
 use crate::selection::twins::LaterTwins;
 use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, jobs};
 
@@ -287,7 +288,8 @@ impl Status {
             }
         };
         let state = node.with(read_state).await?;
-        Ok(super::offline::with_offline_key(Reply::Status(state), node))
+        let reply = with_waiting_photos(Reply::Status(state), node).await?;
+        Ok(super::offline::with_offline_key(reply, node))
     }
 }
 

@@ -10,6 +10,7 @@ use node::find::places::places_at;
 use node::stacks::PhotoPeople;
 
 use crate::copying::words::{as_own, fitting};
+use crate::outsiders::{WAITING_TAG, waiting_tags};
 use crate::prelude::*;
 
 /// A kind of thing that a copy got.
@@ -166,6 +167,14 @@ impl Inheritance<'_> {
 
     fn tags(&self) -> Vec<Note> {
         let (mut present, mut notes) = (Vec::from_iter(self.album.tags(&self.file())), Vec::new());
+
+        // A photo that was out stays out: the heir never begins to wait, and stops if it replaces a copy that did not.
+        present.push(WAITING_TAG);
+        if self.other_files().any(|file| waiting_tags(self.album, file).next().is_none()) {
+            let waiting = waiting_tags(self.album, &self.file());
+            notes.extend(waiting.map(|tag| Note::tag(self.file(), tag, false, self.now)));
+        }
+
         for tag in self.other_files().flat_map(|file| self.album.tags(file)) {
             if !present.iter().any(|other| note::is_same_tag(other, tag)) {
                 present.push(tag);

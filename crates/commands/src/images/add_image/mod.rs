@@ -169,7 +169,7 @@ impl AddImage {
         settle_sidecars(node, id, &outcomes, &mut found).await?;
         let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
         let stated_of = |path: &PathBuf| match &found_by {
-            FoundBy::Phone(stated) => stated.get(path),
+            FoundBy::Phone(stated) | FoundBy::Visitor { stated, .. } => stated.get(path),
             _ => None,
         };
         let mut words_of = |path: &PathBuf, hash| {
@@ -345,7 +345,7 @@ impl AddedImages {
                 let guest = crdt::note::Guest { link, browser: "", name: label };
                 facts.extend(images.iter().map(|(_, image)| Fact::Note(guest.note(image.hash, image.at))));
             }
-            if let FoundBy::Visitor { link, browser, name, is_held } = &found_by {
+            if let FoundBy::Visitor { link, browser, name, is_held, .. } = &found_by {
                 let guest = crdt::note::Guest { link, browser, name };
                 let mut notes = Vec::new();
                 for (_, image) in &images {

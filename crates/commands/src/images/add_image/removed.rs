@@ -21,7 +21,7 @@ pub(crate) enum FoundBy {
     /// As `FolderSearch`. The album notes by which link they came.
     Guest { link: String, label: String },
     /// As `Watcher`. The album notes which visitor of which published link has sent them, and whether they wait for a member.
-    Visitor { link: String, browser: String, name: String, is_held: bool },
+    Visitor { link: String, browser: String, name: String, is_held: bool, stated: BTreeMap<PathBuf, Stated> },
     /// Nobody has asked for these very files, so nothing in the trash comes back.
     Watcher,
     /// As `Watcher`. It has what the sender has stated of each file.

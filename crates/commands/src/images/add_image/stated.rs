@@ -18,20 +18,24 @@ pub(crate) struct Stated {
 }
 
 impl Stated {
-    pub fn new(file: &StagedFile, label: Option<&str>) -> Self {
-        let utc = file
-            .made
+    /// For a file of which only the time is known, in seconds since 1970.
+    pub fn made_at(seconds: Option<u64>) -> Self {
+        let utc = seconds
             .and_then(|seconds| seconds.checked_mul(1000))
             .filter(|ms| *ms < 2 * clock_ms())
             .map(rfc3339);
         let date =
             utc.map(|utc| format!("{}T{}", terminal::time::date(&utc), terminal::time::time_of_day(&utc)));
 
+        Stated { date, tags: Vec::new() }
+    }
+
+    pub fn new(file: &StagedFile, label: Option<&str>) -> Self {
         // Every other level stays, because the root of `People/Anna` is what keeps that name from guests.
         let mut tags = file.folders.clone();
         tags.retain(|name| !is_date(name) && !UPLOAD_FOLDERS.contains(&name.to_lowercase().as_str()));
         tags.extend(label.map(|label| format!("{PHONE_TAG_START}{label}")));
-        Stated { date, tags }
+        Stated { tags, ..Stated::made_at(file.made) }
     }
 
     /// The stated date, if it says more than `own`, which the file has from `source`.

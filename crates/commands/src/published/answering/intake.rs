@@ -68,7 +68,12 @@ impl LinkAnswers {
         });
         let rights: Vec<String> =
             self.comment.then(|| "comment".to_owned()).into_iter().chain(photos).collect();
-        let mut lines = format!("visitors may {}\n", rights.join(", and "));
+
+        // With an error it is not known that they can.
+        let mut lines = match self.intake.error {
+            None => format!("visitors may {}\n", rights.join(", and ")),
+            Some(_) => String::new(),
+        };
 
         let counts = [
             (files, human::count(files, "file", "files")),

@@ -5,6 +5,7 @@ use crdt::ImageView;
 use crdt::note::{Field, Guest, Note, NoteView};
 
 use super::recipient::VISITOR_PREFIX;
+use super::waiting_photos::waiting_files;
 use crate::images::remove_image::require_right_to_remove;
 use crate::outsiders::{WAITING_TAG, waiting_tags};
 use crate::prelude::*;
@@ -118,7 +119,12 @@ impl Answers {
         let images: Vec<ImageView> = senders.values().flat_map(|sent| sent.images.clone()).collect();
 
         if self.remove.is_none() {
-            let files: BTreeSet<BlobHash> = images.iter().map(|view| view.image.hash).collect();
+            let mut files: BTreeSet<BlobHash> = images.iter().map(|view| view.image.hash).collect();
+            if typed == "all" {
+                // A copy or a version may have the tag too, and has no sender.
+                files.extend(waiting_files(album));
+            }
+
             let mut facts = Vec::new();
             for file in files {
                 facts.extend(

@@ -7,8 +7,11 @@
 pub(super) mod intake;
 pub(super) mod key;
 pub(crate) mod list_answers;
+mod own_answers;
 pub(crate) mod publish_for_answers;
 mod recipient;
+pub(crate) mod sending_test;
 pub(super) mod terms;
+pub(crate) mod waiting_photos;
 
 pub(crate) use recipient::{is_visitor, set_strip_gps};

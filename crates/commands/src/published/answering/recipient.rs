@@ -1,7 +1,7 @@
 //! Adds the answers of a link to its album, by the rules for the uploads and comments of guests.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
@@ -14,6 +14,7 @@ use super::intake::LEDGER;
 use crate::entrances::secret_hash;
 use crate::entrances::shared_album::shared_album;
 use crate::guests::guest_talk::{GuestDeed, Speaker, checked_name};
+use crate::images::add_image::stated::Stated;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::notes::writing::checked_words;
 use crate::outsiders::OutgoingPhoto;
@@ -45,6 +46,8 @@ pub(super) struct AlbumOfLink {
     temp_folder: PathBuf,
     /// The photos that the link shows, by the ids that visitors know. It is read for the first comment.
     items: OnceCell<BTreeMap<String, BlobHash>>,
+    /// What senders have said of the files that are added next.
+    stated: Mutex<BTreeMap<PathBuf, Stated>>,
     progress_sender: ProgressSender,
     /// Nobody watches, but an import stops when nobody could.
     _progress_receiver: mpsc::Receiver<Progress>,
@@ -59,6 +62,7 @@ impl AlbumOfLink {
             link: Arc::new(link.clone()),
             temp_folder: node.with(|node| node.home.path().join("tmp")).await?,
             items: OnceCell::new(),
+            stated: Mutex::default(),
             progress_sender,
             _progress_receiver: progress_receiver,
         })
@@ -83,8 +87,14 @@ impl AlbumOfLink {
         // A long visit must not go on showing photos at once after the publisher has turned that off.
         let terms = self.files.link().await?.and_then(|link| link.answers);
         let is_held = !terms.is_some_and(|terms| terms.show);
-        let found_by =
-            FoundBy::Visitor { link: self.link.id.clone(), browser: self.browser_of(&sender), name, is_held };
+        let stated = std::mem::take(&mut *self.stated.lock().unwrap_or_else(PoisonError::into_inner));
+        let found_by = FoundBy::Visitor {
+            link: self.link.id.clone(),
+            browser: self.browser_of(&sender),
+            name,
+            is_held,
+            stated,
+        };
 
         let add = AddImage {
             album: Some(self.album_id().await?.hex()),
@@ -200,6 +210,11 @@ impl Recipient for AlbumOfLink {
 
     fn add_files(&self, sender: Sender, paths: Vec<PathBuf>) -> BoxFuture<'_, Result<Vec<Result<Outcome>>>> {
         Box::pin(self.import(sender, paths))
+    }
+
+    fn note_modified_time(&self, path: PathBuf, seconds: u64) {
+        let mut stated = self.stated.lock().unwrap_or_else(PoisonError::into_inner);
+        stated.insert(path, Stated::made_at(Some(seconds)));
     }
 
     fn add_words(

@@ -37,10 +37,11 @@ impl Link {
         kinds.into_iter().flatten().collect()
     }
 
-    /// Only a link that takes answers has the scripts that send them.
+    /// Only a link that takes answers, or did, has the scripts that send and list them.
     pub fn page(&self) -> PageFiles {
         match self.answers {
             Some(_) => page::published_for_answers(self.answer_setup().other_origin().as_deref()),
+            None if self.took_answers => page::published_for_answers(None),
             None => page::published(),
         }
     }
