@@ -24,7 +24,7 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `held`, `since`, `inspect` |
+//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `overruled`, `held`, `since`, `inspect` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -45,6 +45,8 @@ mod live;
 pub mod name;
 pub mod note;
 pub mod op;
+#[doc(hidden)]
+pub mod overruled;
 mod packed;
 pub mod purge;
 mod rights;

@@ -14,9 +14,11 @@
 //! | `insert` | adds an op |
 //! | `find` | finds an op by its hash |
 //! | `past` | tells whether the author of one op had seen another one |
+//! | `apart` | finds the ops whose authors did not know of each other |
 //! | `rebuild` | writes an op's text again |
 //! | `compare` | compares two graphs, for tests |
 
+mod apart;
 pub mod clock;
 mod compare;
 mod data;

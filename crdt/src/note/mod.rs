@@ -27,6 +27,7 @@ use crate::name::{self, NameError};
 pub use outside::Guest;
 pub use place::place;
 pub use source::Source;
+pub(crate) use view::RIVALS_MAX;
 pub use view::{NoteStanding, NoteView};
 
 /// What a note is about. The numbers stand in checkpoints.

@@ -14,7 +14,7 @@ use crate::view::passes::read_ahead;
 
 /// How many notes of a slot are weighed against each other, the newest first. Honest members need one for each who wrote
 /// apart from the others; the limit keeps a cheat from making lists slow.
-pub(super) const RIVALS_MAX: usize = 64;
+pub(crate) const RIVALS_MAX: usize = 64;
 
 /// A live note with its author.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -122,7 +122,7 @@ fn key(graph: &Graph, entry: FactPosition) -> (BlobHash, FactPosition) {
     (graph.packed(entry).file(), entry)
 }
 
-pub(super) fn source_of(graph: &Graph, entry: FactPosition) -> Option<BlobHash> {
+pub(crate) fn source_of(graph: &Graph, entry: FactPosition) -> Option<BlobHash> {
     let packed = graph.packed(entry);
     match packed.may_be_version().then(|| packed.fact())? {
         Fact::Image(image) => Some(image.version?.source),

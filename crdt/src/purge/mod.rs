@@ -21,6 +21,7 @@ use crate::graph::FactPosition;
 use crate::history::{FirstOps, Mark, first_op_of};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live::image_keys;
+pub(crate) use cover::source_of;
 use cover::{Claim, Entries};
 pub use mark::PurgeMark;
 pub(crate) use tables::Purges;

@@ -122,6 +122,22 @@ impl<'a> Naming<'a> {
 }
 
 impl Person {
+    /// The notes that say once more what a field says of them now: in a file, or else in the whole album.
+    #[doc(hidden)]
+    pub fn repeat(&self, album: &Album, field: Field, file: Option<BlobHash>, at: u64) -> Vec<Note> {
+        let repeated = self.keys.iter().filter_map(|key| {
+            let value = album.live.notes.value(&album.graph, file.unwrap_or(super::THE_ALBUM), field, key);
+
+            // Somebody who was never renamed has their name without a note.
+            let is_named = field == Field::Alias && self.heads.contains(key);
+            let value = value.or(is_named.then_some(self.name.as_str())).map(str::to_owned);
+
+            let note = Note { image: file, field, key: key.clone(), value, at };
+            note.is_well_formed().then_some(note)
+        });
+        repeated.collect()
+    }
+
     /// Gives them another name. If somebody has it, the two become one.
     pub fn rename(&self, name: &str, at: u64) -> Vec<Note> {
         notes(self.heads.iter().filter(|_| self.name != name), Field::Alias, Some(name), at)
