@@ -28,3 +28,24 @@ pub fn plans_for_trash(album: &Album, user: &UserId, files: &BTreeSet<BlobHash>)
     });
     plans
 }
+
+/// The files of the trash that do not expire: those with overruled work, and the versions, RAWs and films that belong to them.
+pub(super) fn files_with_overruled_work(album: &Album) -> BTreeSet<BlobHash> {
+    let files = album.overruled().into_iter().filter_map(|work| work.file);
+    let files: BTreeSet<BlobHash> = files.filter(|file| !album.names_blob(file)).collect();
+    if files.is_empty() {
+        return files;
+    }
+
+    // The files of a pair have one name before their endings. It does no harm if a namesake stays too.
+    let stem = |name: &str| name.rsplit_once('.').map_or(name, |(stem, _)| stem).to_lowercase();
+    let trash: Vec<_> = album.gone().into_iter().map(|gone| gone.image).collect();
+    let stems: BTreeSet<String> =
+        trash.iter().filter(|image| files.contains(&image.hash)).map(|image| stem(&image.name)).collect();
+
+    let kept = trash.iter().filter(|image| {
+        stems.contains(&stem(&image.name))
+            || image.version.as_ref().is_some_and(|version| files.contains(&version.source))
+    });
+    kept.map(|image| image.hash).collect()
+}

@@ -68,6 +68,8 @@ struct AlbumPurges {
     trash: BTreeMap<BlobHash, Vec<HeaderHash>>,
     /// The expired files when the trash was last emptied. Some may have had to stay.
     expired: BTreeSet<BlobHash>,
+    /// The files that do not expire because of overruled work. They are looked for again when the trash changes.
+    with_work: BTreeSet<BlobHash>,
     /// The blobs of the entries that the due purges cover.
     purged: BTreeSet<BlobHash>,
 }
@@ -93,6 +95,7 @@ impl AlbumPurges {
             return false;
         }
         self.trash.clear();
+        self.with_work.clear();
         for gone in self.expiry.iter().flat_map(|_| album.gone()) {
             self.trash.entry(gone.image.hash).or_default().push(gone.removal);
         }
@@ -381,10 +384,11 @@ impl Purger {
             let is_old = |op: &HeaderHash| self.timers.trash_age(op) >= after_ms;
             let expired = known.trash.iter().filter(|(_, removals)| removals.iter().all(is_old));
             let expired: BTreeSet<BlobHash> = expired.map(|(file, _)| *file).collect();
-            if !is_old(&op) || expired == known.expired {
+            if !is_old(&op) || expired == known.expired || expired.is_subset(&known.with_work) {
                 continue;
             }
-            let plans = plans_for_trash(album, &user, &expired);
+            known.with_work = edits::files_with_overruled_work(album);
+            let plans = plans_for_trash(album, &user, &(&expired - &known.with_work));
             known.expired = expired;
             if !plans.is_empty() {
                 let draft = draft(album, &user, &plans, at_ms, true);
