@@ -14,6 +14,7 @@
 //! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | renamed, deleted and quit albums | [`albums`] |
+//! | changes that do not show after a sync | `overruled` |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | keeping less than everything | [`keep`] |
 //! | several people on one computer | [`household`] |
@@ -47,6 +48,8 @@ pub mod household;
 mod images;
 pub mod keep;
 pub mod news;
+#[doc(hidden)]
+pub mod overruled;
 pub mod purge;
 pub mod run;
 pub mod stacks;

@@ -137,6 +137,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
     let file_check = tokio::spawn(crate::file_check::run(handle.clone()));
     let find = tokio::spawn(crate::find::run(handle.clone()));
+    let overruled = tokio::spawn(crate::overruled::run(handle.clone()));
     let previews = tokio::spawn(crate::poster::run(handle.clone()));
     let central = tokio::spawn(central::run(handle.clone()));
     let lan = tokio::spawn(lan::run(handle.clone()));
@@ -160,7 +161,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         needed_tasks: [central, beating],
         input_tasks: [
             serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
-            albums, find, previews, vaults,
+            albums, find, overruled, previews, vaults,
         ],
         stop_mapping,
         mapping_task,
@@ -210,7 +211,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 14],
+    input_tasks: [JoinHandle<()>; 15],
     /// Tells `mapping_task` to give the router's port back, and to end.
     stop_mapping: CancellationToken,
     mapping_task: JoinHandle<()>,

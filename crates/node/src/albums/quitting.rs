@@ -28,8 +28,15 @@ const SPACE: &str = "quit";
 /// The space for `AlbumStates::offered`.
 const OFFERED: &str = "quit-offered";
 /// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 6] =
-    [OFFERED, crate::run::BACKGROUND_SPACE, "seen", "taken", "held-dropped", "moves"];
+const SPACES_BY_ALBUM: [&str; 7] = [
+    OFFERED,
+    crate::run::BACKGROUND_SPACE,
+    crate::overruled::SPACE,
+    "seen",
+    "taken",
+    "held-dropped",
+    "moves",
+];
 /// How long the command waits for a linked member to confirm.
 const HEARD_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -439,6 +446,7 @@ fn delete_values(db: &store::Db, id: AlbumId) -> Result<(), Failure> {
 fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
     node.forget_uninvited(&id);
     node.seen_op_counts.remove(&id);
+    node.overruled.forget(&id);
     node.told_membership.remove(&id);
     node.album_states.told.remove(&id);
     let others: Vec<_> = node.engine.albums().map(|album| album.id().0).collect();

@@ -195,10 +195,8 @@ fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> 
     }
     let image = album.entry_now(id)?;
 
-    // A member who adds their image again replaces its entry, and has removed nothing.
-    let writer = album.user_of_actor(&id.actor)?;
-    let is_replacement = |view: &crdt::ImageView| view.user == writer && view.image == image;
-    if album.images_of_blob(&image.hash).iter().any(is_replacement) && node.name_of(&writer) == by {
+    // The image has not left while it has another entry: one that replaces this, or one that was added apart from the removal.
+    if album.images_of_blob(&image.hash).iter().any(|view| view.image.name == image.name) {
         return None;
     }
 

@@ -175,6 +175,7 @@ impl Node {
                     albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
                     crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
+                    crate::overruled::on_changes(self, album, &changes);
                     let name_of = |user: &_| self.name_of(user);
                     if let Some(album) = self.engine.album(&album)
                         && let Some(news) = self.purging.on_changes(album, &changes, mine, name_of)

@@ -127,6 +127,7 @@ pub struct Node {
     /// What the user was told last about their own membership in each album.
     pub told_membership: BTreeMap<AlbumId, ToldMembership>,
     pub(crate) flood: crate::news::Flood,
+    pub(crate) overruled: crate::overruled::OverruledWork,
     /// Which versions are still to be checked in spare time.
     pub audit: Audit,
     /// The exchanges under way with people who typed an invitation code.
@@ -279,6 +280,7 @@ impl Node {
             copied_homes: CopiedHomes::default(),
             told_membership: BTreeMap::new(),
             flood: Default::default(),
+            overruled: crate::overruled::OverruledWork::default(),
             audit: Audit::default(),
             codes: Codes::default(),
             album_sources: AlbumSources::default(),

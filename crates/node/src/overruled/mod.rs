@@ -1,0 +1,227 @@
+//! Tells the user once that changes of theirs do not show, and sets versions upright that have missed a turn.
+//! [`crdt::overruled`] finds both.
+//!
+//! An edit that has seen all others costs one quick test. Any other wakes a task, which waits for the end of the sync and then reads
+//! the album off the loop. `record` remembers what was found and told, also across a restart.
+
+mod record;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crdt::fact::Fact;
+use crdt::id::AlbumId;
+use crdt::note::Field;
+use crdt::{Album, Change, Draft};
+use engine::Standing;
+use messages::{Failure, News};
+use tokio::sync::Notify;
+
+pub use self::record::{Channel, NotShown};
+use self::record::{Findings, Record};
+use crate::run::{Handle, Node, Origin, Snapshot, clock_ms};
+use crate::{albums, news};
+
+/// The database's space for the records, by album.
+pub(crate) const SPACE: &str = "overruled";
+/// A sync is over when nothing has come for this long, and the linked members have the same album.
+const QUIET: Duration = Duration::from_millis(700);
+/// After a pause of this length it is over in any case.
+const PAUSE_MAX: Duration = Duration::from_secs(8);
+/// A sync that does not end is reported after this time.
+const SYNC_MAX: Duration = Duration::from_secs(300);
+/// Most turns that are written at once, so that the loop stays free.
+const TURNS_AT_ONCE: usize = 500;
+
+/// What the node knows of its user's overruled work.
+#[derive(Default)]
+pub(crate) struct OverruledWork {
+    /// Each is read from the database when it is first needed.
+    records: BTreeMap<AlbumId, Record>,
+    /// The albums that have to be read although no new op may collide.
+    to_read: BTreeSet<AlbumId>,
+    wake: Arc<Notify>,
+}
+
+impl OverruledWork {
+    pub(crate) fn forget(&mut self, album: &AlbumId) {
+        self.records.remove(album);
+    }
+
+    fn read_soon(&mut self, album: AlbumId) {
+        self.to_read.insert(album);
+        self.wake.notify_one();
+    }
+}
+
+fn record_of(node: &mut Node, album: AlbumId) -> &mut Record {
+    let db = node.db().clone();
+
+    // Without its record, the user is only told once more.
+    let stored = move || serde_json::from_slice(&db.get(SPACE, &album.0).ok()??).ok();
+    node.overruled.records.entry(album).or_insert_with(|| stored().unwrap_or_default())
+}
+
+fn store_record(node: &Node, album: AlbumId) {
+    if let Some(record) = node.overruled.records.get(&album) {
+        node.put_json(SPACE, &album.0, record);
+    }
+}
+
+fn album_ids(node: &Node) -> Vec<AlbumId> {
+    node.engine.albums().map(Album::id).filter(|id| !albums::has_quit(node, id)).collect()
+}
+
+/// Called with the durable changes of an album.
+pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change]) {
+    let Some(album) = node.engine.album(&id) else { return };
+    let takes_back_turn = changes.iter().any(|change| {
+        matches!(change, Change::Dead { id } if album.note(id).is_some_and(|note| note.field == Field::Turn))
+    });
+
+    if takes_back_turn || may_have_collided(node, id) {
+        node.overruled.read_soon(id);
+    }
+}
+
+/// Whether an op that has come since the last look may collide. If none may, that counts as a look.
+fn may_have_collided(node: &mut Node, id: AlbumId) -> bool {
+    let tested_ops = record_of(node, id).tested_ops;
+    let Some(album) = node.engine.album(&id) else { return false };
+    if album.may_collide_after(tested_ops) {
+        return true;
+    }
+
+    let op_count = album.received();
+    record_of(node, id).tested_ops = op_count;
+    false
+}
+
+/// Runs until the node ends. It begins with a look, since the last run may have ended before it had told the user.
+pub(crate) async fn run(handle: Handle) {
+    // It fails only when the node has ended.
+    let _ = follow_albums(handle).await;
+}
+
+async fn follow_albums(handle: Handle) -> Result<(), Failure> {
+    let wake = handle.with(|node| node.overruled.wake.clone()).await?;
+    loop {
+        wait_for_end_of_sync(&handle, &wake).await?;
+        refresh(&handle).await?;
+        handle.with(announce).await?;
+        wake.notified().await;
+    }
+}
+
+async fn wait_for_end_of_sync(handle: &Handle, wake: &Notify) -> Result<(), Failure> {
+    let is_syncing = |node: &mut Node| {
+        let mut standings = album_ids(node).into_iter().flat_map(|album| node.engine.standing(&album));
+        standings.any(|(_, standing)| standing != Standing::Equal)
+    };
+
+    let began = Instant::now();
+    let mut last_change = began;
+    while began.elapsed() < SYNC_MAX {
+        if tokio::time::timeout(QUIET, wake.notified()).await.is_ok() {
+            last_change = Instant::now();
+        } else if last_change.elapsed() >= PAUSE_MAX || !handle.with(is_syncing).await? {
+            break;
+        } else {
+            // The notice can wait for the rest, but a version should not lie on its side meanwhile.
+            refresh(handle).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Reads the albums in which something may have been overruled or settled, and writes the turns that versions have missed.
+pub async fn refresh(handle: &Handle) -> Result<(), Failure> {
+    let outdated_albums = |node: &mut Node| {
+        let mut ids = album_ids(node);
+        ids.retain(|id| {
+            let op_count = node.engine.album(id).map_or(0, Album::received);
+            node.overruled.to_read.contains(id)
+                || may_have_collided(node, *id)
+                || record_of(node, *id).may_be_settled(op_count, clock_ms())
+        });
+        ids
+    };
+
+    for id in handle.with(outdated_albums).await? {
+        let read = move |node: &Snapshot| {
+            let album = node.engine.album(&id)?;
+            Some((Findings::of(album, &node.user()?), album.missed_turns(&node.device()?, clock_ms())))
+        };
+        if let Some((findings, turns)) = handle.read_snapshot(read).await? {
+            handle.with(move |node| take_in(node, id, findings, turns)).await?;
+        }
+    }
+    Ok(())
+}
+
+fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) {
+    let Some(album) = node.engine.album(&id).filter(|_| !albums::has_quit(node, &id)) else { return };
+    let is_current = album.received() == findings.op_count;
+    let needs_turns = !turns.is_empty() && !album.is_deleted();
+
+    // Two readers may finish in the wrong order.
+    let record = record_of(node, id);
+    if is_current || findings.op_count >= record.tested_ops {
+        record.update(findings, clock_ms());
+        store_record(node, id);
+    }
+    if !is_current {
+        // Somebody may have turned a version meanwhile, and a later note would replace that.
+        return node.overruled.read_soon(id);
+    }
+    node.overruled.to_read.remove(&id);
+
+    // A user who may not edit any more is refused, and leaves the turns to the other device.
+    turns.truncate(TURNS_AT_ONCE);
+    let draft = Draft { facts: turns, removes: Vec::new() };
+    if needs_turns && node.write_draft(Origin::Background, id, &draft).is_ok() {
+        node.overruled.read_soon(id);
+        node.carry_out();
+    }
+}
+
+/// Sends one piece of news for each album with newly overruled work.
+fn announce(node: &mut Node) {
+    for id in album_ids(node) {
+        // What is on hold has had news of its own.
+        if let Some(work) = take_untold(node, id, Channel::News).filter(|work| work.count > work.on_hold) {
+            news::report(node, Some(work.album.clone()), News::Warning { text: work.text("/") });
+        }
+    }
+}
+
+/// What the user has not been told in this way yet. From now on it counts as told.
+pub fn take_untold(node: &mut Node, id: AlbumId, channel: Channel) -> Option<NotShown> {
+    if !record_of(node, id).take_due(channel) {
+        return None;
+    }
+
+    store_record(node, id);
+    summary(node, id)
+}
+
+/// For each album, the user's work that was overruled lately and is not settled.
+pub async fn recent(handle: &Handle) -> Result<Vec<NotShown>, Failure> {
+    refresh(handle).await?;
+
+    let read = |node: &mut Node| {
+        let mut ids = album_ids(node);
+        ids.retain(|id| record_of(node, *id).is_recent(clock_ms()));
+        ids.into_iter().filter_map(|id| summary(node, id)).collect()
+    };
+    handle.with(read).await
+}
+
+fn summary(node: &mut Node, id: AlbumId) -> Option<NotShown> {
+    let name = node.engine.album(&id)?.name().to_owned();
+    let is_name_enough = node.album_id(Some(&name)).is_ok_and(|found| found == id);
+    let label = if is_name_enough { name.clone() } else { id.hex() };
+
+    record_of(node, id).summary(name, label)
+}
