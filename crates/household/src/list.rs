@@ -9,7 +9,7 @@ use commands::api::{
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::settings::Settings;
-use node::household::{Household, PersonsHome};
+use node::household::{Household, PersonsHome, StoredFile, files_in};
 use node::jobs::JobKind;
 
 use crate::process::PersonsNode;
@@ -86,9 +86,6 @@ async fn describe(
     person
 }
 
-/// A file by its device and number, which all hard links to it have in common, and its size.
-type StoredFile = ((u64, u64), u64);
-
 /// `folders` has the home of each person. The household's folder is left out of the first. Blocks.
 fn with_sizes(mut people: Vec<HouseholdPerson>, folders: &[PathBuf], left_out: &Path) -> HouseholdList {
     let files_by_home: Vec<Vec<StoredFile>> = folders.iter().map(|home| files_in(home, left_out)).collect();
@@ -104,27 +101,4 @@ fn with_sizes(mut people: Vec<HouseholdPerson>, folders: &[PathBuf], left_out: &
         person.bytes = files.iter().map(|(_, size)| size).sum();
     }
     HouseholdList { people, bytes: home_counts.keys().map(|(_, size)| size).sum() }
-}
-
-/// Each file once. The node is running, so one that is gone meanwhile is passed over.
-fn files_in(home: &Path, left_out: &Path) -> Vec<StoredFile> {
-    let mut files = Vec::new();
-    let mut folders = vec![home.to_owned()];
-
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
-            let path = entry.path();
-            match entry.metadata() {
-                Ok(about) if about.is_dir() && path != left_out => folders.push(path),
-                Ok(about) if about.is_file() => {
-                    files.extend(platform::disk::file_id(&path).ok().map(|id| (id, about.len())));
-                }
-                _ => {}
-            }
-        }
-    }
-
-    files.sort_unstable();
-    files.dedup_by_key(|(id, _)| *id);
-    files
 }

@@ -16,6 +16,7 @@
 //! | renamed, deleted and quit albums | [`albums`] |
 //! | changes that do not show after a sync | `overruled` |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
+//! | where a file is, and whether it is safe | `custody` |
 //! | keeping less than everything | [`keep`] |
 //! | several people on one computer | [`household`] |
 //! | backups; checking stored files in spare time | [`backup`]; `file_check` |
@@ -40,6 +41,8 @@ pub mod backup;
 pub mod code;
 mod config;
 pub mod control;
+#[doc(hidden)]
+pub mod custody;
 mod discovery;
 mod file_check;
 pub mod find;

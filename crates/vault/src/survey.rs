@@ -162,7 +162,12 @@ impl Survey {
 
     /// Whether all of a blob is in sound packs.
     pub fn holds(&self, blob: BlobHash) -> bool {
-        self.locate(blob, &|pack| self.is_sound(pack)).is_some()
+        // This is asked for each photo of a library, so it makes no list as `locate` does.
+        let is_sound = |piece| self.copies_of(piece).any(|(.., pack)| self.is_sound(&pack.name));
+        let pieces = self.pieces_from(Piece { blob, size: 0, part: 0 }).map(|(piece, ..)| piece);
+        let mut firsts = pieces.take_while(|piece| piece.blob == blob).filter(|piece| piece.part == 0);
+
+        firsts.any(|first| Piece::all_of(blob, first.size).all(is_sound))
     }
 
     /// Keeps the blobs that stay in the album even if `user` has been removed unawares, as what a former member

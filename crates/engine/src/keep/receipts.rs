@@ -179,7 +179,17 @@ impl<'a> Copies<'a> {
         holders.filter(move |(place, _)| bits & (1 << place) != 0).map(|(_, holder)| holder)
     }
 
-    fn bits_of(&self, blob: &BlobHash) -> u128 {
+    /// The other devices that may have blobs of the album, each with its bit in [`Copies::bits_of`].
+    #[doc(hidden)]
+    pub fn holders(&self) -> impl Iterator<Item = (u128, &'a KnownHolder)> + use<'a> {
+        let members = self.members;
+        let holders = self.engine.transfer.receipts.holders.iter().enumerate();
+        holders.map(|(place, holder)| (1_u128 << place, holder)).filter(move |(bit, _)| members & bit != 0)
+    }
+
+    /// One bit for each other device that has a blob.
+    #[doc(hidden)]
+    pub fn bits_of(&self, blob: &BlobHash) -> u128 {
         self.engine.transfer.receipts.bits_of(blob) & self.members
     }
 }

@@ -10,6 +10,7 @@ pub mod called;
 pub mod devices;
 pub mod display_names;
 pub mod name_keys;
+pub(crate) mod new_devices;
 pub mod recovery;
 pub mod returning;
 pub mod safety_words;

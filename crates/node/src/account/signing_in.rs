@@ -145,6 +145,9 @@ impl Node {
     pub fn keep_account(&mut self, account: Account) -> Result<(), Failure> {
         let account = self.confirmed_here(account);
         account.save(&self.home)?;
+        if self.device() != Some(account.certificate.device) {
+            self.note_joining();
+        }
         self.account = Some(account);
         Ok(())
     }

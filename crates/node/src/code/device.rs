@@ -129,7 +129,7 @@ pub async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, 
                 // Devices are named by the rule for albums (docs/internals/protocol.md §12).
                 let label = crdt::name::album_name(&claim.name).unwrap_or_default();
                 let (no_name, no_addresses) = (None, Vec::new());
-                node.learn_device(device, certificate, no_name, no_addresses);
+                node.learn_expected_device(device, certificate, no_name, no_addresses);
                 node.learn_label(device, &label);
                 (responder.make_answer(&answer), ApprovalOutcome::Approved { device, label })
             }

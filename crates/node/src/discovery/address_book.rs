@@ -81,6 +81,20 @@ impl Node {
         device: PublicKey,
         certificate: Certificate,
         name: Option<String>,
+        addresses: Vec<SocketAddr>,
+    ) {
+        if self.is_unknown_own_device(&certificate) {
+            self.announce_device(device);
+        }
+        self.learn_expected_device(device, certificate, name, addresses);
+    }
+
+    /// As [`Node::learn_device`], but a device of this user's is not announced.
+    pub(crate) fn learn_expected_device(
+        &mut self,
+        device: PublicKey,
+        certificate: Certificate,
+        name: Option<String>,
         mut addresses: Vec<SocketAddr>,
     ) {
         let user = certificate.user();
@@ -122,13 +136,25 @@ impl Node {
             });
             let is_new = Some(device) != self.device() && !self.known_devices.contains_key(&device);
             if is_members_device && is_new {
-                self.learn_device(device, certificate, None, Vec::new());
+                if self.is_unknown_own_device(&certificate) && !self.wrote_before_joining(&album, &device) {
+                    self.announce_device(device);
+                }
+                self.learn_expected_device(device, certificate, None, Vec::new());
                 has_new_device = true;
             }
         }
         if has_new_device {
             self.dial_known_devices();
         }
+    }
+
+    /// Whether a device wrote in an album before this home joined its account.
+    fn wrote_before_joining(&self, album: &AlbumId, device: &PublicKey) -> bool {
+        let Some(album) = self.engine.album(album) else { return false };
+        let times =
+            album.history().filter(|command| command.device == *device).filter_map(|command| command.at);
+
+        self.new_devices.is_before_joining(times.min().unwrap_or(0))
     }
 
     /// Makes sure that one more device can be remembered. If there are too many, it forgets one that was never linked.

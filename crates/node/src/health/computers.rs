@@ -64,6 +64,18 @@ fn choose_tag(
     stated
 }
 
+/// The tag that the homes on this computer have among the known devices.
+pub(crate) fn tag_of_this_computer() -> &'static str {
+    own_tag().unwrap_or(HERE_WITHOUT_ID)
+}
+
+/// The tag of the computer on which a device was at its last link.
+pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<&str> {
+    // An older program has stored no tags, but it has stored where it found the device.
+    let was_found_here = known.last_address.is_some_and(|address| address.ip().is_loopback());
+    known.computer.as_deref().or(was_found_here.then_some(tag_of_this_computer()))
+}
+
 /// Which of the known devices share a computer, at one moment.
 pub struct Computers {
     /// For each device that is on this computer or shares one with another device, a number for that computer.
@@ -93,12 +105,10 @@ impl Spread {
 
 impl Computers {
     pub fn new(devices: &BTreeMap<PublicKey, KnownDevice>) -> Self {
-        let own = own_tag().unwrap_or(HERE_WITHOUT_ID);
+        let own = tag_of_this_computer();
         let mut by_tag: BTreeMap<&str, Vec<PublicKey>> = BTreeMap::new();
         for (device, known) in devices {
-            // An older program has stored no tags, but it has stored where it found the device.
-            let was_found_here = known.last_address.is_some_and(|address| address.ip().is_loopback());
-            if let Some(tag) = known.computer.as_deref().or(was_found_here.then_some(own)) {
+            if let Some(tag) = tag_of_device(known) {
                 by_tag.entry(tag).or_default().push(*device);
             }
         }

@@ -2,11 +2,14 @@
 //! between computers. `layout` says where those homes are.
 
 mod layout;
+mod measuring;
 mod sharing_files;
 
 use serde::{Deserialize, Serialize};
 
 pub use layout::{FIRST_PASSWORD, Household, PersonsHome};
+#[doc(hidden)]
+pub use measuring::{StoredFile, files_in};
 pub(crate) use sharing_files::siblings_of;
 
 /// Whether a command that covers the whole household, such as `backup`, has worked in one person's home.

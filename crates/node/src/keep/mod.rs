@@ -24,6 +24,8 @@ use crate::blobs::blocking;
 use crate::explain_read_error;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 
+#[doc(inline)]
+pub use crate::custody::is_holder_near;
 pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
 pub use freeing::{Freed, free_now};
@@ -122,16 +124,6 @@ pub fn limits(node: &Snapshot) -> Limits {
 /// Whether a file is left out only because the disk is nearly full.
 pub fn waits_for_disk(node: &Snapshot, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
-}
-
-/// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
-pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {
-    let engine = &node.engine;
-    let mut holders =
-        engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
-    engine.is_vault_near(blob)
-        || holders
-            .any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))
 }
 
 /// Whether links with members who are online may still be missing.

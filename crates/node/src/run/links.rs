@@ -49,6 +49,7 @@ impl Node {
                 self.small_blobs.on_link_up(&peer);
                 self.learn_device(peer, certificate.clone(), None, Vec::new());
                 self.learn_hello(peer, &hello);
+                self.housemates.on_link_up(self, &peer);
                 let is_direct = self.is_direct(&peer, address);
                 if let Some(known) = self.known_devices.get_mut(&peer) {
                     let own_address = is_direct.then_some(address.ip());

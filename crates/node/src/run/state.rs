@@ -21,6 +21,7 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 
 use super::{Handle, Input};
 use crate::account::Account;
+use crate::account::new_devices::NewDevices;
 use crate::activity::RunningCommands;
 use crate::address_book::KnownDevice;
 use crate::albums::AlbumStates;
@@ -29,6 +30,7 @@ use crate::central::CentralState;
 use crate::checkpoint::Checkpoints;
 use crate::code::answer::Codes;
 use crate::copied_home::CopiedHomes;
+use crate::custody::Housemates;
 use crate::disk_room::DiskRoom;
 use crate::display_names::NameOwners;
 use crate::find::Finding;
@@ -108,6 +110,10 @@ pub struct Snapshot {
     pub(crate) disk_room: DiskRoom,
     /// How much is kept here.
     pub(crate) keep: Keep,
+    /// The other homes of the household.
+    pub(crate) housemates: Housemates,
+    /// The devices that have joined the account without a code from here.
+    pub(crate) new_devices: NewDevices,
 }
 
 /// Everything that a node has. Only its loop accesses it. The fields and methods of [`Snapshot`] are reached by dereferencing.
@@ -258,6 +264,8 @@ impl Node {
             started_at: Instant::now(),
             disk_room: DiskRoom::default(),
             keep: Keep::default(),
+            housemates: Housemates::default(),
+            new_devices: NewDevices::default(),
         };
 
         let node = Self::with_idle_loop(readable, net_events_sender, peer_inputs_sender);
@@ -337,6 +345,8 @@ impl Node {
             started_at: self.started_at,
             disk_room: self.disk_room.clone(),
             keep: self.keep.clone(),
+            housemates: self.housemates.clone(),
+            new_devices: self.new_devices.clone(),
         }
     }
 }

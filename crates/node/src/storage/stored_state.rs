@@ -27,6 +27,9 @@ impl Node {
             self.findings.load(key, &value);
         }
         self.load_devices()?;
+        self.new_devices = crate::account::new_devices::NewDevices::load(&db);
+        // Reading them now means that a home is known before it can be removed.
+        self.housemates.current(self);
         crate::run::releasing_memory(|| self.load_album_contents())?;
         self.purging = crate::purge::Purging::load(self.db(), self.now());
         crate::albums::load(self).map_err(explain_read_error)?;

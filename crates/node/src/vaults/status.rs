@@ -1,14 +1,17 @@
 //! How each vault of an album stands, for `/vaults`, `/status`, `/sync` and `/holders`. Nothing here asks the storage.
 
+use std::sync::Arc;
+
 use crdt::Album;
 use crdt::id::{BlobHash, VaultId};
 use engine::Engine;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
-use vault::Unreadable;
+use vault::{Survey, Unreadable};
 
 use super::visiting::State;
 use super::{Place, Vault, Vaults, shared_vaults};
+use crate::custody::{Contact, VaultPlace};
 use crate::run::rfc3339;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -150,6 +153,37 @@ impl Vault {
     pub fn holds(&self, blob: &BlobHash) -> bool {
         let state = self.state();
         !state.progress.is_gone && state.survey.holds(*blob)
+    }
+
+    /// What it has, and what kind of place it is; `None` if it is gone. `is_removed` says that the user was removed from the album.
+    pub(crate) fn as_place(
+        &self,
+        album: &Album,
+        is_removed: bool,
+        now: u64,
+    ) -> Option<(Arc<Survey>, VaultPlace)> {
+        // These two take the lock of all vaults, which must not be waited for while this one's is held.
+        let read_earlier = self.handle.vaults.choices((self.album, self.id)).read;
+        let is_separate = self.is_separate_copy();
+
+        let state = self.state();
+        if state.progress.is_gone {
+            return None;
+        }
+
+        // The members can lock a removed user out of the album's vault, but not out of the user's own.
+        let is_cut_off =
+            is_removed && state.settings.library.is_none() && shared_vaults(album).contains_key(&self.id);
+        let heard_ms = state.progress.read_at.or(read_earlier).unwrap_or(now);
+        let place = VaultPlace {
+            id: self.id,
+            is_separate,
+            is_folder: state.settings.place.is_folder(),
+            is_trusted: state.settings.is_trusted,
+            is_within_reach: !state.progress.is_away,
+            contact: Contact { heard_ms, silence_ms: now.saturating_sub(heard_ms), is_cut_off },
+        };
+        Some((state.survey.clone(), place))
     }
 
     /// About how much room it takes once it has all of the album.

@@ -78,6 +78,14 @@ impl Vault {
             (Arc::new(survey), files, Arc::new(lacking), lost, lacks_ops, basis)
         };
         let (survey, files, lacking, lost, lacks_ops, basis) = blocking(compare).await;
+
+        let visitors: Vec<_> = survey.visits.values().map(|visit| (visit.by.clone(), visit.at)).collect();
+        self.handle.enqueue(move |node| {
+            for (certificate, visit_ms) in visitors {
+                node.learn_vault_visitor(certificate, visit_ms);
+            }
+        });
+
         {
             let state = &mut *self.state();
             state.lost = lost;

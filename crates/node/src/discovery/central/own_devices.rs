@@ -51,6 +51,7 @@ fn learn_own_devices(node: &mut Node, entries: Vec<DeviceEntry>) -> Option<Vec<R
             }
         }
     }
+    node.note_device_list();
     node.dial_known_devices();
     let own_revocations = node.revocations.values().filter(|revocation| revocation.root == root);
     let missing_at_central =

@@ -3,7 +3,6 @@
 //! are the JSON of replies. `lookup` finds albums and images by what the user typed.
 
 mod lookup;
-mod lost;
 mod words;
 
 use std::borrow::Cow;
@@ -12,14 +11,15 @@ use std::collections::BTreeMap;
 use crdt::fact::Role;
 use crdt::id::{BlobHash, UserId};
 use crdt::{Album, ImageView};
-use engine::Copies;
 use serde::{Deserialize, Serialize};
 
+use crate::custody::Custody;
 use crate::run::{Snapshot, rfc3339};
 use crate::stacks::StackPlace;
 
+#[doc(inline)]
+pub use crate::custody::Losses;
 pub use lookup::{NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
-pub use lost::Losses;
 pub use words::{CommentEntry, comment_entries, describe};
 
 /// An image in a reply. A *version* is an image that was made from another one, its original, by a recipe of filters.
@@ -118,7 +118,7 @@ pub struct Rating {
 
 /// What is looked up once for all entries of a list.
 struct Holdings<'a> {
-    copies: Copies<'a>,
+    custody: Custody<'a>,
     losses: Losses<'a>,
     leaves_out_any: bool,
 }
@@ -128,7 +128,7 @@ impl<'a> Holdings<'a> {
         let (engine, policy) = (&node.engine, node.engine.policy());
         let keeps_all = !policy.previews_only.contains(&album.id()) && policy.freed.is_empty();
         Holdings {
-            copies: engine.copies_in(album),
+            custody: Custody::of(node, album),
             losses: Losses::new(engine, &node.known_devices, album),
             leaves_out_any: !keeps_all || engine.lacks_room_for_any(),
         }
@@ -174,7 +174,7 @@ impl Snapshot {
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
         let restorer = (view.user != view.added_by).then_some(view.user);
         let tags: Vec<String> = album.tags(&image.hash).map(str::to_owned).collect();
-        let copies = u32::from(local) + holdings.copies.count_elsewhere(&image.hash);
+        let copies = holdings.custody.verdict_of_homes(&image.hash).homes;
         let lost = copies == 0 && holdings.losses.is_lost(&view);
         ImageEntry {
             name: view.name,

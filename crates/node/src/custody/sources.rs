@@ -1,0 +1,21 @@
+//! Whether a file can be fetched, through any album. These answers decide whether to wait for a file, and never call one safe.
+
+use crdt::id::BlobHash;
+
+use crate::keep::is_starting;
+use crate::run::Snapshot;
+
+/// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
+pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {
+    let engine = &node.engine;
+    let mut holders =
+        engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
+    engine.is_vault_near(blob)
+        || holders
+            .any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))
+}
+
+/// Whether the log of some vault says that it has a file.
+pub fn is_in_any_vault(node: &Snapshot, blob: &BlobHash) -> bool {
+    node.handle.vaults.all().iter().any(|vault| vault.holds(blob))
+}
