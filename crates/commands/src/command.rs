@@ -148,6 +148,17 @@ pub trait Show {
         None
     }
 
+    /// As `page`, for a reply whose added keys belong inside its page, such as rows of its table.
+    #[doc(hidden)]
+    fn page_with_keys(
+        &self,
+        _keys: &crate::extension::AddedKeys,
+        paint: Paint,
+        columns: Option<usize>,
+    ) -> Page {
+        self.page(paint, columns)
+    }
+
     /// The failure to report to a script if the reply is incomplete or not as it should be.
     fn shortfall(&self) -> Option<Failure> {
         None
@@ -177,6 +188,15 @@ pub trait Show {
 impl<T: Show> Show for Box<T> {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         (**self).page(paint, columns)
+    }
+
+    fn page_with_keys(
+        &self,
+        keys: &crate::extension::AddedKeys,
+        paint: Paint,
+        columns: Option<usize>,
+    ) -> Page {
+        (**self).page_with_keys(keys, paint, columns)
     }
 
     fn details(&self) -> Option<String> {

@@ -25,6 +25,13 @@ impl Gathering {
 
         for person in people_of(&household).unwrap_or_default() {
             let reach = async {
+                crate::require_account(&person)?;
+
+                // A removal holds the lock for as long as its question is open.
+                if let Some(node) = PersonsNode::running(&person.path).await? {
+                    return Ok(node);
+                }
+
                 let _lock = locks::lock_home(&household, &person.name).await?;
                 PersonsNode::reach(settings, &person.path).await
             };
@@ -50,6 +57,7 @@ fn covers_household(task: &DoorTask) -> bool {
 
     match request {
         Request::Backup(_) | Request::AddLibrary(_) => true,
+        Request::Status | Request::Doctor => true,
         Request::RemoveVault(remove) => remove.all_albums,
         _ => false,
     }

@@ -18,6 +18,8 @@ pub struct NodeConnection {
     shared: Arc<Shared>,
     /// Who asks. Requests that need more are refused.
     sender: Access,
+    /// Whether replies may come with added keys.
+    reads_keys: bool,
 }
 
 struct Shared {
@@ -52,12 +54,17 @@ impl NodeConnection {
             replacement: Mutex::new(()),
             node_changed: Notify::new(),
         };
-        NodeConnection { shared: Arc::new(shared), sender: Access::Terminal }
+        NodeConnection { shared: Arc::new(shared), sender: Access::Terminal, reads_keys: false }
     }
 
     /// The same connection, for the requests of another sender.
     pub fn for_sender(&self, sender: Access) -> Self {
-        NodeConnection { shared: self.shared.clone(), sender }
+        NodeConnection { shared: self.shared.clone(), sender, reads_keys: false }
+    }
+
+    /// The same connection, for a caller that passes the reply on to the page with its added keys.
+    pub(crate) fn reading_keys(self) -> Self {
+        NodeConnection { reads_keys: true, ..self }
     }
 
     pub fn settings(&self) -> &Settings {
@@ -65,7 +72,8 @@ impl NodeConnection {
     }
 
     pub fn control(&self) -> Control {
-        self.shared.control.read().unwrap_or_else(PoisonError::into_inner).clone()
+        let control = self.shared.control.read().unwrap_or_else(PoisonError::into_inner);
+        if self.reads_keys { control.reading_keys() } else { control.clone() }
     }
 
     /// Sends a request that the node answers at once. If the node has ended, the request goes to its successor.

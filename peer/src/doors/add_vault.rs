@@ -20,8 +20,9 @@ pub(super) async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<Reply> {
+    let control = &control.reading_keys();
     let reply = ask_with_progress(request.clone(), control, ui, stop).await?;
-    let closed_files = match &reply {
+    let closed_files = match reply.clone().without_keys() {
         Reply::VaultAdded(added) => added.vault.closed,
         Reply::LibraryAdded(added) => added.closed,
         _ => 0,

@@ -1,7 +1,8 @@
 //! `calotype fsck`: checks the home (the folder with the user's account and albums) for damaged files, and repairs what it can.
 //! If a node runs in the home, it does the work; else `node::check` does. This file shows the progress, and turns damage into a
-//! failure.
+//! failure. The homes of a household are checked one after the other.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
@@ -10,6 +11,7 @@ use super::perform::ask_with_progress;
 use super::{Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::api::{Code, Failure, HomeReport, Progress, Reply, Request, Result};
 use commands::control::Control;
+use commands::extension::PersonsReport;
 use commands::ui::{Meter, Ui};
 
 /// How long to wait for another process that is just leaving the home.
@@ -18,32 +20,74 @@ const LOCK_WAIT: Duration = Duration::from_secs(5);
 pub fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
-        let control = Control::for_home(&home);
-        control.wait_while_suspended(&ui).await?;
-        match ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await {
-            Ok(reply) => return show(reply.try_into()?, "calotype fetches it again from other members", &ui),
-            // No node runs, it has ended meanwhile, or it is too old to know the request.
-            Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => {}
-            Err(failure) => return Err(failure),
+        let (report, mut failure) = check_home(home.clone(), ui).await?;
+
+        let mut household = Vec::new();
+        for person in commands::fsck::homes_checked_with(&home)? {
+            let mut entry = PersonsReport::about(&person);
+            let found = match check_home(person.path, ui).await {
+                Ok((report, damage)) => {
+                    entry.checked = Some(report);
+                    damage
+                }
+                Err(error) => {
+                    entry.error = Some(error.message);
+                    Some(Failure::new(
+                        Code::Partial,
+                        "this home was not checked",
+                        "`calotype household` shows more",
+                    ))
+                }
+            };
+
+            // Damage decides the exit code, whichever home has it.
+            if let Some(found) = found
+                && failure.as_ref().is_none_or(|earlier| earlier.code == Code::Partial)
+            {
+                failure = Some(Failure { message: format!("{}: {}", entry.name, found.message), ..found });
+            }
+            household.push(entry);
         }
-        let check = move || {
-            let mut meter = Meter::new(&ui);
-            node::check(&home, LOCK_WAIT, &mut |so_far| {
-                meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
-                // The check goes on.
-                true
-            })
-        };
-        show(
-            run_blocking(check).await??,
-            "start calotype: it fetches what is missing from other members",
-            &ui,
-        )
+
+        let reply = Reply::Checked(report).change_keys(|keys| keys.household = household);
+        match failure {
+            None => Ok(exit_code_of_output(ui.print_reply(&reply))),
+            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+        }
     })
 }
 
+/// Returns what was checked in one home, and the failure that tells of its damage.
+async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Option<Failure>)> {
+    let control = Control::for_home(&home);
+    control.wait_while_suspended(&ui).await?;
+
+    let check_here = move || {
+        let mut meter = Meter::new(&ui);
+        node::check(&home, LOCK_WAIT, &mut |so_far| {
+            meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
+            // The check goes on.
+            true
+        })
+    };
+
+    let answer = ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await;
+    let (report, healing_hint) = match answer {
+        Ok(reply) => (HomeReport::try_from(reply)?, "calotype fetches it again from other members"),
+        // No node runs, it has ended meanwhile, or it is too old to know the request.
+        Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => (
+            run_blocking(check_here).await??,
+            "start calotype: it fetches what is missing from other members",
+        ),
+        Err(failure) => return Err(failure),
+    };
+
+    let damage = damage_in(&report, healing_hint);
+    Ok((report, damage))
+}
+
 /// `healing_hint` says how what was set aside comes back.
-fn show(report: HomeReport, healing_hint: &str, ui: &Ui) -> Result<u8> {
+fn damage_in(report: &HomeReport, healing_hint: &str) -> Option<Failure> {
     let has_bad_rows = report.bad_ops > 0 || !report.bad_settings.is_empty() || !report.problems.is_empty();
     let (message, hint) = if has_bad_rows && !report.rebuilt {
         (
@@ -55,7 +99,7 @@ fn show(report: HomeReport, healing_hint: &str, ui: &Ui) -> Result<u8> {
     } else if !report.unreadable.is_empty() {
         ("some files cannot be read", "check the disk, then try again")
     } else {
-        return Ok(exit_code_of_output(ui.print_reply(&Reply::Checked(report))));
+        return None;
     };
-    Err(Failure { reply: Reply::Checked(report).for_failure(), ..Failure::new(Code::Damaged, message, hint) })
+    Some(Failure::new(Code::Damaged, message, hint))
 }

@@ -123,6 +123,9 @@ async fn run_door_task(
             confirm_and_index(index, |index| IndexFaces { index, off }.into(), control, ui, stop).await?
         }
         DoorTask::Ask(Request::QuitAlbum(quit)) => confirm_and_quit(quit, control, ui, stop).await?,
+        DoorTask::Ask(Request::ConfirmWords(confirm)) => {
+            Box::pin(read_and_confirm_words(confirm, control, ui, stop)).await?
+        }
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::CutOff { who, request } => {
             if cut_off::secure_last_copies(who, control, ui, stop).await? {
@@ -223,6 +226,25 @@ async fn ask_and_print(
         ui.print_reply(&ask_with_progress(Request::Approval, control, ui, stop).await?)?;
     }
     Ok(())
+}
+
+async fn read_and_confirm_words(
+    mut confirm: commands::api::ConfirmWords,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    if let Some(source) = confirm.source.take() {
+        match run_blocking(move || password::read_recovery_words(&source)).await? {
+            Ok(words) => confirm.words = words,
+            Err(password::NoPassword::Failure(failure)) => return Err(failure.into()),
+            Err(password::NoPassword::Cancelled) => {
+                stop.cancel();
+                return Ok(());
+            }
+        }
+    }
+    ask_and_print(confirm.into(), control, ui, stop).await
 }
 
 /// Without `--yes` the node first answers with a question, and purges only when that is confirmed.

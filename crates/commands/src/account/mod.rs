@@ -6,6 +6,7 @@
 
 pub(crate) mod approve_device;
 pub(crate) mod change_password;
+pub(crate) mod confirm_words;
 pub(crate) mod devices;
 pub(crate) mod escrow;
 mod home_owner;

@@ -59,6 +59,6 @@ async fn read_words(node: &Handle, password: Secret) -> Result<Reply> {
 impl Show for AccountWords {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let text = recovery_words_text(&self.user, &self.recovery_words, self.central.as_deref());
-        format!("{text}\n").into()
+        page_with_next(text, "/confirmWords checks what you wrote down")
     }
 }

@@ -1,6 +1,7 @@
 //! An undo or a restore brings back entries, not files. This finds those whose file is nowhere, so that the reply can say so.
 
 use engine::Standing;
+use node::custody::Custody;
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
@@ -54,10 +55,12 @@ pub(crate) async fn ask_members(node: &Handle, id: AlbumId, images: &mut [ImageE
     let deadline = Instant::now() + ANSWER_WAIT;
     let read_if_answered = move |node: &mut Node| {
         let (engine, album) = (&node.engine, album_here(node, id)?);
-        let copies = engine.copies_in(album);
+        let custody = Custody::of(node, album);
         let has_answered = |(peer, standing): &(PublicKey, Standing)| {
             *standing == Standing::Equal
-                && files.iter().all(|file| copies.count(file) > 0 || engine.has_denied(peer, &id, file))
+                && files
+                    .iter()
+                    .all(|file| custody.verdict_of_homes(file).exists() || engine.has_denied(peer, &id, file))
         };
         let is_over = Instant::now() >= deadline || engine.standing(&id).iter().all(has_answered);
         let views = files.iter().flat_map(|file| album.images_of_blob(file));

@@ -11,7 +11,7 @@ use crate::prelude::*;
 const HINT: &str = "`calotype household` tells how each home is doing; then give the command again";
 
 /// The homes that the commands of this home cover besides its own. Only a first home has any. Blocks.
-fn covered_homes(home: &std::path::Path) -> Result<Vec<PersonsHome>> {
+pub(crate) fn covered_homes(home: &std::path::Path) -> Result<Vec<PersonsHome>> {
     if Household::person_of(home).is_some() {
         return Ok(Vec::new());
     }

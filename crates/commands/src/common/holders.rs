@@ -1,7 +1,6 @@
 //! Which devices have a file, and what to tell a person for whom it is not here.
 
-use engine::KnownHolder;
-use node::computers::Computers;
+use node::custody::{Custody, HomePlace, Location, is_in_any_vault, was_removed_from};
 use node::view::Losses;
 
 use crate::prelude::*;
@@ -35,19 +34,14 @@ pub struct Holder {
 }
 
 impl Holder {
-    fn of(node: &Snapshot, computers: &Computers, holder: &KnownHolder) -> Self {
-        let online = node.engine.linked().any(|(device, _)| device == holder.device);
+    fn of(node: &Snapshot, holder: &HomePlace) -> Self {
         Holder {
             user: node.name_of(&holder.user),
             device: holder.device.hex(),
             label: node.known_devices.get(&holder.device).and_then(|known| known.label.clone()),
-            online,
-            on_this_computer: computers.is_here(&holder.device),
-            confirmed: rfc3339(if online || holder.confirmed_ms == 0 {
-                clock_ms()
-            } else {
-                holder.confirmed_ms
-            }),
+            online: holder.is_online,
+            on_this_computer: !matches!(holder.location, Location::OtherComputer(_)),
+            confirmed: rfc3339(holder.contact.heard_ms),
         }
     }
 
@@ -62,27 +56,27 @@ impl Holder {
     }
 }
 
-pub(crate) fn holders_in(
-    node: &Snapshot,
-    computers: &Computers,
-    album: &Album,
-    blob: &BlobHash,
-) -> Vec<Holder> {
-    let mut holders: Vec<_> =
-        node.engine.copies_in(album).elsewhere(blob).map(|it| Holder::of(node, computers, it)).collect();
+/// The other homes that may still give a file. One that has long been silent is among them, with its date.
+pub(crate) fn holders_in(node: &Snapshot, custody: &Custody<'_>, blob: &BlobHash) -> Vec<Holder> {
+    let homes = custody.holders(blob).filter(|home| !home.contact.is_cut_off);
+    let mut holders: Vec<_> = homes.map(|home| Holder::of(node, &home)).collect();
     holders.sort_by(|a, b| (b.online, &b.confirmed, &a.user).cmp(&(a.online, &a.confirmed, &b.user)));
     holders
 }
 
 /// For a file that is not here: who has it, and what to do.
 pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
-    let albums = node.engine.albums().filter(|album| album.names_blob(blob));
-    let computers = Computers::new(&node.known_devices);
-    match &albums.flat_map(|album| holders_in(node, &computers, album, blob)).collect::<Vec<_>>()[..] {
-        [] if node.handle.vaults.hold(blob) => {
+    let albums = || node.engine.albums().filter(|album| album.names_blob(blob));
+    match &albums().flat_map(|album| holders_in(node, &Custody::of(node, album), blob)).collect::<Vec<_>>()[..]
+    {
+        [] if is_in_any_vault(node, blob) => {
             "a vault has it; /vaults shows whether that is within reach".to_owned()
         }
         [] if is_lost(node, blob) => format!("it is lost: {LOST_HINT}"),
+        [] if albums().any(|album| was_removed_from(node, album)) => {
+            "you were removed from its album, so its members no longer send it; ask one of them for the file"
+                .to_owned()
+        }
         [] => "/sync fetches what online members have".to_owned(),
         holders if holders[0].online => {
             format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))

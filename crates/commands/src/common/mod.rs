@@ -4,5 +4,6 @@ pub(crate) mod codes;
 pub(crate) mod covering;
 pub(crate) mod holders;
 pub(crate) mod named;
+pub(crate) mod only_here;
 pub(crate) mod password;
 pub(crate) mod transfers;

@@ -2,6 +2,7 @@
 //! has opened.
 
 use messages::Progress;
+use node::custody::Custody;
 use node::keep;
 use tokio::time::{Instant, sleep};
 
@@ -68,15 +69,15 @@ impl Transfers {
                 let user = node.known_devices.get(&device).map(|known| known.certificate.user());
                 user.is_some_and(|user| album.role_of(&user) > Role::None)
             };
+            let custody = Custody::of(node, album);
             // A copy at a member who has gone is enough only as long as nobody else waits for it.
             let unsent_bytes = |blob, size| {
                 if !is_anybody_linked && engine.copies(&blob).any(is_members) {
                     return 0;
                 }
 
-                // The vaults come last, because those of all albums are asked.
                 let bytes = engine.bytes_only_here(&album.id(), &blob, size);
-                if bytes > 0 && node.handle.vaults.hold_away(&blob) { 0 } else { bytes }
+                if bytes > 0 && custody.is_sent_by_vault(&blob) { 0 } else { bytes }
             };
             let is_sending = is_anybody_linked || has_new_images;
             for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {

@@ -81,6 +81,8 @@ struct Plan {
     /// Those that a move removes: not the versions of others in their stacks, unless the user is a curator.
     removed: Vec<ImageView>,
     left: Vec<String>,
+    /// The names of those that are not copied, because their files will never come.
+    out_of_reach: Vec<String>,
 }
 
 impl Plan {
@@ -110,7 +112,19 @@ impl Plan {
         let mut views = which.select.add_stacked(node, from, chosen, Reach::Beneath);
         // In the order in which they were added, which puts originals before their versions.
         views.sort_by_key(|view| (view.lamport, view.id.seq));
-        Ok(Self { from: from.id(), to: to.id(), views, removed, left })
+
+        // Members send nothing to somebody who was removed, so one missing file must not hold up the rest.
+        let mut out_of_reach = Vec::new();
+        if !is_move && node::custody::was_removed_from(node, from) {
+            let custody = node::custody::Custody::of(node, from);
+            let has_no_place = |view: &mut ImageView| {
+                let file = &view.image.hash;
+                !node.engine.is_here(file) && !custody.vaults_with(file).any(|vault| vault.is_within_reach)
+            };
+            out_of_reach.extend(views.extract_if(.., has_no_place).map(|view| view.name));
+        }
+
+        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -216,6 +230,15 @@ async fn copy(
     };
     let copy = edit.write_if(node, files, Box::new(are_still_here)).await?;
     report.id = copy.map(|command| command.hex());
+    if !plan.out_of_reach.is_empty() {
+        let message =
+            format!("not on this computer, so not copied: {}", human::list_names(&plan.out_of_reach, 10));
+        let hint = format!("you were removed from {}; ask one of its members for these files", report.album);
+        return Err(Failure {
+            reply: Reply::Copied(report).for_failure(),
+            ..Failure::new(Code::Partial, message, hint)
+        });
+    }
     if !is_move {
         return Ok(Reply::Copied(report));
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
 use super::links::{SendingResult, StillShown, WaitingPhotos};
+use super::{ImageSafety, PersonsReport, SafetyCaution};
 use crate::command::Show;
 use crate::printing::json_line;
 use crate::printing::page::Page;
@@ -18,6 +19,15 @@ pub struct AddedKeys {
     /// Of `status`, `peers` and the prompt: whether `offline` has cut all syncing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
+    /// Of `status` and `add-vault`: what the counts of copies do not tell.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cautions: Vec<SafetyCaution>,
+    /// Of `status`, `fsck` and `storage` in the first home of a household: the other homes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub household: Vec<PersonsReport>,
+    /// Of `holders`: one for each of its images, in their order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub verdicts: Vec<ImageSafety>,
     /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
@@ -110,6 +120,14 @@ impl Reply {
         Reply::Extended(ExtendedReply { keys, reply: Box::new(self) })
     }
 
+    /// This reply with further added keys.
+    #[doc(hidden)]
+    pub fn change_keys(self, change: impl FnOnce(&mut AddedKeys)) -> Reply {
+        let mut keys = self.added_keys();
+        change(&mut keys);
+        self.without_keys().with_keys(keys)
+    }
+
     /// The added keys that this reply has.
     #[doc(hidden)]
     pub fn added_keys(&self) -> AddedKeys {
@@ -131,7 +149,7 @@ impl Reply {
 
 impl Show for ExtendedReply {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let mut page = self.reply.as_show().page(paint, columns);
+        let mut page = self.reply.as_show().page_with_keys(&self.keys, paint, columns);
         self.keys.amend(&mut page);
         page
     }

@@ -16,7 +16,9 @@ mod flags;
 mod keys;
 pub(crate) mod links;
 pub(crate) mod rating;
+pub(crate) mod safety;
 
 pub use flags::{AddedFlags, ExtendedRequest};
 pub(crate) use keys::nobody_note;
 pub use keys::{AddedKeys, ExtendedReply};
+pub use safety::{ImageSafety, PersonsReport, SafetyCaution, SafetyCautionKind};

@@ -2,10 +2,10 @@
 
 use node::keep;
 
+use crate::common::only_here::count_copied_only_here;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
-use crate::vaults::copies::count_copied_only_here;
 
 /// Delete originals here that other machines have
 ///

@@ -1,9 +1,10 @@
 //! `holders`: lists which machines have each image.
 
-use node::computers::Computers;
+use node::custody::Custody;
 use node::view::Losses;
 
 use crate::common::holders::{Holder, holders_in, list};
+use crate::extension::{AddedKeys, ImageSafety};
 use crate::prelude::*;
 use crate::selection::entries::{ListPart, heads};
 use crate::selection::image_choice::ImageChoice;
@@ -12,7 +13,8 @@ use crate::selection::select::SelectFlags;
 /// List which machines have each image
 ///
 /// A machine that is online tells when it gets or loses a file. For one that is off you see when it last confirmed its copies.
-/// Machines that were revoked, or whose users have left the album, do not count. Homes on one computer count as one copy.
+/// Machines that were revoked, or whose users have left the album, do not count. Nor does what has been silent for 180 days.
+/// Homes on one computer count as one copy, and so does a vault on another disk.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype holders --copies 1
@@ -109,16 +111,18 @@ impl Command for Holders {
                 )?,
             };
             let losses = Losses::new(&node.engine, &node.known_devices, album);
-            let (vaults, statuses) =
-                (node.handle.vaults.of(album.id()), node.handle.vaults.statuses(&node.engine, album));
-            let computers = Computers::new(&node.known_devices);
-            let copies = node.engine.copies_in(album);
+            let statuses = node.handle.vaults.statuses(&node.engine, album);
+            let custody = Custody::of(node, album);
+            let mut verdicts = Vec::new();
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
-                let (holders, local) =
-                    (holders_in(node, &computers, album, &blob), node.engine.is_here(&blob));
+                let verdict = custody.verdict(&blob);
+                verdicts.push(ImageSafety { places: verdict.places(), safe: verdict.is_safe() });
+
+                let holders = holders_in(node, &custody, &blob);
+                let local = node.engine.is_here(&blob);
                 let holding =
-                    statuses.iter().filter(|(id, _)| vaults.iter().any(|it| it.id == *id && it.holds(&blob)));
+                    statuses.iter().filter(|(id, _)| custody.vaults_with(&blob).any(|vault| vault.id == *id));
                 ImageHolders {
                     vaults: holding
                         .map(|(_, it)| HoldingVault {
@@ -131,20 +135,21 @@ impl Command for Holders {
                     name: view.name,
                     hash: blob.hex(),
                     size: view.image.size,
-                    copies: holders.len() as u32 + u32::from(local),
-                    computers: Some(computers.spread(&copies, &blob).computers),
+                    copies: verdict.homes,
+                    computers: Some(verdict.computers),
                     local,
                     pinned: node.engine.policy().pinned.contains(&blob),
                     holders,
                 }
             };
-            Ok(Reply::Holders(HolderList {
+            let list = HolderList {
                 album: album.name().to_owned(),
                 images: selected.views.into_iter().map(describe).collect(),
                 total: selected.total,
                 offset: selected.offset,
                 in_album: self.select.count_in(album),
-            }))
+            };
+            Ok(Reply::Holders(list).change_keys(|keys| keys.verdicts = verdicts))
         };
         node.read_snapshot(read).await?
     }
@@ -152,15 +157,21 @@ impl Command for Holders {
 
 impl Show for HolderList {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let row = |image: &ImageHolders| {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let row = |(position, image): (usize, &ImageHolders)| {
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
             let places = list(
                 here.into_iter()
                     .chain(image.vaults.iter().map(HoldingVault::text))
                     .chain(image.holders.iter().map(Holder::text)),
             );
-            let copies = image.computers.unwrap_or(image.copies);
-            let is_safe = copies > 1;
+            // An older node sends no verdicts.
+            let verdict = keys.verdicts.get(position);
+            let copies = verdict.map(|verdict| verdict.places).or(image.computers).unwrap_or(image.copies);
+            let is_safe = verdict.map_or(copies > 1, |verdict| verdict.safe);
             vec![
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
                 left(human::count(copies.into(), "copy", "copies"))
@@ -180,7 +191,7 @@ impl Show for HolderList {
             ListPart { album: &self.album, shown_count, offset, total, in_album }.note_and_next();
         let head = (!self.images.is_empty() && columns.is_some())
             .then(|| heads(paint, [left("name"), left("copies"), left("where")]));
-        let rows: Vec<_> = head.into_iter().chain(self.images.iter().map(row)).collect();
+        let rows: Vec<_> = head.into_iter().chain(self.images.iter().enumerate().map(row)).collect();
         Page { out: lay_out_rows("", &rows), notes, next }
     }
 }

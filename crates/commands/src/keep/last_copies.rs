@@ -2,7 +2,7 @@
 //! is cut off, so they are named, and can be fetched before.
 
 use crdt::ImageView;
-use engine::KnownHolder;
+use node::custody::{Custody, HomePlace, Place};
 
 use crate::common::named::{find_device, find_member};
 use crate::common::transfers;
@@ -77,17 +77,21 @@ impl LastCopy {
     fn in_album(
         node: &Snapshot,
         album: &Album,
-        is_cut_off: impl Fn(&KnownHolder) -> bool,
+        is_cut_off: impl Fn(&HomePlace) -> bool,
         was_added_there: impl Fn(&ImageView) -> bool,
     ) -> Vec<Self> {
-        let copies = node.engine.copies_in(album);
-        let is_last = |view: &ImageView| match copies.count(&view.image.hash) {
-            _ if node.handle.vaults.hold_within_reach(&view.image.hash) => false,
+        let custody = Custody::of(node, album);
+        let stays = |place: &Place| match place {
+            Place::ThisHome => true,
+            Place::Home(home) => !is_cut_off(home),
+            Place::Vault(vault) => vault.is_within_reach,
+        };
+        let is_last = |view: &ImageView| {
+            let file = &view.image.hash;
+
             // An entry can come by way of a third member, without any word from the machine that has its file.
-            0 => was_added_there(view),
-            _ => {
-                !node.engine.is_here(&view.image.hash) && copies.elsewhere(&view.image.hash).all(&is_cut_off)
-            }
+            !custody.verdict_of(file, stays).exists()
+                && (custody.holders(file).any(|home| is_cut_off(&home)) || was_added_there(view))
         };
         let trash = album.gone().into_iter().map(|gone| (view_of_removed(&gone), true));
         let views = album.images().map(|view| (view, false)).chain(trash).filter(|(view, _)| is_last(view));

@@ -4,6 +4,7 @@ pub(crate) mod borrow;
 pub(crate) mod delete_set_aside;
 pub(crate) mod free_space;
 pub(crate) mod holders;
+mod household_room;
 pub(crate) mod last_copies;
 pub(crate) mod pin;
 pub(crate) mod storage;

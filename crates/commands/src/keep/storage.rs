@@ -4,6 +4,7 @@ use clap::ValueEnum;
 use node::keep;
 
 use super::delete_set_aside::SetAsideFolder;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// The smallest limit. The database alone takes some megabytes.
@@ -200,6 +201,16 @@ impl Command for Storage {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let reply = self.run_for_this_home(node).await?;
+        let household = super::household_room::measure(node).await?;
+
+        Ok(reply.change_keys(|keys| keys.household = household))
+    }
+}
+
+impl Storage {
+    /// Without the other homes of the household, which a page neither waits for nor shows to a phone.
+    pub(crate) async fn run_for_this_home(self, node: &Handle) -> Result<Reply> {
         match self.set {
             None => {}
             Some(StorageChange::Limit(bytes)) => {
@@ -282,7 +293,11 @@ fn use_of(node: &Snapshot, album: &Album, earlier: &[&Album], total: &mut u64) -
 }
 
 impl Show for StorageUse {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |name: String, bytes: u64, remark: String| {
             vec![left(name), right(human::bytes(bytes)), left(remark).paint(|t| paint.dim(t))]
         };
@@ -319,7 +334,22 @@ impl Show for StorageUse {
         let limit =
             self.limit.map_or("no limit".to_owned(), |limit| format!("limit {}", human::bytes(limit)));
         let remark = format!("{limit}; the disk has room for {} more", human::bytes(self.disk_room));
-        rows.push(row("all".to_owned(), self.bytes, remark));
+        let label = if keys.household.is_empty() { "all" } else { "this home" };
+        rows.push(row(label.to_owned(), self.bytes, remark));
+
+        let mut together = self.bytes;
+        for person in &keys.household {
+            let bytes = person.bytes.unwrap_or(0);
+            let remark =
+                shorten(person.error.as_deref().unwrap_or("besides the files above"), REASON_COLUMNS);
+            rows.push(row(format!("home of {}", shorten(&person.name, USER_NAME_COLUMNS)), bytes, remark));
+            together = together.saturating_add(bytes);
+        }
+        if !keys.household.is_empty() {
+            let remark = "a limit is for one home; a file takes its room while any home keeps it";
+            rows.push(row("all".to_owned(), together, remark.to_owned()));
+        }
+
         let mut notes: String = self.set_aside.iter().map(SetAsideFolder::advice).collect();
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);

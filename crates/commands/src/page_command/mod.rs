@@ -667,8 +667,15 @@ impl PageCommand {
         // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.
         // A code for another machine must end with its dialog.
         let ends_at_once = matches!(request, Request::Join(_) | Request::Approval);
+        let tells_of_household = request == Request::Health && sender >= Access::Local;
+        let work = async {
+            match request {
+                Request::Storage(storage) => Box::pin(storage.run_for_this_home(node)).await,
+                request => request.carry_out_boxed(node.clone(), progress_sender.clone()).await,
+            }
+        };
         let reply = tokio::select! {
-            reply = request.carry_out_boxed(node.clone(), progress_sender.clone()) => reply?,
+            reply = work => reply?,
             () = progress_sender.closed(), if ends_at_once => {
                 return Err(Failure::new(Code::Unreachable, "stopped before the other side answered", ""));
             }
@@ -677,6 +684,9 @@ impl PageCommand {
         match reply {
             Reply::Storage(used) if sender < Access::Local => {
                 Ok(Reply::Storage(blocking(move || used.without_other_people()).await))
+            }
+            reply if tells_of_household => {
+                Ok(Box::pin(crate::system::health::people::add_reports(node, reply)).await)
             }
             reply => Ok(reply),
         }

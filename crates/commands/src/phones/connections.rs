@@ -1,5 +1,6 @@
 //! `connections`: lists the phones' apps and file managers that are connected to this machine, and ends connections.
 
+use node::custody::Custody;
 use node::jobs::JobKind;
 
 use super::received::warnings::Condition;
@@ -130,16 +131,14 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         for (entry, is_closed) in entries.iter_mut().zip(closed) {
             let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
             let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
-            let (copies, images) = (node.engine.copies_in(album), album.entry_refs());
             entry.album = Some(album.name().to_owned());
             if is_closed {
                 continue;
             }
             entry.members = album.members().filter(|member| member.role > Role::None).count() as u64;
-            let computers = node::computers::Computers::new(&node.known_devices);
-            let on_one_computer =
-                images.filter(|entry| computers.spread(&copies, &entry.file()).computers < 2);
-            entry.unsafe_images = on_one_computer.count() as u64;
+            let custody = Custody::of(node, album);
+            let at_risk = album.entry_refs().filter(|entry| !custody.verdict(&entry.file()).is_safe());
+            entry.unsafe_images = at_risk.count() as u64;
         }
         entries
     };

@@ -5,6 +5,7 @@ use crdt::purge::{PurgePlan, PurgedEntry};
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use engine::purge::{Progress, draft, plans_for_trash};
+use node::custody::{Custody, Place};
 use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -147,10 +148,10 @@ impl Purge {
         });
         let fingerprint = fingerprint.finalize().to_hex().to_string();
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
-        let copies = node.engine.copies_in(album);
+        let custody = Custody::of(node, album);
         let last_copies = plans
             .iter()
-            .filter(|plan| copies.count_elsewhere(&plan.file) == 0 && !node.handle.vaults.hold(&plan.file))
+            .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
             .count() as u64;
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {

@@ -3,6 +3,7 @@
 
 use engine::OtherUse;
 use node::albums::SetAside;
+use node::custody::Custody;
 use store::ASIDE_DAYS;
 
 use crate::albums::entering::refresh_album_list;
@@ -198,23 +199,26 @@ impl QuitQuestion {
             |file: &BlobHash| engine.is_here(file) && plan.other_use(engine, file) == OtherUse::None;
         let mut freed: BTreeMap<BlobHash, u64> = plan.files().filter(|(file, _)| is_going(file)).collect();
         // Proofs read every file, so they are asked for only once the user is sure. The question goes by who could give them.
-        let (copies, provers) = (engine.copies_in(album), BTreeSet::from_iter(engine.provers_for_quit(id)));
+        let (custody, provers) = (Custody::of(node, album), BTreeSet::from_iter(engine.provers_for_quit(id)));
         let (needed, me) = (usize::from(node::keep::limits(node).copies), node.user());
         for original in plan.originals().filter(|original| engine.is_here(&original.blob)) {
-            let holders = || copies.elsewhere(&original.blob);
-            if holders().filter(|holder| provers.contains(&holder.device)).count() >= needed {
+            if custody.holders(&original.blob).filter(|holder| provers.contains(&holder.device)).count()
+                >= needed
+            {
                 continue;
             }
             freed.remove(&original.blob);
+            let at_others = custody
+                .verdict_of(&original.blob, |place| place.holder().is_some_and(|home| Some(home.user) != me));
             let names = match plan.other_use(engine, &original.blob) {
                 OtherUse::Shown => &mut question.unsent,
-                _ if holders().all(|holder| Some(holder.user) == me) => &mut question.last_copies,
+                _ if !at_others.exists() => &mut question.last_copies,
                 _ => &mut question.unconfirmed,
             };
             names.push(original.name.clone());
         }
         for vault in node.handle.vaults.of(id) {
-            if vault.originals_not_here(engine).iter().any(|blob| copies.count_elsewhere(blob) == 0) {
+            if vault.originals_not_here(engine).iter().any(|blob| !custody.verdict_of_homes(blob).exists()) {
                 question.only_in_vaults.push(vault.name());
             }
         }

@@ -54,8 +54,8 @@ use node::run::Handle;
 use serde::{Deserialize, Serialize};
 
 use crate::account::{
-    approve_device, change_password, devices, escrow, link, login, logout, recover, recovery_words, register,
-    revoke_device, set_name,
+    approve_device, change_password, confirm_words, devices, escrow, link, login, logout, recover,
+    recovery_words, register, revoke_device, set_name,
 };
 use crate::albums::{
     create_album, delete_album, describe_album, enter_album, leave_album, list, rename_album, set_cover,
@@ -116,6 +116,7 @@ commands! {
     change_password: typed ChangePassword(Arguments) asks ChangePassword answers PasswordChanged(ChangedPassword);
     recover: typed Recover(Arguments) asks Recover;
     recovery_words: typed RecoveryWords(RecoveryWords) asks RecoveryWords answers RecoveryWords(AccountWords);
+    confirm_words: typed ConfirmWords(Arguments) asks ConfirmWords;
     devices: plain Devices says Devices answers Devices(DeviceList);
     approve_device: typed ApproveDevice(ApproveDevice) asks ApproveDevice says Approval answers Approving(DeviceCode) answers Approved(ApprovedDevice);
     link: typed Link(Arguments) asks Link;

@@ -3,17 +3,25 @@
 
 use node::fsck::HomeReport;
 
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// Check all stored files, and set aside what is damaged
 ///
 /// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
 /// only if it is not, a damaged database is made anew from what is good in it. Ends with 0 if nothing was damaged, else with 1.
+/// In the first home of a household it checks the homes of all its people.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype fsck
   calotype --home ~/attic fsck --json")]
 pub struct Fsck {}
+
+/// The homes that `fsck` checks besides this one. Blocks.
+#[doc(hidden)]
+pub fn homes_checked_with(home: &std::path::Path) -> Result<Vec<node::household::PersonsHome>> {
+    crate::common::covering::covered_homes(home)
+}
 
 pub struct CheckHome {}
 
@@ -26,6 +34,22 @@ impl Command for CheckHome {
 }
 
 impl Show for HomeReport {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.page(paint, columns);
+
+        for person in &keys.household {
+            let outcome = match &person.checked {
+                Some(report) => report.page(paint, columns).out,
+                None => format!(
+                    "not checked: {}\n",
+                    shorten(person.error.as_deref().unwrap_or_default(), REASON_COLUMNS)
+                ),
+            };
+            page.out += &format!("{}: {outcome}", shorten(&person.name, USER_NAME_COLUMNS));
+        }
+        page
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (images, bytes) = (self.images, human::bytes(self.image_bytes));
         let (ops, settings) = (self.ops + self.bad_ops, self.settings + self.bad_settings.len() as u64);

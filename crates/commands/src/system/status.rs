@@ -1,5 +1,6 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
+use node::custody::Custody;
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::refused::{self, RefusedFrom};
@@ -11,11 +12,13 @@ use node::view::Losses;
 use crate::common::holders::lost_hint_in;
 use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
+use crate::extension::{AddedKeys, SafetyCautionKind};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::with_waiting_photos;
 use crate::selection::twins::LaterTwins;
-use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, jobs};
+use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs, people};
+use crate::system::notices::alarms;
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
@@ -28,7 +31,7 @@ const LOST_NAMED: usize = 5;
 /// Show how things stand: account, album, downloads, connections
 ///
 /// It begins by saying whether the photos of all albums are safe, and what to type if they are not. It names each vault,
-/// link, phone and folder that needs attention.
+/// link, phone and folder that needs attention. The first home of a household tells this of all its people.
 /// Also tells when you may switch off after adding images, how much disk is used, whether filtered versions are what they say, and what
 /// was refused from others (docs/errors.md explains the words).
 #[derive(Debug, Args)]
@@ -158,9 +161,24 @@ struct CopyCounts {
 
 impl CopyCounts {
     /// Without `losses` the album is a hidden one, and counts for `only_copies` alone.
-    fn add(&mut self, engine: &engine::Engine, node: &Handle, album: &Album, losses: Option<&Losses<'_>>) {
-        let (copies, twins, mut names) = (engine.copies_in(album), LaterTwins::of(album), Vec::new());
-        let vaults = node.vaults.of(album.id());
+    fn add(&mut self, node: &Snapshot, album: &Album, losses: Option<&Losses<'_>>) {
+        let engine = &node.engine;
+        let custody = Custody::of(node, album);
+        let twins = LaterTwins::of(album);
+        let mut names = Vec::new();
+
+        // These are needed only for a file that has no place in this album.
+        let other_albums = std::cell::LazyCell::new(|| {
+            let others = engine.albums().filter(|other| other.id() != album.id());
+            others.map(|other| (other, Custody::of(node, other))).collect::<Vec<_>>()
+        });
+        let has_place = |file: &BlobHash| {
+            custody.verdict(file).exists()
+                || other_albums
+                    .iter()
+                    .any(|(other, custody)| other.names_blob(file) && custody.verdict(file).exists())
+        };
+
         for entry in album.entry_refs().filter(|entry| !twins.hides(*entry)) {
             let crdt::Outline { file, size, media, .. } = entry.outline();
             let is_here = engine.is_here(&file);
@@ -170,13 +188,10 @@ impl CopyCounts {
                     && engine.bytes_only_here(&album.id(), &file, size) > 0,
             );
             let Some(losses) = losses else { continue };
-            match u32::from(is_here) + copies.count_elsewhere(&file) {
+            match custody.verdict_of_homes(&file).households {
                 // An entry that was added without a file.
                 0 if media.is_none() => continue,
-                // Asking the album's own vaults first spares asking those of all other albums.
-                0 if vaults.iter().any(|vault| vault.holds(&file)) || node.vaults.hold(&file) => {
-                    self.unsafe_images += 1
-                }
+                0 if has_place(&file) => self.unsafe_images += 1,
                 0 => {
                     self.unsafe_images += 1;
                     if let Some(view) = entry.view().filter(|view| losses.is_lost(view)) {
@@ -219,6 +234,7 @@ impl Status {
             // An error is ignored: the state of the central is part of the answer.
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
         }
+        Box::pin(learn_own_devices(node)).await?;
         let vaults = crate::vaults::waiting::first_look(node, current).await?;
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
@@ -231,11 +247,11 @@ impl Status {
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
                 let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
-                counts.add(&node.engine, &node.handle, album, losses);
+                counts.add(node, album, losses);
             }
-            (Transfers::of(node, node.engine.albums()), counts, Safety::of(node))
+            (Transfers::of(node, node.engine.albums()), counts, Safety::of(node), cautions::of(node))
         };
-        let (Transfers { missing, coming, unsent, has_new_images }, counts, safety) =
+        let (Transfers { missing, coming, unsent, has_new_images }, counts, safety, cautions) =
             node.read_snapshot(count).await?;
         let CopyCounts { only_copies, safe_images, unsafe_images, unlocated_images, previews_only, lost } =
             counts;
@@ -288,14 +304,39 @@ impl Status {
             }
         };
         let state = node.with(read_state).await?;
+        alarms::note_losses(node, !state.lost.is_empty()).await;
+
         let reply = with_waiting_photos(Reply::Status(state), node).await?;
+        let reply = reply.change_keys(|keys| keys.cautions = cautions);
+        let reply = Box::pin(people::add_reports(node, reply)).await;
         Ok(super::offline::with_offline_key(reply, node))
     }
 }
 
+/// A node that was started for this command would answer before it has heard of a computer that has joined the account.
+async fn learn_own_devices(node: &Handle) -> Result<()> {
+    let client =
+        node.with(|node| node.central.client.clone().filter(|_| node::keep::is_starting(node))).await?;
+
+    if let Some(client) = client {
+        // An error is ignored: the state of the central is part of the answer.
+        let _ = tokio::time::timeout(FIRST_CONNECT_WAIT, central::compare_devices(node, &client)).await;
+    }
+    Ok(())
+}
+
 impl Show for NodeState {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
+        let was_removed_from = |album: &String| {
+            keys.cautions
+                .iter()
+                .any(|caution| caution.kind == SafetyCautionKind::Removed && caution.name == *album)
+        };
         let album = match (&self.album, self.role.as_deref()) {
             (Some(album), Some("none"))
                 if self
@@ -306,6 +347,9 @@ impl Show for NodeState {
                 format!("{album}, not a member")
             }
             (Some(album), Some("none")) => format!("{album}, no longer a member"),
+            (Some(album), _) if was_removed_from(album) => {
+                format!("{album}, no longer a member, says the central server")
+            }
             (Some(album), Some(role)) => format!("{album}, {role}"),
             _ => or_word(&self.album, "none"),
         };
@@ -372,7 +416,7 @@ impl Show for NodeState {
             self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
         );
         if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
-            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs));
+            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, keys));
         }
         if !self.lost.is_empty() {
             let lost =

@@ -5,6 +5,7 @@
 
 use engine::Standing;
 use messages::Progress;
+use node::custody::Custody;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::jobs::JobKind;
 use node::view::Losses;
@@ -12,12 +13,12 @@ use tokio::time::{Instant, sleep};
 
 use crate::arguments::when::parse_duration;
 use crate::common::holders::LOST_HINT;
+use crate::common::only_here::count_copied_only_here;
 use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
 use crate::prelude::*;
 use crate::published::keeper;
 use crate::system::health::{JobStatus, jobs};
 use crate::system::status::{StillLacking, to_send_text};
-use crate::vaults::copies::count_copied_only_here;
 use crate::vaults::waiting::{self, Until};
 
 /// Time between two checks whether all have the same album. Each check is cheap.
@@ -364,11 +365,11 @@ fn refuse_lost(node: &Snapshot, id: AlbumId) -> Result<()> {
 
 /// The user's originals that no other machine has, and that those online do not have among them in parts.
 fn only_here(node: &Snapshot, album: &Album) -> Amount {
-    let (copies, me, mut amount) = (node.engine.copies_in(album), node.user(), Amount::default());
+    let (custody, me, mut amount) = (Custody::of(node, album), node.user(), Amount::default());
     for image in album.entry_refs().filter(|entry| Some(entry.user()) == me).map(|entry| entry.outline()) {
         if node.engine.is_here(&image.file)
-            && copies.count_elsewhere(&image.file) == 0
-            && !node.handle.vaults.hold_away(&image.file)
+            && custody.verdict_of_homes(&image.file).homes == 1
+            && !custody.is_sent_by_vault(&image.file)
         {
             let bytes = node.engine.bytes_only_here(&album.id(), &image.file, image.size);
             amount.images += u64::from(bytes > 0);

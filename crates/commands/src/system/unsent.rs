@@ -74,7 +74,7 @@ fn may_be_unsent(node: &Snapshot, view: &ImageView) -> bool {
     let is_linked = |device| node.engine.linked().any(|(linked, _)| linked == device);
     Some(view.user) == node.user()
         && node.engine.copies(&view.image.hash).all(is_linked)
-        && !node.handle.vaults.hold(&view.image.hash)
+        && !node::custody::is_in_any_vault(node, &view.image.hash)
 }
 
 impl Show for UnsentImages {

@@ -17,12 +17,12 @@ use crate::registry::DoorTask;
 /// The commands that get no `--album`: they are about no album or about all, or they always name theirs. Any other command gets the
 /// flag, which does no harm where it is not needed.
 const WITHOUT_ALBUM: &[&str] = &[
-    "approve-device", "block", "browsers", "central", "change-password", "config", "connections",
-    "create-album", "delete-set-aside", "devices", "doctor", "enter-album", "escrow", "filters",
-    "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album", "link", "list", "login",
-    "logout", "more", "net", "notices", "offline", "online", "peers", "published", "recover",
-    "recovery-words", "register", "revoke-device", "set-name", "status", "storage", "unblock", "verify-user",
-    "watch", "web-space",
+    "approve-device", "block", "browsers", "central", "change-password", "config", "confirm-words",
+    "connections", "create-album", "delete-set-aside", "devices", "doctor", "enter-album", "escrow",
+    "filters", "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album", "link",
+    "list", "login", "logout", "more", "net", "notices", "offline", "online", "peers", "published",
+    "recover", "recovery-words", "register", "revoke-device", "set-name", "status", "storage", "unblock",
+    "verify-user", "watch", "web-space",
 ];
 
 /// The commands whose first argument is an album.

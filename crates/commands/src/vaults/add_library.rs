@@ -11,6 +11,7 @@ use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
 use super::for_household;
 use super::second_place::SecondPlace;
 use crate::common::covering;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -141,7 +142,7 @@ impl Command for AddLibrary {
 
         let household = for_household::add_for_people(node, &library, progress_sender).await?;
 
-        Ok(Reply::LibraryAdded(AddedLibrary {
+        let reply = Reply::LibraryAdded(AddedLibrary {
             name: library.name,
             kind: library.place.address.kind().to_owned(),
             place: library.place.address.to_string(),
@@ -154,7 +155,8 @@ impl Command for AddLibrary {
             moved_from,
             closed: vaults.iter().map(|vault| vault.closed_count()).sum(),
             household,
-        }))
+        });
+        super::words::with_warning(node, reply).await
     }
 }
 
@@ -282,6 +284,10 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
 }
 
 impl Show for AddedLibrary {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        super::words::page_with_warning(self.page(paint, columns), &keys.cautions)
+    }
+
     fn warning(&self) -> Option<String> {
         closed_note(self.closed)
     }

@@ -9,6 +9,7 @@ use remote::Credentials;
 use super::PlaceFlags;
 use super::add_library::AddLibrary;
 use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// Keep albums encrypted in a folder, a bucket or a share
@@ -264,13 +265,14 @@ impl Command for AddVault {
             .find(|it| it.0 == id)
             .map(|it| it.1)
             .unwrap_or_default();
-        Ok(Reply::VaultAdded(AddedVault {
+        let reply = Reply::VaultAdded(AddedVault {
             album: album_name,
             vault: Box::new(vault),
             created,
             shared,
             moved_from,
-        }))
+        });
+        super::words::with_warning(node, reply).await
     }
 }
 
@@ -280,6 +282,10 @@ pub(super) fn facts_of(album: &Album, id: crdt::id::VaultId) -> Vec<crdt::FactId
 }
 
 impl Show for AddedVault {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        super::words::page_with_warning(self.page(paint, columns), &keys.cautions)
+    }
+
     fn warning(&self) -> Option<String> {
         closed_note(self.vault.closed)
     }

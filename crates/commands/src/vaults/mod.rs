@@ -2,7 +2,6 @@
 
 pub(crate) mod add_library;
 pub(crate) mod add_vault;
-pub(crate) mod copies;
 pub(crate) mod for_household;
 pub(crate) mod list_vaults;
 pub(crate) mod reading_first;
@@ -10,6 +9,7 @@ pub(crate) mod remove_vault;
 pub(crate) mod second_place;
 pub(crate) mod trust_vault;
 pub(crate) mod waiting;
+pub(crate) mod words;
 
 use std::io::Read;
 use std::sync::Arc;

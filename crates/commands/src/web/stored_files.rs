@@ -3,6 +3,7 @@
 
 use crdt::ImageView;
 use decoder::explain::ExplainedError as _;
+use node::custody::Custody;
 use node::keep;
 use store::CHUNK_BYTES;
 use tokio::time::{Instant, sleep};
@@ -77,6 +78,7 @@ impl Command for FindFiles {
                     album.gone().iter().filter(|it| absent.remove(&it.image.hash)).map(view_of_removed),
                 );
             }
+            let custody = std::cell::LazyCell::new(|| Custody::of(node, album));
             let describe = |(index, ImageView { name, image, .. })| {
                 let file = StoredFile {
                     name,
@@ -88,7 +90,7 @@ impl Command for FindFiles {
                     has_preview: image.preview.is_some(),
                     is_removed: index >= live_count,
                     is_held: node.engine.is_here(&image.hash)
-                        || node.engine.copies_in(album).count(&image.hash) > 0,
+                        || custody.verdict_of_homes(&image.hash).exists(),
                     ..StoredFile::default()
                 };
                 (image.hash, file)

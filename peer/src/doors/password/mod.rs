@@ -14,7 +14,7 @@ use std::path::Path;
 
 use unicode_normalization::UnicodeNormalization as _;
 
-use self::recovery_words::read_recovery_words;
+pub(super) use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{

@@ -11,6 +11,8 @@ use node::stacks::{self, Reach, Stacks};
 
 pub use self::inheritance::Gain;
 use self::inheritance::{Inheritance, Origins};
+use node::custody::Custody;
+
 use super::duplicates::{GroupChoice, unseen_note};
 use super::undecided::{self, UndecidedPair};
 use crate::changes::effects::RemovedEntry;
@@ -244,8 +246,8 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
     let mut draft = Draft { facts: Vec::new(), removes: Vec::new() };
     let (mut kept_groups, mut left, mut skipped) = (Vec::new(), Vec::new(), Vec::new());
     let mut edited = Vec::new();
-    let holders = node.engine.copies_in(album);
-    let exists = |file: &BlobHash| node.engine.is_here(file) || holders.elsewhere(file).next().is_some();
+    let custody = Custody::of(node, album);
+    let exists = |file: &BlobHash| custody.verdict(file).exists();
     for Group { kept, others, is_best } in groups {
         // A preview is enough to be the best copy, and its original may never come.
         if !exists(&kept.image.hash) && others.iter().any(|view| view.image.hash != kept.image.hash) {

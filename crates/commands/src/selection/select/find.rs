@@ -11,6 +11,7 @@ use std::sync::Arc;
 use crdt::fact::Image;
 use crdt::note::is_same_tag;
 use crdt::{ImageView, RatingView, ShownNames};
+use node::custody::Custody;
 use node::pattern::Pattern;
 use node::stacks::{PhotoPeople, Stacks};
 
@@ -176,11 +177,13 @@ impl SelectFlags {
         let has_min_rating = |view: &ImageView, min_rating: f64| {
             sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
         };
-        let copies = node.engine.copies_in(album);
-        let computers = self.by_computer.then(|| node::computers::Computers::new(&node.known_devices));
-        let count_copies = |file: &BlobHash| match &computers {
-            Some(computers) => computers.spread(&copies, file).computers,
-            None => copies.count(file),
+        let custody = Custody::of(node, album);
+        let count_copies = |file: &BlobHash| {
+            if self.by_computer {
+                custody.verdict(file).places()
+            } else {
+                custody.verdict_of_homes(file).homes
+            }
         };
         // Each flag that is not given selects every image.
         let is_selected = |view: &ImageView| {

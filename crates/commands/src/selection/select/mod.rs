@@ -85,7 +85,7 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub twins: bool,
-    /// Whether `copies` counts the homes on one computer as one, as people are told.
+    /// Whether `copies` counts places as people are told: vaults too, and the homes on one computer as one.
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_computer: bool,

@@ -11,6 +11,7 @@ mod at_central;
 mod members;
 mod missing;
 mod own_node;
+mod photos;
 
 use messages::Progress;
 use node::code::locate;
@@ -25,7 +26,7 @@ use self::members::{MemberRoute, member_routes, note_results, possible_senders, 
 use self::missing::{learn_names, missing_albums, missing_by_name, wait_for_albums};
 use self::own_node::{OwnNode, ask_internet, check_guests, collect_facts, try_own_addresses};
 use crate::prelude::*;
-use crate::system::health::{JobStatus, jobs};
+use crate::system::health::{JobStatus, Safety, jobs, people};
 
 /// Time limit for asking the central and the internet, and for trying this node's own addresses.
 const CENTRAL_WAIT: Duration = Duration::from_millis(4_000);
@@ -39,7 +40,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Find out why this machine and the other members do not reach each other
 ///
 /// Checks your account, the disk, the network, the central server and the clock, and tries to connect to each member
-/// once. Also names vaults, links, phones and folders that need attention. Whatever is wrong is told with the reason and with what to do. Takes 10 seconds at most; ends with 0 if
+/// once. Also names lost photos, and vaults, links, phones and folders that need attention, for a whole household.
+/// Whatever is wrong is told with the reason and with what to do. Takes 10 seconds at most; ends with 0 if
 /// nothing is wrong, else with 7.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -55,6 +57,9 @@ impl Command for Doctor {
         let report_step = |doing: &str, steps_done| {
             let _ = progress_sender.try_send(Progress::new(doing, steps_done, 3, "steps"));
         };
+        let handle = node.clone();
+        let household = tokio::spawn(async move { people::reports(&handle).await });
+
         let central_deadline = Instant::now() + CENTRAL_WAIT;
         let members_deadline = central_deadline + MEMBERS_WAIT;
         report_step("asking the central server", 0);
@@ -108,6 +113,12 @@ impl Command for Doctor {
             add_offline(&mut diagnosis);
         }
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
+
+        let safety = node.read_snapshot(Safety::of).await?;
+        let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");
+        let household = household.await.map_err(not_asked)?;
+        photos::add_findings(&mut diagnosis, &safety, &household);
+
         Ok(Reply::Diagnosis(diagnosis))
     }
 }

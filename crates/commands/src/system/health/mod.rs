@@ -1,13 +1,17 @@
 //! Answers "are my photos safe?" for the whole library. `safety` counts where the photos are, and `jobs` says how the background
-//! jobs are doing. `status` shows both; the gallery asks for them by [`Health`].
+//! jobs are doing. `cautions` has the warnings, and `people` asks the household.
+//! `status` shows all of that; the gallery asks for them by [`Health`].
 
+pub(crate) mod cautions;
 pub(crate) mod jobs;
+pub(crate) mod people;
 pub(crate) mod safety;
 
 use node::jobs::{Job, JobHealth};
 
 pub use self::jobs::JobStatus;
-pub use self::safety::{Risk, RiskKind, Safety};
+use crate::extension::AddedKeys;
+pub use crate::extension::safety::{Risk, RiskKind, Safety};
 use crate::prelude::*;
 
 /// Asks for the part of `status` that says whether the photos are safe.
@@ -27,14 +31,16 @@ impl Command for Health {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let jobs = jobs::statuses(node).await?;
-        let safety = node.read_snapshot(Safety::of).await?;
-        Ok(Reply::Health(LibraryHealth { safety, jobs }))
+        let (safety, cautions) = node.read_snapshot(|node| (Safety::of(node), cautions::of(node))).await?;
+        super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
+
+        Ok(Reply::Health(LibraryHealth { safety, jobs }).change_keys(|keys| keys.cautions = cautions))
     }
 }
 
 impl LibraryHealth {
     /// The rows at the top of `status`, each with its label.
-    pub(crate) fn rows(safety: &Safety, jobs: &[JobStatus]) -> Vec<(&'static str, String)> {
+    pub(crate) fn rows(safety: &Safety, jobs: &[JobStatus], keys: &AddedKeys) -> Vec<(&'static str, String)> {
         let mut rows = vec![("photos", safety.line())];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
 
@@ -42,13 +48,22 @@ impl LibraryHealth {
             rows.push(("PROBLEM", group.line()));
             rows.push(("to fix", group.fix()));
         }
+
+        rows.extend(cautions::rows(&keys.cautions));
+        for person in &keys.household {
+            rows.extend(person.rows());
+        }
         rows
     }
 }
 
 impl Show for LibraryHealth {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let rows = Self::rows(&self.safety, &self.jobs);
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Page {
+        let rows = Self::rows(&self.safety, &self.jobs, keys);
         let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), left(text)]).collect();
         lay_out_rows("", &rows).into()
     }

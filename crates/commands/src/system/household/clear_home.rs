@@ -1,5 +1,6 @@
 //! The request by which `household remove` takes the files out of a person's home (`node::albums::clear_store`).
 
+use node::custody::{Custody, Place};
 use node::household::Household;
 
 use crate::prelude::*;
@@ -24,12 +25,14 @@ impl HomeContents {
         let mut held_by_others = BTreeSet::new();
 
         for album in node.engine.albums() {
-            let copies = node.engine.copies_in(album);
+            let custody = Custody::of(node, album);
+            let is_other_member =
+                |place: &Place| place.holder().is_some_and(|home| Some(home.user) != node.user());
             let plan = node::albums::plan_quit(node, album);
 
             for original in plan.originals().filter(|original| node.engine.is_here(&original.blob)) {
                 originals.insert(original.blob);
-                if copies.elsewhere(&original.blob).any(|holder| Some(holder.user) != node.user()) {
+                if custody.verdict_of(&original.blob, is_other_member).exists() {
                     held_by_others.insert(original.blob);
                 }
             }

@@ -1,10 +1,11 @@
 //! Sends one notice about a background job that has failed for a day or found a loss. `node::jobs` decides when one is due, and
-//! remembers which were delivered. One that was not delivered stays due.
+//! remembers which were delivered. One that was not delivered stays due. The `alarms` are sent in the same way.
 
 use node::jobs::Channel;
 use platform::desktop;
 use remote::ntfy::Topic;
 
+use super::alarms::{self, LossSchedule};
 use crate::prelude::*;
 use crate::settings::Settings;
 use crate::system::health::jobs;
@@ -35,7 +36,42 @@ impl JobNotices {
     /// For a node that ends with its command. It costs nothing unless the jobs' last reports say that a notice is due.
     pub async fn look_if_due(&self) -> Result<()> {
         let is_due = |channel| self.is_open(channel) && !self.node.jobs().untold(channel).is_empty();
-        if is_due(Channel::Desktop) || is_due(Channel::Ntfy) { self.look().await } else { Ok(()) }
+        if is_due(Channel::Desktop) || is_due(Channel::Ntfy) {
+            self.look().await?;
+        }
+        self.send_alarms().await
+    }
+
+    /// Looks for lost photos if the schedule says so, and sends the alarms that are due.
+    pub(super) async fn look_for_alarms(&self, schedule: &mut LossSchedule) -> Result<()> {
+        if schedule.is_due(&self.node).await? {
+            alarms::look_for_losses(&self.node).await?;
+        }
+        self.send_alarms().await
+    }
+
+    async fn send_alarms(&self) -> Result<()> {
+        let (desktop, ntfy) =
+            tokio::join!(self.send_alarms_on(Channel::Desktop), self.send_alarms_on(Channel::Ntfy));
+        desktop.and(ntfy)
+    }
+
+    async fn send_alarms_on(&self, channel: Channel) -> Result<()> {
+        if !self.is_open(channel) {
+            return Ok(());
+        }
+
+        for line in alarms::untold(&self.node, channel).await? {
+            let home =
+                self.person.as_ref().map(|name| format!("In the home of {name}, ")).unwrap_or_default();
+            let text = format!("{home}{line}. `calotype status` says what to do.");
+            if let Err(why) = self.deliver(channel, &text).await {
+                tracing::info!("an alarm was not delivered: {why}");
+                break;
+            }
+            alarms::note_told(&self.node, channel, line).await?;
+        }
+        Ok(())
     }
 
     fn is_open(&self, channel: Channel) -> bool {

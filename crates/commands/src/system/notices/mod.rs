@@ -1,7 +1,8 @@
 //! `notices`: switches an album's notices on or off, or tries them. A notice tells a person who is not looking that others have
 //! added photos or written comments. `bursts` decides when one is due, `wording` what it says, and `notifier` sends it.
-//! `job_notices` tells of background jobs that fail.
+//! `job_notices` tells of background jobs that fail, and delivers the `alarms` about lost photos and new computers.
 
+pub(super) mod alarms;
 mod bursts;
 mod job_notices;
 mod notifier;

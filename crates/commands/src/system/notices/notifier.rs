@@ -9,6 +9,7 @@ use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::sleep;
 use tokio_util::task::AbortOnDropHandle;
 
+use super::alarms::LossSchedule;
 use super::bursts::Bursts;
 use super::job_notices::JobNotices;
 use super::wording::{Arrivals, Subject};
@@ -23,6 +24,8 @@ const WAITING_MAX: usize = 32;
 const POST_PAUSES: [u32; 3] = [0, 30, 300];
 /// The pause between two looks at the background jobs, in intervals.
 const JOBS_PAUSE: u32 = 60;
+/// The same for lost photos and new computers.
+const ALARMS_PAUSE: u32 = 20;
 
 /// Sends notices until the handle is dropped. `None` if they have nowhere to go.
 #[must_use]
@@ -60,8 +63,24 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
             }
         }
     };
+    let alarm_notices = JobNotices::new(node.handle(), settings);
+    let follow_alarms = async move {
+        let mut schedule = LossSchedule::default();
+        loop {
+            node::run::sleep_to_beat(interval * ALARMS_PAUSE).await;
+            if let Err(failure) = alarm_notices.look_for_alarms(&mut schedule).await {
+                tracing::debug!("the alarms were not looked at: {failure}");
+            }
+        }
+    };
     Some(AbortOnDropHandle::new(tokio::spawn(async move {
-        tokio::join!(follow, follow_jobs, show_all(for_desktop), post_all(for_topic, topic, interval));
+        tokio::join!(
+            follow,
+            follow_jobs,
+            follow_alarms,
+            show_all(for_desktop),
+            post_all(for_topic, topic, interval)
+        );
     })))
 }
 

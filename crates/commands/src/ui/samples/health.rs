@@ -4,6 +4,7 @@ use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use super::HOSTILE_TEXT;
 use crate::api::*;
+use crate::extension::{PersonsReport, SafetyCaution, SafetyCautionKind};
 
 /// 2026-11-21 08:30 UTC.
 const NOW: u64 = 1_795_249_800_000;
@@ -45,5 +46,26 @@ pub(super) fn at_risk() -> Safety {
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let safe = Safety { photos: 41_200, safe: 41_200, computers: 2, in_vault: 41_200, risks: Vec::new() };
-    vec![("health", Reply::Health(LibraryHealth { safety: safe, jobs: Vec::new() }))]
+    let health = Reply::Health(LibraryHealth { safety: safe, jobs: Vec::new() });
+
+    let silent = SafetyCaution {
+        kind: SafetyCautionKind::SilentComputer,
+        name: HOSTILE_TEXT.into(),
+        date: Some(node::run::rfc3339(NOW - 200 * DAY_MS)),
+        fix: "it counts again when it connects".into(),
+    };
+    let anna = PersonsReport {
+        name: "anna".into(),
+        home: "/data/household/anna".into(),
+        safety: Some(at_risk()),
+        ..PersonsReport::default()
+    };
+    let ben =
+        PersonsReport { name: "ben".into(), error: Some(HOSTILE_TEXT.into()), ..PersonsReport::default() };
+    let of_household = health.clone().change_keys(|keys| {
+        keys.cautions = vec![silent];
+        keys.household = vec![anna, ben];
+    });
+
+    vec![("health", health), ("health of a household", of_household)]
 }

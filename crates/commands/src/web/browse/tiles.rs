@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use node::custody::Custody;
 use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
@@ -77,6 +78,7 @@ pub struct Tile {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caption: Option<String>,
     pub local: bool,
+    /// Number of computers and vaults that count as a place of the original.
     pub copies: u32,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lost: bool,
@@ -152,9 +154,15 @@ impl Tiles {
         };
         let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
+        let mut custodies = BTreeMap::new();
         let tiles = places.into_iter().zip(shelf.entries(shelved)).filter_map(|((at, file), entry)| {
-            let tile =
-                Tile { is_new: new_files.contains(&file), ..tile(albums[at], &timelines[at], file, entry) };
+            let custody = custodies.entry(at).or_insert_with(|| Custody::of(shelf.node, albums[at]));
+            let copies = custody.verdict(&file).places();
+            let tile = Tile {
+                is_new: new_files.contains(&file),
+                copies,
+                ..tile(albums[at], &timelines[at], file, entry)
+            };
             let Some(grant) = self.view.guest.clone() else { return Some(tile) };
 
             let photo = Outside::of(shelf.node, albums[at], grant).photo_with(&file)?;
@@ -211,7 +219,6 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         comments: if_any(album.comments(&file).len() as u32),
         caption: entry.caption.flatten(),
         local: entry.local,
-        copies: entry.copies,
         lost: entry.lost,
         ..Tile::default()
     }

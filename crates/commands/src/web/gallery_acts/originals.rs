@@ -1,6 +1,7 @@
 //! Lists the files for a download from the gallery, an album's page in a browser. The page names the images; the reply says which
 //! file each one is, and what to call it. The bytes are not part of the reply.
 
+use node::custody::Custody;
 use node::stacks::{self, Reach};
 
 use super::entries_with_hashes;
@@ -52,7 +53,7 @@ impl Command for Originals {
             let (downloaded, missing_bytes): (Vec<_>, Vec<_>) =
                 views.into_iter().partition(|view| is_within_reach(node, &view.image.hash));
             if let ([], [view, ..]) = (&downloaded[..], &missing_bytes[..])
-                && node.engine.copies_in(album).count(&view.image.hash) > 0
+                && Custody::of(node, album).verdict(&view.image.hash).exists()
             {
                 return Err(not_here(node, &view.image.hash, &view.name));
             }

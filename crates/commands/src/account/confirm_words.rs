@@ -1,0 +1,81 @@
+//! `confirm-words`: checks the user's copy of the recovery words, and notes that they have one.
+
+use crdt::keys::KeyPair;
+use node::household::{FIRST_PASSWORD, Household};
+use node::recovery;
+
+use crate::arguments::context::RecoveryWordsSource;
+use crate::common::password::own_account;
+use crate::entrances::GalleryFolder;
+use crate::prelude::*;
+
+/// Check your copy of the 24 recovery words
+///
+/// Type them as you wrote them down; the first four letters of each are enough. Until that is done, /status warns that
+/// nobody may be able to open your vaults. /recoveryWords shows them.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype confirm-words --words-file words
+  /confirmWords")]
+#[non_exhaustive]
+pub struct Arguments {
+    /// Read the recovery words from FILE
+    #[arg(long, value_name = "FILE")]
+    pub words_file: Option<PathBuf>,
+}
+
+impl Arguments {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let source = match self.words_file {
+            Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),
+            None if context.can_ask() => RecoveryWordsSource::Terminal,
+            None => {
+                let message = "the recovery words are needed, and nobody can be asked for them here";
+                return Err(Failure::new(Code::Usage, message, "give them with --words-file FILE"));
+            }
+        };
+
+        Ok(DoorTask::Ask(ConfirmWords { words: Secret::default(), source: Some(source) }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ConfirmWords {
+    pub words: Secret,
+    /// Where the door reads the words before it sends the request.
+    #[serde(skip)]
+    pub source: Option<RecoveryWordsSource>,
+}
+
+impl Command for ConfirmWords {
+    const ACCESS: Access = Access::Terminal;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let account = own_account(node).await?;
+        let root = KeyPair::from_seed(&*recovery::seed_of(&self.words.0)?);
+        if root.public() != account.certificate.root {
+            let message = format!("these are the words of another account than {}", account.name);
+            return Err(Failure::new(Code::Auth, message, "/recoveryWords shows the right ones"));
+        }
+
+        note_confirmed(node).await?;
+        reply_done("these are your recovery words; keep them away from this computer")
+    }
+}
+
+/// Notes that the user has typed their words.
+pub(super) async fn note_confirmed(node: &Handle) -> Result<()> {
+    let home = node.with(|node| node.home.clone()).await?;
+
+    let note = move || {
+        GalleryFolder::of_home(home.path()).note_words_kept()?;
+
+        // In a household the first password only serves to show the words. If it stays, the phone offers them once more.
+        if Household::person_of(home.path()).is_some() {
+            let _ = home.remove_private(FIRST_PASSWORD);
+        }
+        Ok(())
+    };
+    blocking(note).await
+}

@@ -1,0 +1,145 @@
+//! What replies say about the safety of photos, and about the other homes of a household. `system/health` fills these in.
+
+use node::fsck::HomeReport;
+
+use crate::prelude::*;
+
+/// Where the photos and films of all albums are. A file that several albums have counts once.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Safety {
+    pub photos: u64,
+    /// Number of those that are in two places or more.
+    pub safe: u64,
+    /// The least number of computers that any of them is on.
+    pub computers: u32,
+    /// Number of those that are in a vault away from this computer's disk.
+    pub in_vault: u64,
+    /// The photos that are not safe, the worst first.
+    pub risks: Vec<Risk>,
+}
+
+/// The photos that are unsafe for one reason.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Risk {
+    pub kind: RiskKind,
+    pub photos: u64,
+    /// Their albums, the one with the most first.
+    pub albums: Vec<String>,
+    /// Number of them that several homes on one computer have.
+    pub in_several_homes: u64,
+    /// Number of them that a vault on this computer's disk has.
+    pub in_vault_on_own_disk: u64,
+    /// The command that helps.
+    pub fix: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RiskKind {
+    /// No computer of a member has the original.
+    Lost,
+    OnlyHere,
+    /// No copy is known, but a computer that has not answered may have one.
+    Unlocated,
+    OnlyInVault,
+    /// On one other computer.
+    OnlyElsewhere,
+}
+
+/// Something that the counts of [`Safety`] do not tell.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SafetyCaution {
+    pub kind: SafetyCautionKind,
+    /// The computer, vault or album that it is about.
+    pub name: String,
+    /// When a silent place was last heard, or a new computer was first seen; RFC 3339 UTC.
+    pub date: Option<String>,
+    /// What to do about it.
+    pub fix: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum SafetyCautionKind {
+    /// A computer has joined the account without a code from this one.
+    NewDevice,
+    /// Nobody may be able to open a vault once this computer is gone.
+    WordsUnconfirmed,
+    /// The user was removed from an album.
+    Removed,
+    SilentComputer,
+    SilentVault,
+}
+
+impl SafetyCaution {
+    pub(crate) fn text(&self) -> String {
+        let name = shorten(&self.name, REASON_COLUMNS);
+        let date = self.date.as_deref().map(terminal::time::date).unwrap_or_default();
+        let date = shorten(&date, USER_NAME_COLUMNS);
+
+        match self.kind {
+            SafetyCautionKind::NewDevice => {
+                format!(
+                    "the computer {name} joined the account without a code from this one; first seen on {date}"
+                )
+            }
+            SafetyCautionKind::WordsUnconfirmed => format!(
+                "the recovery words were never confirmed here; if this computer is lost, they are needed to open the vault {name}"
+            ),
+            SafetyCautionKind::Removed => {
+                format!("removed from {name}, so the copies of its members do not count")
+            }
+            SafetyCautionKind::SilentComputer => {
+                format!("{name} was last heard on {date}, so its copies do not count")
+            }
+            SafetyCautionKind::SilentVault => {
+                format!("the vault {name} was last read on {date}, so its copies do not count")
+            }
+        }
+    }
+}
+
+/// The verdict about one image.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ImageSafety {
+    /// Number of computers and vaults that count.
+    pub places: u32,
+    pub safe: bool,
+}
+
+/// What the first home of a household tells of another person's home. Each command fills in its own part.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct PersonsReport {
+    pub name: String,
+    pub home: String,
+    /// Why nothing is known of the home; `null` if it has answered.
+    pub error: Option<String>,
+    /// These three are of `status`. The problems are the jobs that need attention, in words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub safety: Option<Safety>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cautions: Vec<SafetyCaution>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
+    /// Of `fsck`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checked: Option<HomeReport>,
+    /// Of `storage`: the room that the home takes beyond the first home and those before it in the list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes: Option<u64>,
+}
+
+impl PersonsReport {
+    pub fn about(person: &node::household::PersonsHome) -> Self {
+        PersonsReport {
+            name: person.name.clone(),
+            home: person.path.display().to_string(),
+            ..Self::default()
+        }
+    }
+}

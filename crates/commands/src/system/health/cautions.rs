@@ -1,0 +1,111 @@
+//! Finds what people must know beside the counts: places that no longer count, unconfirmed recovery words, and new computers.
+
+use node::custody::{Custody, HomePlace, Place, was_removed_from};
+
+use super::jobs::album_flag;
+use crate::extension::{SafetyCaution, SafetyCautionKind as Kind};
+use crate::prelude::*;
+use crate::vaults::words::unconfirmed_words;
+
+/// Most cautions of one kind that a page shows. `--json` has all.
+const SHOWN_OF_KIND: usize = 5;
+
+/// All cautions, the most urgent first. It belongs in `Handle::read_snapshot`.
+pub(crate) fn of(node: &Snapshot) -> Vec<SafetyCaution> {
+    let mut cautions = Vec::from_iter(unconfirmed_words(node));
+    for (device, since_ms) in node.announced_devices() {
+        cautions.push(new_device(node, &device, since_ms));
+    }
+
+    for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+        if was_removed_from(node, album) {
+            let fix = format!("{} keeps the photos in an album of yours", copy_command(album));
+            cautions.push(SafetyCaution {
+                kind: Kind::Removed,
+                name: album.name().to_owned(),
+                date: None,
+                fix,
+            });
+        }
+
+        let silent = Custody::of(node, album).silent_places();
+        cautions.extend(silent.into_iter().filter_map(|place| silent_place(node, album, place)));
+    }
+
+    // A computer or a vault that many albums have is named once.
+    cautions
+        .sort_by(|one, other| (one.kind, &one.name, &one.date).cmp(&(other.kind, &other.name, &other.date)));
+    cautions.dedup_by(|one, other| one.kind == other.kind && one.name == other.name);
+    cautions
+}
+
+/// The command that brings all photos of an album into another one.
+pub(super) fn copy_command(album: &Album) -> String {
+    format!("/copyImage '*' --to ALBUM{}", album_flag(album.name()))
+}
+
+pub(crate) fn new_device(node: &Snapshot, device: &PublicKey, since_ms: u64) -> SafetyCaution {
+    let id = human::short_id(&device.hex());
+    let fix = format!(
+        "if it is not yours, somebody has your recovery words or your password: /revokeDevice {id} shuts it out, \
+         but only a new account ends the words"
+    );
+
+    SafetyCaution {
+        kind: Kind::NewDevice,
+        name: device_name(node, device),
+        date: Some(rfc3339(since_ms)),
+        fix,
+    }
+}
+
+/// `laptop (9f86d081)`. A computer and the one that has replaced it often have the same label.
+fn device_name(node: &Snapshot, device: &PublicKey) -> String {
+    let id = human::short_id(&device.hex());
+    match node.known_devices.get(device).and_then(|known| known.label.as_ref()) {
+        Some(label) => format!("{label} ({id})"),
+        None => id,
+    }
+}
+
+fn silent_place(node: &Snapshot, album: &Album, place: Place) -> Option<SafetyCaution> {
+    match place {
+        Place::ThisHome => None,
+        Place::Home(home) => Some(silent_computer(node, &home)),
+        Place::Vault(place) => {
+            let vault = node.handle.vaults.of(album.id()).into_iter().find(|vault| vault.id == place.id)?;
+            let fix = format!("bring it within reach; /sync{} reads it", album_flag(album.name()));
+            let date = Some(rfc3339(place.contact.heard_ms));
+
+            Some(SafetyCaution { kind: Kind::SilentVault, name: vault.name(), date, fix })
+        }
+    }
+}
+
+fn silent_computer(node: &Snapshot, home: &HomePlace) -> SafetyCaution {
+    let name = format!("{} on {}", node.name_of(&home.user), device_name(node, &home.device));
+
+    let mut fix = "it counts again when it connects".to_owned();
+    if Some(home.user) == node.user() {
+        fix += &format!("; if it is gone: /revokeDevice {}", human::short_id(&home.device.hex()));
+    }
+    SafetyCaution { kind: Kind::SilentComputer, name, date: Some(rfc3339(home.contact.heard_ms)), fix }
+}
+
+/// The rows of `status`, each with its label.
+pub(super) fn rows(cautions: &[SafetyCaution]) -> Vec<(&'static str, String)> {
+    let mut rows = Vec::new();
+    for of_kind in cautions.chunk_by(|one, next| one.kind == next.kind) {
+        for caution in of_kind.iter().take(SHOWN_OF_KIND) {
+            rows.push(("warning", caution.text()));
+            rows.push(("", shorten(&caution.fix, 2 * REASON_COLUMNS)));
+        }
+        if of_kind.len() > SHOWN_OF_KIND {
+            rows.push((
+                "warning",
+                format!("{} more like this; --json lists all", of_kind.len() - SHOWN_OF_KIND),
+            ));
+        }
+    }
+    rows
+}

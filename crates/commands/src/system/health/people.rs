@@ -1,0 +1,104 @@
+//! Asks the other homes of a household how their photos and jobs are doing, so that the first home can speak for all.
+
+use futures_util::future::join_all;
+use node::household::PersonsHome;
+
+use super::{LibraryHealth, jobs};
+use crate::common::covering;
+use crate::extension::{AddedFlags, PersonsReport, SafetyCautionKind};
+use crate::prelude::*;
+
+/// How long a home has to answer. `doctor` takes ten seconds at most.
+const ANSWER_WAIT: Duration = Duration::from_secs(9);
+
+/// One report for each person; none outside a first home. A home that does not answer is reported as that.
+pub(crate) async fn reports(node: &Handle) -> Vec<PersonsReport> {
+    match covering::people_of(node).await {
+        Ok(people) => join_all(people.iter().map(report_of)).await,
+        Err(failure) => {
+            vec![PersonsReport {
+                name: "household".to_owned(),
+                error: Some(failure.message),
+                ..Default::default()
+            }]
+        }
+    }
+}
+
+async fn report_of(person: &PersonsHome) -> PersonsReport {
+    let error = match tokio::time::timeout(ANSWER_WAIT, Box::pin(ask(person))).await {
+        Ok(Ok(report)) => return report,
+        Ok(Err(failure)) => failure.message,
+        Err(_) => "the home does not answer".to_owned(),
+    };
+    PersonsReport { error: Some(error), ..PersonsReport::about(person) }
+}
+
+async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
+    // A node would start in an empty folder too, and report that no photo is at risk.
+    let home = person.path.clone();
+    if !blocking(move || node::has_account(&home)).await {
+        return Err(Failure::new(Code::NotFound, "the home or its account.json is missing or damaged", ""));
+    }
+
+    // The receiver is kept, since a closed channel would stop the request.
+    let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
+    let reply =
+        covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
+    let cautions = reply.added_keys().cautions;
+    let health = LibraryHealth::try_from(reply)?;
+
+    let problems = jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
+    Ok(PersonsReport { safety: Some(health.safety), cautions, problems, ..PersonsReport::about(person) })
+}
+
+/// The reply with those reports. A warning that the first home gives itself is not repeated for each person.
+pub(crate) async fn add_reports(node: &Handle, reply: Reply) -> Reply {
+    let mut household = reports(node).await;
+
+    reply.change_keys(|keys| {
+        for person in &mut household {
+            person.cautions.retain(|caution| {
+                let is_told =
+                    keys.cautions.iter().any(|own| own.kind == caution.kind && own.name == caution.name);
+                !is_told || caution.kind == SafetyCautionKind::Removed
+            });
+        }
+        keys.household = household;
+    })
+}
+
+impl PersonsReport {
+    /// The command that tells more. The commands that fix something have to be typed in the person's home.
+    pub(crate) fn advice(&self) -> String {
+        if self.error.is_some() {
+            return "`calotype household` shows more".to_owned();
+        }
+        let home = shorten(&self.home, 2 * REASON_COLUMNS);
+        format!("`calotype --home {} status` says what to do", quote_if_needed(&home))
+    }
+
+    /// The rows of `status`, each with its label.
+    pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
+        let name = shorten(&self.name, USER_NAME_COLUMNS);
+        let row = |label: &'static str, text: &str| {
+            (label, format!("{name}: {}", shorten(text, 4 * REASON_COLUMNS)))
+        };
+
+        let mut rows = Vec::new();
+        rows.extend(self.safety.iter().map(|safety| row("household", &safety.line())));
+        rows.extend(
+            self.error
+                .iter()
+                .map(|error| row("PROBLEM", &format!("nothing is known of the photos: {error}"))),
+        );
+        rows.extend(self.problems.iter().map(|problem| row("PROBLEM", problem)));
+        rows.extend(self.cautions.iter().map(|caution| row("warning", &caution.text())));
+
+        let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
+        if !is_safe || rows.len() > 1 {
+            rows.push(("to fix", self.advice()));
+        }
+        rows
+    }
+}

@@ -1,0 +1,186 @@
+//! The notices about lost photos, and about computers that have joined the account. Each is stored until it was delivered, because
+//! the node that finds it may end with its command.
+
+use node::custody::{Custody, Losses, is_housemate};
+use node::jobs::Channel;
+
+use crate::prelude::*;
+use crate::system::health::cautions;
+
+const SPACE: &str = "node";
+const KEY: &[u8] = b"alarms";
+const LOST_NAMED: usize = 3;
+
+/// Held from reading the stored alarms until they are written, since `status` and the notifier both change them.
+static CHANGING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Alarm {
+    text: String,
+    /// The number of lost photos. The alarm is raised again when that grows.
+    count: usize,
+    told: BTreeSet<Channel>,
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Alarms {
+    /// By the album's id, and by the device's key, in hex.
+    losses: BTreeMap<String, Alarm>,
+    devices: BTreeMap<String, Alarm>,
+}
+
+impl Alarms {
+    fn load(node: &Snapshot) -> Self {
+        let stored = node.db().get(SPACE, KEY).ok().flatten();
+        stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+    }
+
+    fn follow_devices(&mut self, node: &Snapshot) {
+        let mut before = std::mem::take(&mut self.devices);
+
+        for (device, since_ms) in node.announced_devices() {
+            let new_alarm =
+                || Alarm { text: cautions::new_device(node, &device, since_ms).text(), ..Alarm::default() };
+            self.devices.insert(device.hex(), before.remove(&device.hex()).unwrap_or_else(new_alarm));
+        }
+    }
+
+    fn follow_losses(&mut self, node: &Snapshot) {
+        let mut before = std::mem::take(&mut self.losses);
+
+        for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+            let id = album.id().hex();
+            let mut alarm = before.remove(&id).unwrap_or_default();
+            let (lost_names, without_place) = lost_in(node, album);
+
+            // A photo is called lost only while all members answer. It is not told again each time that they do.
+            alarm.count = alarm.count.min(without_place);
+            if lost_names.len() > alarm.count {
+                alarm = Alarm {
+                    text: loss_text(album, &lost_names),
+                    count: lost_names.len(),
+                    told: BTreeSet::new(),
+                };
+            }
+            if alarm.count > 0 {
+                self.losses.insert(id, alarm);
+            }
+        }
+    }
+}
+
+/// The names of the lost photos that this home has to tell of, and the number of photos without a place.
+fn lost_in(node: &Snapshot, album: &Album) -> (Vec<String>, usize) {
+    let custody = Custody::of(node, album);
+    let losses = Losses::new(&node.engine, &node.known_devices, album);
+    let mut names = Vec::new();
+    let mut without_place = 0;
+
+    for entry in album.entry_refs() {
+        let crdt::Outline { file, media, .. } = entry.outline();
+        if media.is_none() || custody.places(&file).next().is_some() {
+            continue;
+        }
+        without_place += 1;
+
+        // A vault tells of its own losses, and in a household the home of whoever added the photo does.
+        if let Some(view) = entry.view().filter(|view| losses.is_lost(view))
+            && !custody.was_lost_by_vault(&file)
+            && !is_housemate(node, &view.added_by)
+        {
+            names.push(view.name);
+        }
+    }
+    (names, without_place)
+}
+
+fn loss_text(album: &Album, names: &[String]) -> String {
+    let photos = human::count(names.len() as u64, "photo", "photos");
+    let album = shorten(album.name(), IMAGE_NAME_COLUMNS);
+
+    format!("{album} has lost {photos}: {}", human::list_names(names, LOST_NAMED))
+}
+
+/// Changes the stored alarms beside the node's loop, and returns them.
+async fn change(
+    node: &Handle,
+    change: impl FnOnce(&mut Alarms, &Snapshot) + Send + 'static,
+) -> Result<Alarms> {
+    let _turn = CHANGING.lock().await;
+    let apply = move |node: &Snapshot| {
+        let before = Alarms::load(node);
+        let mut alarms = before.clone();
+        change(&mut alarms, node);
+        (alarms != before, alarms)
+    };
+
+    let (has_changed, alarms) = node.read_snapshot(apply).await?;
+    if has_changed {
+        node.keep_json(SPACE, KEY, &alarms).await?;
+    }
+    Ok(alarms)
+}
+
+/// Looks at each photo, and makes a notice due for those that are newly lost.
+pub(super) async fn look_for_losses(node: &Handle) -> Result<()> {
+    change(node, Alarms::follow_losses).await.map(drop)
+}
+
+/// For a command that has just looked at each photo. It costs nothing unless something is or was lost.
+pub(crate) async fn note_losses(node: &Handle, is_any_lost: bool) {
+    let follow = move |alarms: &mut Alarms, node: &Snapshot| {
+        if is_any_lost || !alarms.losses.is_empty() {
+            alarms.follow_losses(node);
+        }
+    };
+
+    // The command's answer matters more, also on a full disk.
+    if let Err(failure) = change(node, follow).await {
+        tracing::info!("a notice about lost photos was not stored: {failure}");
+    }
+}
+
+/// The texts that are due on a channel.
+pub(super) async fn untold(node: &Handle, channel: Channel) -> Result<Vec<String>> {
+    let alarms = change(node, Alarms::follow_devices).await?;
+    let all = alarms.devices.into_values().chain(alarms.losses.into_values());
+
+    Ok(all.filter(|alarm| !alarm.told.contains(&channel)).map(|alarm| alarm.text).collect())
+}
+
+pub(super) async fn note_told(node: &Handle, channel: Channel, text: String) -> Result<()> {
+    let note = move |alarms: &mut Alarms, _: &Snapshot| {
+        let all = alarms.devices.values_mut().chain(alarms.losses.values_mut());
+        for alarm in all.filter(|alarm| alarm.text == text) {
+            alarm.told.insert(channel);
+        }
+    };
+    change(node, note).await.map(drop)
+}
+
+/// Decides when a running node looks for losses. That reads all albums, which an idle computer should seldom do.
+#[derive(Default)]
+pub(super) struct LossSchedule {
+    /// The numbers of files here and of links at the last turn.
+    last_counts: Option<(usize, usize)>,
+    quiet_turns: u32,
+}
+
+impl LossSchedule {
+    /// Members need a moment to say that they lack a file too, so the turns after a change also look.
+    const TURNS_AFTER_CHANGE: u32 = 2;
+    /// Another computer may lose a file while nothing changes here.
+    const QUIET_TURNS_MAX: u32 = 180;
+
+    pub(super) async fn is_due(&mut self, node: &Handle) -> Result<bool> {
+        let counts = node.with(|node| (node.engine.blob_count(), node.engine.linked().count())).await?;
+
+        self.quiet_turns += 1;
+        if self.last_counts.replace(counts) != Some(counts) || self.quiet_turns > Self::QUIET_TURNS_MAX {
+            self.quiet_turns = 0;
+        }
+        Ok(self.quiet_turns <= Self::TURNS_AFTER_CHANGE)
+    }
+}
