@@ -65,6 +65,12 @@ pub const CALLS: &[Call] = &[
         &["carol", "--words-file", "notes.txt", "--password-file", "pw"],
     ),
     at("carol", "recovery-words", Good::Prints(&["--password-file", "pw"]), &["--password-file", "wrong"]),
+    at(
+        "carol",
+        "confirm-words",
+        Good::Elsewhere("verdict.rs: with the words of the account"),
+        &["--words-file", "notes.txt"],
+    ),
     at("carol", "escrow", Good::Prints(&["status"]), &["maybe"]),
     call("devices", &[], &["all"]),
     at(

@@ -18,7 +18,7 @@ const PROSE: &str = "adds again alone and asks brings calls deletes does draws e
 
 /// These open a port or a window, download a model, or need a password, a prompt or another computer. They are only parsed.
 const NOT_RUN: &str = "approve-device change-password connect escrow gallery guest-link index invite join link login more open publish \
-    recover recovery-words register tv";
+    confirm-words recover recovery-words register tv";
 
 /// Stands for the hostile text of the samples, which no image or album can have as its name.
 const HOSTILE: &str = "e[2Jvgpj. il";

@@ -14,12 +14,12 @@ use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, bitmap, wait_for};
 
 /// The line of `status` about all photos, without its label.
-fn verdict(home: &Home<'_>) -> String {
+pub(super) fn verdict(home: &Home<'_>) -> String {
     let status = home.ok(&["status"]);
     status.lines().find_map(|line| line.strip_prefix("photos")).unwrap().trim().to_owned()
 }
 
-fn wait_for_verdict(home: &Home<'_>, expected: &str) {
+pub(super) fn wait_for_verdict(home: &Home<'_>, expected: &str) {
     wait_for(expected, || (verdict(home) == expected).then_some(()));
 }
 
@@ -33,7 +33,7 @@ fn wait_for_job(home: &Home<'_>, kind: &str, is_awaited: impl Fn(&Value) -> bool
 }
 
 /// A folder on another disk than the homes.
-fn other_disk() -> tempfile::TempDir {
+pub(super) fn other_disk() -> tempfile::TempDir {
     tempfile::tempdir_in("/dev/shm").unwrap()
 }
 
@@ -156,7 +156,7 @@ fn a_vault_without_the_originals_does_not_say_that_all_is_in_it() {
 }
 
 /// Sets `notify_url` for all homes of the world. Returns the bodies that are posted there; the first `refused` get a 503.
-fn listen_for_notices(world: &World, refused: usize) -> Receiver<String> {
+pub(super) fn listen_for_notices(world: &World, refused: usize) -> Receiver<String> {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let setting = format!("notify_url = 'http://{}/family'", server.local_addr().unwrap());
     std::fs::create_dir_all(world.path(".config/calotype")).unwrap();

@@ -26,3 +26,4 @@ mod swarm;
 mod vault_bad_days;
 mod vault_library;
 mod vaults;
+mod verdict;

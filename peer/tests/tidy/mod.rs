@@ -1,5 +1,6 @@
 //! The house's walls: how files open, how long they are, what the pure crates may stand on.
 
+mod counting;
 mod floors;
 mod groups;
 
