@@ -54,6 +54,35 @@ impl NameMask {
         if is_clean { Ok(mask) } else { Err(io::Error::new(io::ErrorKind::InvalidData, why)) }
     }
 
+    /// For the file of an edit, which also loses its second pictures. The names stay if it goes out `with_names`.
+    #[doc(hidden)]
+    pub fn of_edit(
+        size: u64,
+        with_names: bool,
+        mut fetch: impl FnMut(u64, usize) -> io::Result<Vec<u8>>,
+    ) -> io::Result<NameMask> {
+        let file = Pieces::new(size, BUDGET, &mut fetch);
+        let mut mask = NameMask(crate::rewrite::covers(&file));
+        let is_whole = !file.is_over_budget();
+        file.finish()?;
+        if !is_whole {
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidData,
+                "its metadata is too large to be cleaned",
+            ));
+        }
+
+        if !with_names {
+            let names = NameMask::of(size, |start, len| {
+                let mut piece = fetch(start, len)?;
+                mask.apply(start, &mut piece);
+                Ok(piece)
+            })?;
+            mask.0.extend(names.0);
+        }
+        Ok(mask)
+    }
+
     /// Masks a piece of the file that begins at `start`.
     pub fn apply(&self, start: u64, piece: &mut [u8]) {
         for (position, bytes) in &self.0 {

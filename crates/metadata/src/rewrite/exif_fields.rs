@@ -1,0 +1,187 @@
+//! Sets fields in the first directory of a file's EXIF, and gives the file EXIF if it has none.
+//!
+//! A maker's notes point into the block by positions, so nothing in it may move. A directory that grows is written anew at the end.
+
+use std::collections::BTreeMap;
+
+use containers::blocks::Container;
+use containers::tiff::{self, Tiff};
+use containers::{in_memory, jpeg, png, webp, xmp};
+
+use super::with_png_chunk;
+use crate::Orientation;
+
+const IMAGE_ID: u16 = 0x800d;
+const RATIONAL: u16 = 5;
+const EMPTY_BLOCK: &[u8] = b"MM\0*\0\0\0\x08\0\0\0\0\0\0";
+const JPEG_PREFIX: &[u8] = b"Exif\0\0";
+const JPEG_APP0: u8 = 0xe0;
+/// Flags in a WebP's chunk `VP8X` (RFC 9649, §2.7).
+const WEBP_HAS_EXIF: u8 = 0x08;
+const WEBP_HAS_ALPHA: u8 = 0x10;
+
+pub(super) enum Value<'a> {
+    Short(u16),
+    /// A whole number, written as a fraction.
+    Rational(u16),
+    Text(&'a str),
+}
+
+/// A JPEG that programs show turned clockwise by so many more degrees. `None` if it is no JPEG, or its EXIF has no room.
+pub fn turned_jpeg(file: &[u8], degrees: u16) -> Option<Vec<u8>> {
+    if Container::of(file)? != Container::Jpeg(0) {
+        return None;
+    }
+
+    let exif = jpeg_segment(file, JPEG_PREFIX).and_then(|body| Tiff::new(&file[body]));
+    let stored = Orientation::new(exif.map_or(1, |exif| exif.orientation()).into())?;
+    let orientation = Value::Short(stored.turned(degrees).number().into());
+    let mut turned = with_fields(file, &[(tiff::ORIENTATION, orientation)])?;
+
+    // Some programs prefer the orientation in XMP.
+    if let Some(body) = jpeg_segment(&turned, jpeg::XMP_HEAD) {
+        let packet = &mut turned[body.start + jpeg::XMP_HEAD.len()..body.end];
+        if let Some(mut rest) = xmp::without_properties(packet, |name| name == "tiff:Orientation") {
+            rest.resize(packet.len(), b' ');
+            packet.copy_from_slice(&rest);
+        }
+    }
+    Some(turned)
+}
+
+/// The file with this text as its `ImageID`. `None` if it has no place for that.
+pub fn with_image_id(file: &[u8], id: &str) -> Option<Vec<u8>> {
+    with_fields(file, &[(IMAGE_ID, Value::Text(id))])
+}
+
+pub(super) fn with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+    match Container::of(file)? {
+        Container::Jpeg(0) => jpeg_with_fields(file, fields),
+        Container::Webp => webp_with_fields(file, fields),
+        Container::Png => {
+            let old = png::chunks(file, png::CHUNKS_START).find(|chunk| chunk.kind == *b"eXIf");
+            let old_block = old.and_then(|chunk| file.get(in_memory(&chunk.body)));
+            with_png_chunk(file, b"eXIf", &block_with_fields(old_block, fields)?)
+        }
+        _ => None,
+    }
+}
+
+/// The content of the first segment of EXIF or XMP that begins so.
+fn jpeg_segment(file: &[u8], head: &[u8]) -> Option<std::ops::Range<usize>> {
+    let headers = jpeg::segments(file, 0).take_while(|segment| segment.marker != jpeg::SCAN);
+    let mut bodies =
+        headers.filter(|segment| segment.marker == jpeg::APP1).map(|segment| in_memory(&segment.body));
+    bodies.find(|body| file[body.clone()].starts_with(head))
+}
+
+fn jpeg_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+    let old = jpeg_segment(file, JPEG_PREFIX);
+    let block = block_with_fields(old.clone().map(|body| &file[body]), fields)?;
+    let length = u16::try_from(2 + JPEG_PREFIX.len() + block.len()).ok()?;
+
+    // JFIF has to stay the first segment.
+    let jfif = jpeg::segment_at(file, 2).filter(|segment| segment.marker == JPEG_APP0);
+    let behind_jfif = jfif.map_or(2, |segment| segment.body.end as usize);
+    let (start, end) = old.map_or((behind_jfif, behind_jfif), |body| (body.start - 4, body.end));
+
+    Some(
+        [&file[..start], &[0xff, jpeg::APP1], &length.to_be_bytes(), JPEG_PREFIX, &block, &file[end..]]
+            .concat(),
+    )
+}
+
+fn webp_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+    let chunks = || webp::chunks(file, webp::CHUNKS_START);
+    let content = |kind: &[u8; 4]| file.get(in_memory(&chunks().find(|chunk| chunk.kind == *kind)?.body));
+
+    let mut header = match content(b"VP8X") {
+        Some(header) => header.to_vec(),
+        None => extended_webp_header(content(b"VP8L")?)?,
+    };
+    *header.first_mut()? |= WEBP_HAS_EXIF;
+
+    let mut out = b"RIFF\0\0\0\0WEBP".to_vec();
+    let mut push = |kind: &[u8; 4], body: &[u8]| {
+        out.extend(kind);
+        out.extend((body.len() as u32).to_le_bytes());
+        out.extend(body);
+        out.resize(out.len().next_multiple_of(2), 0);
+    };
+
+    push(b"VP8X", &header);
+    for chunk in chunks().filter(|chunk| !matches!(&chunk.kind, b"VP8X" | b"EXIF" | b"XMP ")) {
+        push(&chunk.kind, file.get(in_memory(&chunk.body))?);
+    }
+    push(b"EXIF", &block_with_fields(content(b"EXIF"), fields)?);
+    if let Some(packet) = content(b"XMP ") {
+        push(b"XMP ", packet);
+    }
+
+    let length = u32::try_from(out.len() - 8).ok()?;
+    out[4..8].copy_from_slice(&length.to_le_bytes());
+    Some(out)
+}
+
+/// The header that a WebP needs to have metadata. A lossless picture begins with a signature, its sides less one in 14 bits each,
+/// and a bit for alpha.
+fn extended_webp_header(lossless: &[u8]) -> Option<Vec<u8>> {
+    let bits = u32::from_le_bytes(*lossless.get(1..)?.first_chunk()?);
+    let width = (bits & 0x3fff).to_le_bytes();
+    let height = ((bits >> 14) & 0x3fff).to_le_bytes();
+    let flags = if (bits >> 28) & 1 == 1 { WEBP_HAS_ALPHA } else { 0 };
+
+    Some([&[flags, 0, 0, 0][..], &width[..3], &height[..3]].concat())
+}
+
+fn block_with_fields(old: Option<&[u8]>, fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+    let readable = old.and_then(Tiff::new).filter(|exif| exif.bytes().len() >= 8);
+    let exif = readable.or_else(|| Tiff::new(EMPTY_BLOCK))?;
+    let number = |value: usize, width: usize| {
+        let mut bytes = vec![0; width];
+        exif.write(&mut bytes, value as u64);
+        bytes
+    };
+
+    let mut block = exif.bytes().to_vec();
+    let mut new_entries = BTreeMap::new();
+    for (tag, value) in fields {
+        let (kind, count, mut bytes) = match *value {
+            Value::Short(short) => (tiff::SHORT, 1, number(short.into(), 2)),
+            Value::Rational(whole) => (RATIONAL, 1, [number(whole.into(), 4), number(1, 4)].concat()),
+            Value::Text(text) => (tiff::ASCII, text.len() + 1, [text.as_bytes(), &[0]].concat()),
+        };
+        if bytes.len() > 4 {
+            bytes = number(append(&mut block, &bytes), 4);
+        }
+        bytes.resize(4, 0);
+
+        let entry = [number((*tag).into(), 2), number(kind.into(), 2), number(count, 4), bytes].concat();
+        match exif.find_first(*tag) {
+            Some(old) => block[old.value_field - 8..old.value_field + 4].copy_from_slice(&entry),
+            None => _ = new_entries.insert(*tag, entry),
+        }
+    }
+    if new_entries.is_empty() {
+        return Some(block);
+    }
+
+    for old in exif.entries(exif.first_ifd()) {
+        new_entries.insert(old.tag, block[old.value_field - 8..old.value_field + 4].to_vec());
+    }
+    let mut directory = number(new_entries.len(), 2);
+    directory.extend(new_entries.into_values().flatten());
+    directory.extend(number(exif.next_ifd(exif.first_ifd()).unwrap_or(0), 4));
+
+    let position = append(&mut block, &directory);
+    exif.write(&mut block[4..8], position as u64);
+    Some(block)
+}
+
+/// Returns where the bytes begin, which is at an even position.
+fn append(block: &mut Vec<u8>, bytes: &[u8]) -> usize {
+    let position = block.len().next_multiple_of(2);
+    block.resize(position, 0);
+    block.extend(bytes);
+    position
+}
