@@ -47,6 +47,26 @@ impl Album {
         self.live.notes.value(&self.graph, *file, field, "")
     }
 
+    /// The values of such a field that no writer has replaced knowingly. The first counts; the others were written apart from it.
+    /// Unlike the standing of a note, this looks at all notes, however many were written since.
+    #[doc(hidden)]
+    pub fn unreplaced_values(&self, file: &BlobHash, field: Field) -> Vec<Option<&str>> {
+        if self.live.notes.totals[field as usize].count == 0 {
+            return Vec::new();
+        }
+
+        let mut unreplaced: Vec<(FactPosition, Option<&str>)> = Vec::new();
+        for (note, keys) in self.live.notes.starting_at(&self.graph, *file, field, "") {
+            if !keys.key.is_empty() || unreplaced.len() == RIVALS_MAX {
+                break;
+            }
+            if !unreplaced.iter().any(|(later, _)| self.follows(*later, note)) {
+                unreplaced.push((note, keys.value));
+            }
+        }
+        unreplaced.into_iter().map(|(_, value)| value).collect()
+    }
+
     /// A file's caption.
     pub fn caption(&self, file: &BlobHash) -> Option<&str> {
         self.noted(file, Field::Caption)
