@@ -92,9 +92,11 @@ fn filter_for_preview(
             metadata = metadata.without_face_boxes();
         }
         let encoded = codec::encode_file(media, &raster, &metadata).map_err(|e| e.failure())?;
-        replace_file(out, &encoded.bytes)?;
+        let stored = std::fs::File::open(&shown.image.path).ok();
+        let bytes = commands::apply::LastTouches::new(stored, &options.recipe).give_to(encoded.bytes);
+        replace_file(out, &bytes)?;
         report.path = Some(out.display().to_string());
-        report.size = Some(encoded.bytes.len() as u64);
+        report.size = Some(bytes.len() as u64);
         return Ok((to_reply(report), None));
     }
     if ui.json {

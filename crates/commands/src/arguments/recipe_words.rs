@@ -38,11 +38,24 @@ pub(crate) fn spell_out(words: &mut Vec<OsString>, parser: impl FnOnce() -> &'st
 /// A recipe with a colon before each value, and defaults for filters without one. What is no recipe of filters stays as it is.
 pub(crate) fn strict_form(recipe: &str) -> String {
     // The text for an algorithm may have a `+` too.
-    if first_filter(recipe).is_none() {
+    if first_filter(recipe).is_none() && liked_name(recipe).is_none() {
         return recipe.to_owned();
     }
 
     recipe.split('+').map(strict_step).collect::<Vec<_>>().join("+")
+}
+
+/// The name in a step `like:NAME`, which is empty if it was left out. `None` for any other step.
+pub(crate) fn liked_name(step: &str) -> Option<&str> {
+    let (filter, name) = step.split_once(':').unwrap_or((step, ""));
+    filter.trim().eq_ignore_ascii_case("like").then(|| name.trim())
+}
+
+/// Checks the form of a recipe without its album. Only the node knows the steps of `like:NAME`, so one that needs the whole picture
+/// stands in for them.
+pub(crate) fn outline(recipe: &str) -> Result<Draft, filters::RecipeError> {
+    let steps = recipe.split('+').map(|step| if liked_name(step).is_some() { "blur:1" } else { step });
+    steps.collect::<Vec<_>>().join("+").parse()
 }
 
 fn strict_step(step: &str) -> String {

@@ -17,6 +17,7 @@ use crate::common::transfers;
 use crate::entrances::announcements::{Publication, audience_line};
 use crate::images::adding::stored_files;
 use crate::images::remove_image::{Removal, left_note, require_right_to_remove};
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
@@ -110,6 +111,15 @@ impl Plan {
         };
         let left = left.into_iter().map(|view| view.name).collect();
         let mut views = which.select.add_stacked(node, from, chosen, Reach::Beneath);
+
+        // Only the choice that counts goes along, so the other album's links would not know of a crop that has lost.
+        let edits = Edits::of(from);
+        for view in &views {
+            if let Some(edit) = edits.lost_cut(&view.image.hash) {
+                return Err(edits.refusal(&view.name, edit));
+            }
+        }
+
         // In the order in which they were added, which puts originals before their versions.
         views.sort_by_key(|view| (view.lamport, view.id.seq));
 

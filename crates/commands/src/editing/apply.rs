@@ -4,7 +4,10 @@
 use clap::value_parser;
 use filters::{PictureFeature, Recipe};
 
+use crate::arguments::recipe_words::{liked_name, outline};
 use crate::editing::generated_background::BackgroundWish;
+#[doc(hidden)]
+pub use crate::editing::loose_file::LastTouches;
 use crate::prelude::*;
 #[doc(hidden)]
 pub use versions::person_search::finds_nobody;
@@ -108,6 +111,22 @@ impl Show for ApplyReport {
             next: None,
         }
     }
+}
+
+/// Checks the form of a recipe for an album, which the node reads in full.
+#[doc(hidden)]
+pub fn check_recipe_form(recipe: &str) -> Result<()> {
+    outline(recipe).map(drop).map_err(|error| Failure::new(Code::Usage, error.to_string(), error.hint()))
+}
+
+/// Refuses `like:NAME`, which means nothing without an album.
+#[doc(hidden)]
+pub fn refuse_looks(recipe: &str) -> Result<()> {
+    if recipe.split('+').any(|step| liked_name(step).is_some()) {
+        let why = "like:NAME takes the look of a photo in an album, and apply works without one";
+        return Err(Failure::new(Code::Usage, why, "type the steps themselves; /info NAME shows them"));
+    }
+    Ok(())
 }
 
 /// Changes the failure for a recipe that names an image which does not exist. After `style:` the name is probably that of a

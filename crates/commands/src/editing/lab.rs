@@ -10,7 +10,7 @@ use std::sync::Arc;
 use codec::Media;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
-use filters::{Draft, Recipe, RecipeError};
+use filters::{Recipe, RecipeError};
 use lab_client::{AlgorithmCall, Client, File, FileStatus};
 use node::together::load_background;
 use tokio::sync::OnceCell;
@@ -64,7 +64,7 @@ impl std::fmt::Display for Order {
 /// Whether a typed recipe can only mean an algorithm, as it does not begin with the name of a filter.
 pub fn names_algorithm(text: &str) -> bool {
     let first_name = text.split([':', '+']).next().unwrap_or_default();
-    matches!(first_name.parse::<Draft>(), Err(RecipeError::UnknownFilter { .. }))
+    matches!(crate::arguments::recipe_words::outline(first_name), Err(RecipeError::UnknownFilter { .. }))
 }
 
 /// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.

@@ -6,6 +6,7 @@ pub(crate) mod filters;
 mod generated_background;
 pub(crate) mod lab;
 mod lab_hints;
+mod loose_file;
 mod nobody;
 pub(crate) mod recipe_names;
 pub(crate) mod stage;

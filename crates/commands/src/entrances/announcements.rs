@@ -111,6 +111,13 @@ impl Publication {
         links
     }
 
+    /// Names the links that other members serve, with programs that may be older.
+    pub(crate) fn names_of_others(node: &Snapshot, album: &Album) -> Vec<String> {
+        let me = node.user().map(|me| node.name_of(&me));
+        let links = Self::all_of(album, |user| node.name_of(user));
+        links.iter().filter(|link| Some(&link.by) != me.as_ref()).map(Self::short_text).collect()
+    }
+
     pub(crate) fn text(&self) -> String {
         let by = shorten(&self.by, USER_NAME_COLUMNS);
         let what = match self.is_guest_link {
@@ -125,7 +132,7 @@ impl Publication {
     }
 
     /// `bob's link at example.org (a selection)`
-    fn short_text(&self) -> String {
+    pub(crate) fn short_text(&self) -> String {
         let by = shorten(&self.by, USER_NAME_COLUMNS);
         let name = match self.is_guest_link {
             true if self.is_tv => format!("{by}'s TV"),

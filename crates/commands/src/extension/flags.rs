@@ -4,6 +4,7 @@ use clap::ArgMatches;
 use clap::error::ErrorKind;
 use serde::{Deserialize, Serialize};
 
+use super::editing::{self, EditKind};
 use super::rating::{self, RatingChoice};
 use crate::registry::Request;
 
@@ -15,6 +16,12 @@ use crate::registry::Request;
 pub struct AddedFlags {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) rating: Option<RatingChoice>,
+    /// `filter --show` or `filter --separate`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) edit: Option<EditKind>,
+    /// `export --shown`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) shown: bool,
 }
 
 impl AddedFlags {
@@ -31,7 +38,10 @@ impl AddedFlags {
             return Err(clap::Error::raw(ErrorKind::ValueValidation, why));
         }
 
-        Ok(Self { rating })
+        let edit = editing::read_edit_kind(command, matches);
+        let shown = editing::read_shown(command, matches);
+
+        Ok(Self { rating, edit, shown })
     }
 
     /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
@@ -40,6 +50,12 @@ impl AddedFlags {
 
         if request.selection().is_some_and(|(_, select)| rating::is_awaited(select.min_rating)) {
             flags.rating = self.rating;
+        }
+        if matches!(request, Request::Filter(_) | Request::FilterNamed(_) | Request::FilterMany(_)) {
+            flags.edit = self.edit;
+        }
+        if matches!(request, Request::Export(_) | Request::ExportZip(_)) {
+            flags.shown = self.shown;
         }
 
         flags

@@ -46,6 +46,8 @@ pub struct AddedKeys {
     /// Of `filter`: the image that has the very bytes of the result, though it was not made of this photo.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub same_file_as: Option<String>,
+    #[serde(flatten)]
+    pub(crate) of_edits: Box<super::editing::EditKeys>,
 }
 
 /// What people read for [`AddedKeys::nobody_found`].
@@ -71,6 +73,8 @@ impl AddedKeys {
         if let Some(sending) = &self.sending {
             sending.amend(page);
         }
+
+        self.of_edits.amend(page);
 
         if let Some(name) = &self.same_file_as {
             page.out =

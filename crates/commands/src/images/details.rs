@@ -67,6 +67,17 @@ impl ImageDetails {
             self.others.clear();
         }
 
+        // Even with originals, nothing beneath a `hide` is given.
+        let photo = BlobHash::from_hex(&self.image.hash).and_then(|file| outside.photo_with(&file));
+        let is_given = |entry: &ImageEntry| {
+            BlobHash::from_hex(&entry.hash)
+                .zip(photo.as_ref())
+                .is_some_and(|(file, photo)| photo.gives(&file))
+        };
+        self.source = self.source.take().filter(is_given);
+        self.versions.retain(is_given);
+        self.others.retain(is_given);
+
         for entry in self.entries_mut() {
             if !grant.names {
                 entry.people.clear();

@@ -19,6 +19,9 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
 /// writes one archive instead.
 ///
+/// --shown writes the finished photos instead, as for a print shop: one upright file of full size for each, with its edit,
+/// under the photo's name.
+///
 /// --sidecars writes x.jpg.xmp beside each x.jpg, with caption, tags, people, comments, stars, date, place and turn. Other photo
 /// programs read these files, and add-image gives it all back. Lightroom and Capture One look for x.xmp: add --lightroom.
 /// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
@@ -32,10 +35,12 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
 /// its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
+#[command(arg = crate::extension::editing::shown_flag())]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
+  calotype export ~/prints --shown --tag print
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/stick/trip --taken 2024

@@ -4,6 +4,10 @@ use crdt::note::{Field, Note};
 use node::stacks::{self, Stacks};
 
 use super::writing::write_notes;
+use crate::entrances::announcements::Publication;
+use crate::extension::AddedKeys;
+use crate::extension::editing::EditKeys;
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
@@ -12,9 +16,11 @@ use crate::selection::select::SelectFlags;
 ///
 /// All members and guests then see it in the gallery. No file changes, and stars, comments and the caption stay with the
 /// photo. If the version is removed, members see the original; guests and links only once it is chosen.
+///
+/// A pattern or flags skip and name the photos whose edit crops or hides something that the chosen picture would show.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
-  calotype set-top --filter auto
+  calotype set-top --filter enhance
   /setTop dusk.jpg")]
 pub struct SetTop {
     #[arg(skip)]
@@ -26,6 +32,16 @@ pub struct SetTop {
     pub select: SelectFlags,
 }
 
+impl SetTop {
+    /// `--rating` chooses by the ids of entries, as the gallery does for the picture that somebody has clicked on. A pattern tells
+    /// the two apart.
+    pub(crate) fn mark_as_selection(&mut self) {
+        if self.names.is_empty() {
+            self.names.push("*".to_owned());
+        }
+    }
+}
+
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
@@ -33,12 +49,24 @@ impl Command for SetTop {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/setTop dusk.jpg")?;
-        write_notes(node, self.album, Field::Top, move |node, album, plan| {
+        let (keys_sender, keys) = tokio::sync::oneshot::channel();
+
+        let reply = write_notes(node, self.album, Field::Top, move |node, album, plan| {
             let stacks = stacks::current(node, album);
+            let edits = Edits::of(album);
+            let picked = picked_files(album, &which);
+            let mut skipped = BTreeSet::new();
             let mut chosen = BTreeMap::new();
             for view in which.find(node, album)? {
                 let file = view.image.hash;
                 let top = top_for(album, &stacks, &view)?;
+                if !picked.contains(&file)
+                    && edits.undone_by(&stacks, top, edits.lineage(file).as_ref()).is_some()
+                {
+                    skipped.insert(top);
+                    continue;
+                }
+
                 if let Some((other, name)) = chosen.insert(top, (file, view.name.clone()))
                     && other != file
                 {
@@ -57,9 +85,27 @@ impl Command for SetTop {
                     }
                 }
             }
+
+            let unchanged = skipped.iter().filter(|top| !chosen.contains_key(*top));
+            let kept_edits =
+                unchanged.filter_map(|top| Some(album.images_of_blob(top).pop()?.name)).collect();
+            let hides = chosen.iter().any(|(top, (file, _))| file != top && edits.hides(*file));
+            let links_of_others = hides.then(|| Publication::names_of_others(node, album));
+            let _ = keys_sender.send(EditKeys { kept_edits, links_of_others, ..EditKeys::default() });
             Ok(())
         })
-        .await
+        .await?;
+
+        let keys = AddedKeys { of_edits: Box::new(keys.await.unwrap_or_default()), ..reply.added_keys() };
+        Ok(reply.without_keys().with_keys(keys))
+    }
+}
+
+/// The files that the user has named, or clicked on. Only these may undo a crop.
+fn picked_files(album: &Album, which: &ImageChoice) -> BTreeSet<BlobHash> {
+    match &which.select.ids {
+        Some(ids) if which.names.is_empty() => ids.iter().map(|(file, _)| *file).collect(),
+        _ => which.names.iter().filter_map(|name| Some(image_named(album, name).ok()?.image.hash)).collect(),
     }
 }
 
@@ -81,7 +127,10 @@ pub(crate) fn notes_to_show(
     let notes = versions.into_iter().filter_map(|(of_stack, version)| {
         let top = stacks.top_above(&of_stack).unwrap_or(of_stack);
         let value = (version != top).then(|| version.hex());
-        (album.noted(&top, Field::Top) != value.as_deref())
+
+        // The same choice again settles choices that were made apart.
+        let has_rival = album.unreplaced_values(&top, Field::Top).len() > 1;
+        (has_rival || album.noted(&top, Field::Top) != value.as_deref())
             .then(|| Note::of_file(top, Field::Top, value, clock_ms()).into())
     });
     notes.collect()

@@ -3,11 +3,12 @@
 //!
 //! People crop a photo to leave somebody out, but the album keeps the whole of it: in the original, in its RAW, in the film of a Live
 //! Photo. So an outsider gets the picture that the album shows, and nothing that lies beneath it. Where that picture is in doubt, as
-//! when an edit was removed, the photo is withheld.
+//! when an edit was removed or a crop has lost against an edit made apart, the photo is withheld.
 //!
 //! [`Outside::photo`] is the one function that decides this, and nothing else can make an [`OutgoingPhoto`].
 
 pub(crate) mod chosen;
+pub(crate) mod cuts;
 pub(crate) mod left_out;
 pub(crate) mod tags;
 
@@ -19,6 +20,7 @@ use crdt::note::Field;
 use node::stacks::{self, Part, PhotoPeople, Reach, Stacks};
 
 pub use self::chosen::ChosenPhotos;
+use self::cuts::Edits;
 use crate::outsiders::left_out::{LeftOut, undecoded_kind};
 use crate::prelude::*;
 
@@ -29,7 +31,7 @@ pub(crate) const WAITING_TAG: &str = "answer/waiting";
 /// What the maker of a link has allowed beyond the pictures. The default is nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
-    /// The files themselves, which may tell where they were taken. Guests also get what lies beneath a picture.
+    /// The files themselves, which may tell where they were taken. Guests also get what lies beneath a picture, unless that has a `hide`.
     pub originals: bool,
     /// Who is in the photos.
     pub names: bool,
@@ -47,6 +49,7 @@ pub enum Withheld {
     /// The edit that was shown in its place has left the album, and nobody has chosen to show the whole photo.
     EditRemoved,
     /// It is the RAW, the film or another version of an edited photo, and may show what the edit leaves out.
+    /// Or it is a photo whose crop has lost against a choice that was made apart.
     BeneathEdit,
     /// A visitor has sent it, and no member has let it out yet.
     Waiting,
@@ -65,7 +68,9 @@ impl Withheld {
             Self::NotChosen => "not chosen for this link",
             Self::OriginalRemoved => "withheld, as its original was removed",
             Self::EditRemoved => "withheld, as its edit was removed; /setTop NAME shows it unedited",
-            Self::BeneathEdit => "withheld, as it may show what an edit leaves out",
+            Self::BeneathEdit => {
+                "withheld, as it may show what an edit leaves out; after edits made apart, choose one with /setTop NAME"
+            }
             Self::Waiting => "withheld until a member lets it out; see /answers",
         }
     }
@@ -118,6 +123,7 @@ impl OutgoingPhoto {
 pub(crate) struct Outside<'a> {
     album: &'a Album,
     stacks: Arc<Stacks>,
+    edits: Edits<'a>,
     grant: Grant,
 }
 
@@ -128,7 +134,7 @@ impl<'a> Outside<'a> {
 
     /// For the node's loop, which cannot wait until the stacks are found. If they are out of date, a new edit withholds its photo.
     pub fn with_stacks(album: &'a Album, stacks: Arc<Stacks>, grant: Grant) -> Self {
-        Outside { album, stacks, grant }
+        Outside { album, stacks, edits: Edits::of(album), grant }
     }
 
     /// What outsiders get for an entry that a link or an export has chosen.
@@ -150,9 +156,13 @@ impl<'a> Outside<'a> {
 
         let mut originals = Vec::new();
         if self.grant.originals {
-            originals = self.stacks.others([file], Reach::Beneath);
+            // What was hidden on purpose is not given with the originals either.
+            let picture = view.image.hash;
+            let highest = if picture != file && self.edits.hides(picture) { picture } else { file };
+
+            originals = self.stacks.others([highest], Reach::Beneath);
             originals.retain(|other| self.may_go_with(other, &file));
-            originals.push(file);
+            originals.push(highest);
         }
 
         Ok(OutgoingPhoto {
@@ -224,7 +234,11 @@ impl<'a> Outside<'a> {
             return Some(Withheld::BeneathEdit);
         }
 
-        if !is_edited(self.album, &top) {
+        if self.edits.lost_cut(&top).is_some() {
+            return Some(Withheld::BeneathEdit);
+        }
+
+        if self.album.noted(&top, Field::Top).is_none() {
             // A RAW may have been cropped before its photo came.
             let pair = self.stacks.others([top], Reach::PairBeneath);
             let has_edited_pair = pair.iter().any(|other| is_edited(self.album, other));
@@ -280,7 +294,8 @@ pub(crate) fn waiting_tags<'a>(album: &'a Album, file: &BlobHash) -> impl Iterat
     album.tags(file).filter(|tag| tag.eq_ignore_ascii_case(WAITING_TAG))
 }
 
-/// Whether members have chosen an edit to be shown in the place of a photo. That holds even while the edit is not in the album.
+/// Whether members have chosen an edit to be shown in the place of a photo. That holds even while the edit is not in the album,
+/// and for a crop that has lost against a choice of the original.
 pub(crate) fn is_edited(album: &Album, photo: &BlobHash) -> bool {
-    album.noted(photo, Field::Top).is_some()
+    album.noted(photo, Field::Top).is_some() || Edits::of(album).lost_cut(photo).is_some()
 }

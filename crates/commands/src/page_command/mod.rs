@@ -16,6 +16,7 @@ pub use self::input::PageFields;
 use self::rule::{Rule, anywhere, at_home};
 use crate::api::*;
 use crate::common::codes;
+use crate::extension::editing::EditKind;
 use crate::prelude::*;
 
 /// How long a join looks for its code, and waits for an answer, in milliseconds.
@@ -77,14 +78,16 @@ fn request_for(command: &str) -> Option<Rule> {
             ))
         }),
         "filter" => at_home(|page| {
-            Ok(act(
-                page.album()?,
-                GalleryChange::Filter {
-                    images: page.images()?,
-                    recipe: page.required("recipe")?,
-                    show: page.get("show")?,
-                },
-            ))
+            let (album, images, recipe) = (page.album()?, page.images()?, page.required("recipe")?);
+            let show: bool = page.get("show")?;
+            let kind = match (page.get::<bool>("separate")?, page.get::<bool>("on_shown")?) {
+                (true, _) => EditKind::Separate,
+                (false, true) => EditKind::Show,
+                (false, false) => {
+                    return Ok(Request::from(act(album, GalleryChange::Filter { images, recipe, show })));
+                }
+            };
+            Ok(Request::from(GalleryEdit { album, images, recipe, kind }))
         }),
         "stage" => at_home(|page| Ok(Stage { album: page.album()?, act: page.required("act")? })),
         "info" => anywhere(|page| Ok(Info { album: page.album()?, name: page.one_image()? })),

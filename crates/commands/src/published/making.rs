@@ -24,6 +24,10 @@ use crate::prelude::*;
 const MANY_PIXELS: u64 = 3_000_000;
 static LARGE_DECODING: Mutex<()> = Mutex::const_new(());
 
+/// This bit in the edition of a downloadable file says that it is an edit, and goes out without second pictures. Earlier releases
+/// sent edits with them and without the bit, so such a file is replaced at the next update.
+pub(super) const EDITION_OF_EDIT: u16 = 1 << 15;
+
 pub(super) struct Maker {
     node: Handle,
     fetcher: Fetcher,
@@ -87,11 +91,10 @@ impl Maker {
             Step::Preview { turn, .. } | Step::RenewedPreview { turn, .. } => {
                 self.jpegs(path, turn, 0, &[SMALL_SIDE]).await
             }
-            Step::Original { with_names, .. } => {
+            Step::Original { with_names, edition, .. } => {
+                let is_edit = edition & EDITION_OF_EDIT != 0;
                 let source = path.clone();
-                match blocking(move || if with_names { Ok(NameMask::default()) } else { name_mask(&source) })
-                    .await
-                {
+                match blocking(move || mask_of(&source, is_edit, with_names)).await {
                     Ok(mask) => return self.send_file(&path, PIECE_BYTES, mask, None).await,
                     Err(error) => {
                         Err(Failure::new(Code::Damaged, format!("the original may tell names: {error}"), ""))
@@ -234,13 +237,20 @@ impl Maker {
     }
 }
 
-fn name_mask(path: &Path) -> std::io::Result<NameMask> {
+fn mask_of(path: &Path, is_edit: bool, with_names: bool) -> std::io::Result<NameMask> {
     let mut file = std::fs::File::open(path)?;
-    NameMask::of(file.metadata()?.len(), |start, len| {
+    let size = file.metadata()?.len();
+    let fetch = |start: u64, len: usize| {
         let mut piece = vec![0; len];
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut piece).map(|()| piece)
-    })
+    };
+
+    match (is_edit, with_names) {
+        (true, _) => NameMask::of_edit(size, with_names, fetch),
+        (false, true) => Ok(NameMask::default()),
+        (false, false) => NameMask::of(size, fetch),
+    }
 }
 
 fn shrinking(shape: Shape) -> Option<Recipe> {

@@ -6,6 +6,7 @@ use codec::UndecodedMedia;
 use publish::{About, Contents, Heading, Step, Wish};
 
 use super::link::Link;
+use super::making::EDITION_OF_EDIT;
 use super::selection::Selection;
 use super::view_link::WithheldPhoto;
 use crate::entrances::announcements::has_permit;
@@ -171,7 +172,8 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
     let is_decoded = undecoded_kind(&photo.view).is_none();
     let is_renewed = !is_decoded && node::find::index::renewed_preview(node, &image.hash).is_some();
     let film = photo.film.as_ref().and_then(|film| Some((film.image.hash, undecoded_kind(film)?)));
-    let edition = link.changes.of_names;
+    let edit_mark = if image.version.is_some() { EDITION_OF_EDIT } else { 0 };
+    let edition = (link.changes.of_names & !EDITION_OF_EDIT) | edit_mark;
     let steps = [
         is_decoded.then_some(Step::Pictures { file: image.hash, turn, pixels }),
         is_renewed.then_some(Step::RenewedPreview { file: image.hash, turn }),

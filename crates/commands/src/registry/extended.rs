@@ -1,7 +1,9 @@
 //! What the node does with the added flags of a request. `extension/mod.rs` explains them.
 
+use crate::editing::filter::EditPhotos;
 use crate::extension::AddedFlags;
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
+use crate::images::export_shown::ExportShown;
 use crate::prelude::*;
 use crate::selection::at_place::AtPlace;
 
@@ -10,10 +12,22 @@ impl Command for Extended {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // Each field is named, so that a new flag does not compile until it is obeyed here.
-        let AddedFlags { rating } = self.flags;
+        let AddedFlags { rating, edit, shown } = self.flags;
         let mut request = *self.request;
 
+        if let Some(kind) = edit {
+            request = EditPhotos::instead_of(request, kind)
+                .ok_or_else(|| not_taken("--show or --separate"))?
+                .into();
+        }
+        if shown {
+            request = ExportShown::instead_of(request).ok_or_else(|| not_taken("--shown"))?.into();
+        }
+
         if let Some(rating) = rating {
+            if let Request::SetTop(set_top) = &mut request {
+                set_top.mark_as_selection();
+            }
             let (album, select) = request.selection().ok_or_else(|| not_taken("--rating"))?;
             select.look_up_rating(node, album.map(str::to_owned), rating).await?;
         }

@@ -73,8 +73,8 @@ use crate::find::{duplicates, index, keep_best, places, search, similar};
 use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};
 use crate::history::{get_or_set, last_change, log, seen, undo, why};
 use crate::images::{
-    add_image, export, export_follow, export_web, get_images, get_metadata, info, rate_image, remove_image,
-    save, watch_folder,
+    add_image, export, export_follow, export_shown, export_web, get_images, get_metadata, info, rate_image,
+    remove_image, save, watch_folder,
 };
 use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
 use crate::notes::naming::{
@@ -144,7 +144,7 @@ commands! {
     copy_image: typed CopyImage(Arguments) asks CopyImage;
     move_image: typed MoveImage(Arguments) changes MoveImage;
     rate_image: typed RateImage(Arguments) changes RateImage changes RateImages answers Rated(RatedImage) answers RatedMany(RatedImages);
-    filter: typed Filter(Arguments) asks FilterNamed changes Filter changes FilterAtLab changes FilterMany answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
+    filter: typed Filter(Arguments) asks FilterNamed changes Filter changes FilterAtLab changes FilterMany changes EditPhotos answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
     filters: typed Filters(Filters);
     preview: typed Preview(Preview) answers Previewed(PreviewReport);
     compare: typed Compare(Arguments) answers Compared(Box<ImageComparison>);
@@ -158,6 +158,7 @@ commands! {
     save: typed Save(Arguments) asks Save asks SaveImages answers Saved(SavedFile);
     export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
     export_follow: asks ExportRound asks AwaitChange;
+    export_shown: asks ExportShown;
     export_web: asks ExportWeb;
 
     // Dates, words and order.
@@ -271,7 +272,7 @@ commands! {
     // Not in the prompt's help: requests that programs send by themselves, and replies of commands that only the shell has.
     picture_of: asks PictureOf;
     gallery: asks Details answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
-    gallery_acts: asks Originals asks Standing changes GalleryAct answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
+    gallery_acts: asks Originals asks ListFinished asks Standing changes GalleryAct changes GalleryEdit answers FinishedList(FinishedList) answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     browse: asks Months asks Tiles says HomeAlbums answers AlbumCards(AlbumCards) answers Months(MonthCounts) answers Tiles(TilePage);
     page_command: asks PageCommand asks VisitorCommand;
     page_find: asks FindHits asks MapPlaces asks MapWindow answers Hits(HitList) answers MapPlaces(PlaceOverview) answers MapWindow(MapMarks);

@@ -83,6 +83,7 @@ impl Request {
             Self::Filter(request) => TypedNames::new(&request.album, [&mut request.name]),
             Self::FilterAtLab(request) => TypedNames::new(&request.album, [&mut request.name]),
             Self::FilterNamed(request) => TypedNames::new(&request.filter.album, &mut request.names),
+            Self::EditPhotos(request) => TypedNames::new(&request.album, &mut request.which.names),
             Self::CopyImage(request) => TypedNames::new(&request.album, &mut request.which.names),
             Self::RenameImage(request) => TypedNames::new(&request.album, &mut request.which.names),
             Self::Turn(request) => TypedNames::new(&request.album, &mut request.which.names),

@@ -3,8 +3,6 @@
 
 use std::ffi::OsString;
 
-use filters::Draft;
-
 use crate::prelude::*;
 use crate::viewing::show::Picture;
 
@@ -40,7 +38,7 @@ pub struct Preview {
 impl Preview {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Checked here too, so that a wrong recipe is refused at once.
-        let parsed_recipe = self.recipe.parse::<Draft>();
+        let parsed_recipe = crate::arguments::recipe_words::outline(&self.recipe);
         let recipe =
             parsed_recipe.map_err(|wrong| Failure::new(Code::Usage, wrong.to_string(), wrong.hint()))?;
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;

@@ -3,11 +3,12 @@
 //!
 //! One image has the address `original/HASH`. Several take two requests. The page posts the chosen images to [`prepare`], which asks
 //! the node (the running peer) for their files, and remembers them under a number. Then the browser gets `download/NUMBER` from
-//! [`fetch`], like any file.
+//! [`fetch`], like any file. With `finished`, both give upright files under the names of their photos (`finished.rs`).
 
 mod archive;
+mod finished;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -26,7 +27,10 @@ use super::ranges::{self, Content, Output};
 use super::responses::{Answer, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
-use commands::api::{Borrow, Code, Failure, OriginalFile, OriginalFiles, Originals, PageImage, Result};
+use commands::api::{
+    Borrow, Code, Failure, FinishedList, ListFinished, OriginalFile, OriginalFiles, Originals, PageImage,
+    Result,
+};
 use commands::ui::json;
 
 /// Every browser saves this type, and none displays it.
@@ -45,6 +49,8 @@ struct Download {
     crcs: Vec<OnceLock<u32>>,
     /// For the one file of a guest.
     mask: NameMask,
+    /// By the hashes of the files that are not sent as they are stored.
+    finished: BTreeMap<String, finished::Finished>,
 }
 
 /// The page's request for a download.
@@ -54,6 +60,8 @@ struct DownloadRequest {
     images: Vec<PageImage>,
     #[serde(default)]
     stacks: bool,
+    #[serde(default)]
+    finished: bool,
 }
 
 /// The answer to [`DownloadRequest`].
@@ -107,7 +115,9 @@ pub async fn send_original(
     let answer = async {
         let file = find_in_album(&gallery.node, &album, &hash).await?;
         let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
-        let wish = DownloadRequest { images: vec![PageImage { hash, name: file.name }], stacks: false };
+        let finished = request.uri.query() == Some("finished");
+        let wish =
+            DownloadRequest { images: vec![PageImage { hash, name: file.name }], stacks: false, finished };
         send(gallery.clone(), Download::of(&gallery, album, wish, mask).await?, &request).await
     };
     or_failure(answer.await)
@@ -118,19 +128,18 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
     let shared = download.clone();
     // A single file goes as it is, if its name is safe. Otherwise it goes into an archive too.
     if let [file] = &files[..]
-        && has_fitting_ending(
-            download.reader(&gallery, file, 0..file.size.min(codec::HEAD_BYTES)),
-            &file.name,
-        )
-        .await?
+        && download.has_fitting_ending(&gallery, file).await?
     {
-        let content = Content { content_type: BYTES, len: file.size, tag: &file.hash };
+        let tag = download.finished.get(&file.hash).map_or(&file.hash, |finished| &finished.tag);
+        let content = Content { content_type: BYTES, len: file.size, tag };
         let write = |range, output: Output| async move {
-            output.send_all(shared.reader(&gallery, &shared.originals.files[0], range)).await
+            shared.send_range(&gallery, &shared.originals.files[0], range, &output).await
         };
         return Ok(attachment(&file.name, ranges::answer(request, content, write).await?));
     }
-    let tag = blake3::hash(json::to_line(&download.originals).as_bytes()).to_hex();
+    let mut contents = json::to_line(&download.originals);
+    contents.extend(download.finished.values().map(|finished| finished.tag.as_str()));
+    let tag = blake3::hash(contents.as_bytes()).to_hex();
     let content = Content { content_type: BYTES, len: download.archive_len(), tag: &tag };
     let write = |range, output| async move { shared.write_archive(&gallery, range, &output).await };
     Ok(attachment(&format!("{album}.zip"), ranges::answer(request, content, write).await?))
@@ -144,7 +153,13 @@ impl Download {
         mask: NameMask,
     ) -> Result<Arc<Download>> {
         let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
-        let mut originals: OriginalFiles = gallery.node.ask(request.into()).await?.try_into()?;
+        let (mut originals, mut finishings) = if wish.finished {
+            let list = FinishedList::try_from(gallery.node.ask(ListFinished(request).into()).await?)?;
+            (list.stored, list.finishings)
+        } else {
+            (OriginalFiles::try_from(gallery.node.ask(request.into()).await?)?, BTreeMap::new())
+        };
+
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
         originals.missing.extend(false_ones.map(|file| file.name));
         if originals.files.is_empty() {
@@ -152,12 +167,43 @@ impl Download {
             let why = format!("the bytes of {name} are not here yet");
             return Err(Failure::new(Code::NotFound, why, "they come from members who have them"));
         }
-        Ok(Arc::new(Download {
-            album_id,
-            crcs: vec![OnceLock::new(); originals.files.len()],
-            originals,
-            mask,
-        }))
+
+        let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
+        let crcs = vec![OnceLock::new(); hashes.len()];
+        let mut download = Download { album_id, crcs, originals, mask, finished: BTreeMap::new() };
+
+        let mut last_read = None;
+        for (index, hash) in hashes.into_iter().enumerate() {
+            if let Some(finishing) = finishings.remove(&hash) {
+                Box::pin(download.measure(gallery, index, finishing, last_read.replace(hash))).await?;
+            }
+        }
+        Ok(Arc::new(download))
+    }
+
+    async fn has_fitting_ending(&self, gallery: &Gallery, file: &OriginalFile) -> Result<bool> {
+        if let Some(finished) = self.finished.get(&file.hash) {
+            return Ok(finished.has_fitting_ending);
+        }
+
+        let head = self.reader(gallery, file, 0..file.size.min(codec::HEAD_BYTES)).next().await?;
+        Ok(ending_fits(&head.unwrap_or_default(), &file.name))
+    }
+
+    async fn send_range(
+        &self,
+        gallery: &Gallery,
+        file: &OriginalFile,
+        range: Range<u64>,
+        output: &Output,
+    ) -> Result<()> {
+        let Some(finished) = self.finished.get(&file.hash).filter(|_| !range.is_empty()) else {
+            return output.send_all(self.reader(gallery, file, range)).await;
+        };
+
+        let bytes = Box::pin(self.make_again(gallery, file, finished)).await?;
+        output.send(bytes.slice(range.start as usize..range.end as usize)).await;
+        Ok(())
     }
 
     fn reader<'a>(
@@ -225,7 +271,7 @@ impl Download {
                     output.send(cut(start, header)).await;
                 }
             }
-            output.send_all(self.reader(gallery, file, data)).await?;
+            self.send_range(gallery, file, data, output).await?;
         }
         if needs_directory {
             output.send(cut(offsets[files.len()], self.directory(&offsets))).await;
@@ -249,12 +295,11 @@ impl Download {
 
 /// Whether the ending of a file's name fits its content. Systems choose the program for a file by its ending, and any member
 /// may have called a picture `holiday.html`.
-async fn has_fitting_ending(mut file: RangeReader<'_>, name: &str) -> Result<bool> {
-    let head = file.next().await?.unwrap_or_default();
+fn ending_fits(head: &[u8], name: &str) -> bool {
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     let fits =
-        |ending: String| codec::file_name_endings(&head).is_some_and(|all| all.contains(&ending.as_str()));
-    Ok(ending.is_some_and(fits))
+        |ending: String| codec::file_name_endings(head).is_some_and(|all| all.contains(&ending.as_str()));
+    ending.is_some_and(fits)
 }
 
 /// Has every browser save a response as a file instead of displaying it.

@@ -1,4 +1,5 @@
-//! Keeps the names of people out of the originals that guests get, unless their link was made with `--names`.
+//! Keeps the names of people out of the originals that guests get, unless their link was made with `--names`. An edit also loses
+//! its second pictures.
 
 use std::io;
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use metadata::NameMask;
 
 use crate::Gallery;
 use crate::stored_files::RangeReader;
-use commands::api::{Code, Failure, Result};
+use commands::api::{Code, Details, Failure, ImageDetails, Result};
 use commands::host::run_blocking;
 use commands::sharing::Guest;
 
@@ -20,20 +21,28 @@ pub(crate) async fn mask_for(
     hash: &str,
     size: u64,
 ) -> Result<NameMask> {
-    if request.extensions.get::<Guest>().is_none_or(|guest| guest.sees_names) {
+    let Some(guest) = request.extensions.get::<Guest>() else { return Ok(NameMask::default()) };
+
+    let question = Details::for_guest(album.to_owned(), hash.to_owned(), guest.grant());
+    let details: Box<ImageDetails> = gallery.node.ask(question.into()).await?.try_into()?;
+    let is_edit = details.image.recipe.is_some();
+    let with_names = guest.sees_names;
+    if with_names && !is_edit {
         return Ok(NameMask::default());
     }
     let (gallery, album, hash) = (gallery.clone(), album.to_owned(), hash.to_owned());
     let runtime = tokio::runtime::Handle::current();
     run_blocking(move || {
         let mut failure = None;
-        let mask = NameMask::of(size, |start, len| {
+        let fetch = |start: u64, len: usize| -> io::Result<Vec<u8>> {
             let reader = RangeReader::new(&gallery.node, &album, &hash, start..start + len as u64);
             runtime.block_on(reader.into_bytes()).map_err(|why| {
                 failure = Some(why);
                 io::ErrorKind::Other.into()
             })
-        });
+        };
+        let mask =
+            if is_edit { NameMask::of_edit(size, with_names, fetch) } else { NameMask::of(size, fetch) };
         let refusal = |why| {
             Failure::new(Code::Denied, format!("this file is not given: {why}"), "ask whoever sent the link")
         };

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use axum::body::Bytes;
-use filters::{Draft, Raster, Recipe, RecipeError};
+use filters::{Raster, Recipe};
 use tokio::sync::{OnceCell, Semaphore};
 use tokio_util::sync::CancellationToken;
 
@@ -162,6 +162,11 @@ impl Pictures {
         .await?
     }
 
+    /// The decoder of large pictures, once it is the caller's turn. That lasts until the permit is dropped.
+    pub(crate) async fn wait_for_decoder(&self) -> (&Decoder, Option<tokio::sync::SemaphorePermit<'_>>) {
+        (&self.decoder, self.decode_permits.acquire().await.ok())
+    }
+
     async fn read(&self, file: &PictureFile) -> Result<Vec<u8>> {
         let (path, bytes_max) = (file.path.clone(), self.decoder.limits().codec.file_bytes_max);
         run_blocking(move || explain::read_picture_file(Path::new(&path), bytes_max)).await?
@@ -181,8 +186,7 @@ impl Pictures {
         hash: &str,
         text: String,
     ) -> Result<Recipe> {
-        let usage_failure = |error: RecipeError| Failure::new(Code::Usage, error.to_string(), error.hint());
-        text.parse::<Draft>().map_err(usage_failure)?;
+        commands::apply::check_recipe_form(&text)?;
         let request = PictureOf {
             album: Some(album.to_owned()),
             hash: hash.to_owned(),

@@ -97,6 +97,7 @@ async fn apply(
 ) -> Result<Option<Applied>> {
     let Options { from, to, strip_gps, recipe, tile } = options;
     let (strip_gps, tile) = (*strip_gps, *tile);
+    commands::apply::refuse_looks(recipe)?;
     let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
     let clip_kind = ClipKind::of(to);
     let still_media = still_format(from, to, clip_kind)?;

@@ -17,10 +17,10 @@ use tokio_util::sync::CancellationToken;
 use super::in_rows::{self, Outcome};
 use super::{Applied, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
-use crate::doors::new_file::NewFile;
+use crate::doors::new_file::{NewFile, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Result};
-use commands::apply::finds_nobody;
+use commands::apply::{LastTouches, finds_nobody};
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
 use decoder::explain::{ExplainedError as _, read_head};
@@ -83,14 +83,22 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
     let (bytes, location_unsure) = read?;
+    let touches = LastTouches::new(Some(std::io::Cursor::new(&bytes)), &job.recipe);
     let job = Arc::new(job);
     let start = Instant::now();
     let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
     let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
     let decode_ms = ms_since(start) - filter_ms - encode_ms;
+
+    let (to, media) = (job.to.clone(), job.media);
+    let finish = move || {
+        let touched = file.second_handle().and_then(|handle| touches.give_to_file(handle, media));
+        touched.map_err(|error| write_failure(&to, &error))?;
+        file.finish()
+    };
     let report = ApplyReport {
         path: job.to.display().to_string(),
-        size: run_blocking(move || file.finish()).await??,
+        size: run_blocking(finish).await??,
         recipe: job.recipe.to_string(),
         width: shape.width,
         height: shape.height,

@@ -1,5 +1,6 @@
 //! Stacks: a photo with its RAW, its film and its versions is one image to people, and several files to scripts.
 
+mod edits;
 mod finding;
 mod shown;
 mod turned;

@@ -36,6 +36,8 @@ pub(super) enum VersionMaker {
     Lab(Lab),
     /// Members who share work, and this machine.
     Together(SharedWork),
+    /// This machine, with another recipe for each image.
+    Edits(std::sync::Arc<super::edit::Jobs>),
 }
 
 /// What came of all images.
@@ -172,7 +174,7 @@ impl VersionMaker {
     /// How many images are worked on at the same time.
     fn images_at_once(&self) -> usize {
         match self {
-            VersionMaker::ThisMachine(_) => IMAGES_AT_ONCE,
+            VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => IMAGES_AT_ONCE,
             VersionMaker::Lab(_) => lab::IMAGES_AT_ONCE,
             VersionMaker::Together(shared_work) => shared_work.pictures_at_once(),
         }
@@ -185,6 +187,9 @@ impl VersionMaker {
         match self {
             VersionMaker::ThisMachine(recipe) => {
                 make_version(node, source, recipe, &progress_sender, report_filtered).await
+            }
+            VersionMaker::Edits(jobs) => {
+                Box::pin(jobs.make(node, source, &progress_sender, report_filtered)).await
             }
             VersionMaker::Lab(lab) => lab.make(node, source, &progress_sender).await,
             VersionMaker::Together(shared_work) => {

@@ -7,7 +7,10 @@
 //! 1. `plan.rs` finds the images that are still to be filtered (only for many).
 //! 2. `making.rs` makes their versions, and `progress.rs` tells the user how far that is.
 //! 3. The versions are added to the album, and `report.rs` says what came of each image.
+//!
+//! With `--show` or `--separate` the request goes to `edit/` instead.
 
+mod edit;
 mod making;
 mod named;
 mod plan;
@@ -16,17 +19,18 @@ mod report;
 
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
-use filters::{Draft, FilterError};
+use filters::FilterError;
 use node::together::{SharedWork, load_background};
 
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
-use crate::arguments::recipe_words::strict_form;
+use crate::arguments::recipe_words::{outline, strict_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::editing::nobody::{source_without_person, sources_without_person};
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
+use crate::extension::editing::{separate_flag, show_flag};
 use crate::extension::{AddedKeys, nobody_note};
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
@@ -35,6 +39,9 @@ use crate::prelude::*;
 use crate::selection::image_choice::looks_like_pattern;
 use crate::selection::select::{FilterChoice, SelectFlags};
 
+pub(crate) use self::edit::Attention;
+#[doc(hidden)]
+pub use self::edit::EditPhotos;
 pub use self::named::FilterNamed;
 pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
 pub use crate::editing::together::Share;
@@ -49,6 +56,10 @@ pub use crate::editing::together::Share;
 /// Images that have this version already are skipped. If an image cannot be filtered, it is named, and the others are still
 /// made (exit code 7). Ctrl-C keeps the versions that are ready. One /undo takes everything back.
 ///
+/// --show edits the photos: it adds the steps to those that each photo shows, runs all on the original, and has the album
+/// show the result. So crops stay. --separate makes a photo of its own, as for each print on a scan. The step like:NAME
+/// stands for the look of another photo.
+///
 /// With --lab a job service does the work (docs/lab.md). One version is made here too; if it differs, nothing that the
 /// service made is added. The recipe may also be NAME:TEXT, for an algorithm that one of its workers offers. Nobody can
 /// verify such a version. With background:NAME:TEXT the algorithm generates a picture, which is added to the album and
@@ -57,9 +68,13 @@ pub use crate::editing::together::Share;
 /// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
 /// parts of one large image. Some of their pixels are made here too and compared.
 #[derive(Debug, Args)]
+#[command(arg = show_flag(), arg = separate_flag())]
 #[command(override_usage = "calotype filter [OPTIONS] [NAME]... <RECIPE>")]
 #[command(after_help = "Example:
   calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
+  calotype filter --all enhance --show
+  calotype filter 'IMG*' like:sunset.jpg --show
+  calotype filter scan.jpg crop:0,0,1800,1200 --separate --as 1974.jpg
   calotype filter --all sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
   calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
@@ -145,7 +160,7 @@ impl Arguments {
         if self.lab.is_some() && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some()) {
             return Ok(());
         }
-        let Err(error) = strict_form(recipe).parse::<Draft>() else { return Ok(()) };
+        let Err(error) = outline(&strict_form(recipe)) else { return Ok(()) };
 
         // The last word is often no misspelt filter but the name of an image: the filter was forgotten, or came first.
         let looks_like_image =
@@ -154,7 +169,7 @@ impl Arguments {
         let name = quote_if_needed(recipe);
 
         let failure = if let [first] = &self.words[..]
-            && strict_form(first).parse::<Draft>().is_ok()
+            && outline(&strict_form(first)).is_ok()
         {
             Failure::new(
                 Code::Usage,
@@ -398,7 +413,7 @@ impl FilterMany {
         match maker {
             VersionMaker::Lab(lab) => lab.leave().await,
             VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
-            VersionMaker::ThisMachine(_) => {}
+            VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => {}
         }
         let outcome = match show {
             true => {

@@ -63,7 +63,11 @@ impl Command for FilterNamed {
 
 /// The chosen images. As with `--all`, a pattern means originals: otherwise `/filter '*' sepia`, typed twice, would filter its
 /// own results. It means versions if `--filter` asks for them, or if it matches nothing else.
-fn images_to_filter(node: &Snapshot, album: &Album, choice: &ImageChoice) -> Result<Vec<ImageView>> {
+pub(super) fn images_to_filter(
+    node: &Snapshot,
+    album: &Album,
+    choice: &ImageChoice,
+) -> Result<Vec<ImageView>> {
     let mut views = choice.find(node, album)?;
     if choice.select.filter.is_some() {
         return Ok(views);

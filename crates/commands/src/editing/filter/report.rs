@@ -3,6 +3,7 @@
 
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::together::{self, Share};
+use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
 use crate::printing::page;
 use crate::selection::entries::{unverifiable_mark, version_text};
@@ -82,7 +83,7 @@ impl Show for FilteredImage {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
-        let recipe = shorten(self.image.recipe.as_deref().unwrap_or("?"), RECIPE_COLUMNS);
+        let recipe = shorten(self.image.recipe.as_deref().unwrap_or("a separate photo made"), RECIPE_COLUMNS);
         if !self.new {
             let open = format!("/open {}", as_argument(&self.image.name));
             return page_with_next(format!("{name} is {recipe} of {source} already"), open);
@@ -90,7 +91,11 @@ impl Show for FilteredImage {
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
         let name = as_argument(&self.image.name);
-        let next = format!("/open {name}, /save {name} PATH, /rateImage {name} 5");
+        let next = if self.image.recipe.as_deref().is_some_and(has_hide) {
+            format!("/setTop {name} shows it in the photo's place; until then nothing is hidden")
+        } else {
+            format!("/open {name}, /save {name} PATH, /rateImage {name} 5")
+        };
         Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) }
     }
 }
@@ -112,8 +117,10 @@ impl Show for FilteredImages {
             };
         }
         let (made_count, album) = (self.made.len() as u64, clean(&self.album));
+        let are_separate = self.made.iter().any(|image| image.recipe.is_none());
+        let (one, many) = if are_separate { ("photo", "photos") } else { ("version", "versions") };
         let mut parts = vec![match self.left {
-            0 => format!("made {} in {album}: {recipe}", human::count(made_count, "version", "versions")),
+            0 => format!("made {} in {album}: {recipe}", human::count(made_count, one, many)),
             _ => format!("{made_count} of {} made in {album}, cancelled: {recipe}", self.total),
         }];
         if !self.already.is_empty() {
@@ -137,7 +144,11 @@ impl Show for FilteredImages {
         notes.extend(
             self.failed.iter().map(|failed| page::item_line(&failed.source, &failed.message, &failed.hint)),
         );
-        let next = "/undo takes them all back, /getImages --filter any lists them";
+        let next = if are_separate {
+            "/undo takes them all back"
+        } else {
+            "/undo takes them all back, /getImages --filter any lists them"
+        };
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
     }
 }

@@ -5,6 +5,7 @@
 //! decode them, runs the filters, and stores the result ([`store_version`]). The command adds it to the album afterwards.
 //! `verify`, `lab.rs` and `together.rs` use single steps of this.
 
+mod like;
 mod of_algorithm;
 mod recipe;
 mod storing;
@@ -83,7 +84,7 @@ pub async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> 
 }
 
 /// Applies a recipe to a file, which another process decodes. If the user stops the command, both end.
-async fn apply_with_progress(
+pub(crate) async fn apply_with_progress(
     node: &Handle,
     bytes: &[u8],
     recipe: Recipe,

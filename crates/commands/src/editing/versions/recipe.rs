@@ -14,6 +14,7 @@ use crate::prelude::*;
 /// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
 /// stored and sent: so nobody needs the named image to make the version again, unless it is the background.
 pub async fn read_recipe(node: &Handle, album_label: Option<&str>, text: &str) -> Result<Recipe> {
+    let text = super::like::spell_out_looks(node, album_label, text).await?;
     let mut draft: Draft = text.parse().map_err(|error: RecipeError| error.failure())?;
     if let Some(name) = draft.background_name() {
         let explain = |failure| explain_missing_background(failure, name);

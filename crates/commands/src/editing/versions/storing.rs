@@ -9,6 +9,7 @@ use decoder::explain::ExplainedError as _;
 use filters::Recipe;
 use lab_client::AlgorithmCall;
 
+use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
 
 /// Stores a version's bytes and preview, and returns its entry for the album.
@@ -80,7 +81,16 @@ fn version_name(source: &str, recipe: &str, extension: &str) -> String {
     let recipe_in_name = match AlgorithmCall::parse(recipe) {
         // Its text may have anything that a name cannot.
         Ok(call) if AlgorithmCall::is_in(recipe) => call.name,
-        _ => recipe.split('+').map(step_in_name).collect::<Vec<_>>().join("+"),
+        _ => {
+            // A class photo has dozens of boxes.
+            let steps: Vec<&str> = recipe.split('+').collect();
+            let runs = steps.chunk_by(|step, next| has_hide(step) && has_hide(next));
+            let run_in_name = |run: &[&str]| match run {
+                [step] => step_in_name(step),
+                boxes => format!("hide-{}", boxes.len()),
+            };
+            runs.map(run_in_name).collect::<Vec<_>>().join("+")
+        }
     };
     let mut name = format!("{stem}.{recipe_in_name}");
     while name.len() + 1 + extension.len() > IMAGE_NAME_BYTES_MAX {

@@ -9,6 +9,7 @@ use tempfile::NamedTempFile;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
+use super::shown::FinishedWriter;
 use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
 use crate::images::files::write_failure;
 use crate::prelude::*;
@@ -104,6 +105,20 @@ pub fn archive_time(time: &str) -> DateTime {
         DateTime::from_date_and_time(year, month, day, hour, minute, second).ok()
     };
     read_time().unwrap_or_default()
+}
+
+impl FinishedWriter for ArchiveWriter {
+    fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
+        let options = SimpleFileOptions::default()
+            .compression_method(CompressionMethod::Stored)
+            .last_modified_time(archive_time(&image.time));
+
+        let started = self.zip.start_file(&image.file.name, options).map_err(std::io::Error::from);
+        started
+            .and_then(|()| self.zip.write_all(bytes))
+            .map_err(|error| archive_failure(&self.path, &error))?;
+        Ok(WriteOutcome::Written)
+    }
 }
 
 impl ImageWriter for ArchiveWriter {

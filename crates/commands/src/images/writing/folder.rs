@@ -12,6 +12,7 @@ use std::time::UNIX_EPOCH;
 use store::{BlobError, Blobs, rename_without_replacing, sync_user_dir};
 use tempfile::NamedTempFile;
 
+use super::shown::FinishedWriter;
 use super::{ImageToWrite, ImageWriter, Sidecar, WriteOutcome};
 use crate::images::files::write_failure;
 use crate::prelude::*;
@@ -58,6 +59,36 @@ pub fn create_folder(dir: &Path) -> Result<()> {
         };
         Failure::new(Code::Denied, message, hint)
     })
+}
+
+impl FinishedWriter for FolderWriter {
+    fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
+        let path = self.dir.join(&image.file.name);
+        let has_content = |path: &Path| {
+            let has_size =
+                path.metadata().is_ok_and(|about| about.is_file() && about.len() == bytes.len() as u64);
+            has_size && std::fs::read(path).is_ok_and(|there| there == bytes)
+        };
+        if has_content(&path) || has_content(&self.dir.join(&image.file.former_name)) {
+            return Ok(WriteOutcome::AlreadyThere);
+        }
+
+        self.create_folder_of(&path)?;
+        let written = write_unnamed(&path, bytes).and_then(|temp| {
+            platform::disk::sync(temp.as_file())?;
+            rename_without_replacing(temp, &path)
+        });
+
+        match written {
+            Ok(()) => {
+                // Some disks keep no such time.
+                let _ = set_time(&path, &image.time);
+                Ok(WriteOutcome::Written)
+            }
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(WriteOutcome::NameTaken),
+            Err(error) => Err(io_failure(&path, error)),
+        }
+    }
 }
 
 impl ImageWriter for FolderWriter {
@@ -130,7 +161,8 @@ impl ImageWriter for FolderWriter {
             let replaces = there.is_some_and(|bytes| {
                 super::sidecars::is_of_earlier_export(&image.album, &image.hash, &bytes)
             });
-            let temp = write_unnamed(&path, &sidecar.text).map_err(|error| io_failure(&path, error))?;
+            let temp =
+                write_unnamed(&path, sidecar.text.as_bytes()).map_err(|error| io_failure(&path, error))?;
             unnamed.push((sidecar.name, path, temp, replaces));
         }
         for (name, path, temp, replaces) in unnamed {
@@ -170,9 +202,9 @@ pub(super) fn read_sidecar(path: &Path) -> Option<Vec<u8>> {
     file.take(metadata::limits::XMP_BYTES_MAX as u64).read_to_end(&mut bytes).ok().map(|_| bytes)
 }
 
-fn write_unnamed(path: &Path, text: &str) -> io::Result<NamedTempFile> {
+fn write_unnamed(path: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
     let mut temp = platform::private::ordinary_temp_file(path.parent().unwrap_or(Path::new(".")))?;
-    temp.write_all(text.as_bytes())?;
+    temp.write_all(bytes)?;
     Ok(temp)
 }
 

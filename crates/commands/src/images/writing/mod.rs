@@ -8,6 +8,7 @@
 mod archive;
 mod folder;
 mod followed;
+pub(crate) mod shown;
 mod sidecars;
 
 use std::collections::VecDeque;
@@ -38,7 +39,7 @@ const SIDECARS_MAX: usize = 128;
 
 pub struct ImageToWrite {
     /// The name that the album shows.
-    shown_name: String,
+    pub shown_name: String,
     pub file: FileName,
     pub hash: BlobHash,
     /// As the album states it.
@@ -161,8 +162,8 @@ pub async fn write_images<W: ImageWriter>(
     mut report: ExportReport,
 ) -> Result<Reply> {
     let mut writer = blocking(open_writer).await?;
-    let total = images.len() as u64;
-    report.turned = images.iter().filter(|image| image.is_turned).count() as u64;
+    let total = images.len() as u64 + report.written + report.already;
+    report.turned += images.iter().filter(|image| image.is_turned).count() as u64;
     let write = |mut writer: W, mut report: ExportReport, images| {
         let (blobs, progress_sender) = (node.blobs.clone(), progress_sender.clone());
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.
@@ -208,7 +209,7 @@ pub async fn write_images<W: ImageWriter>(
     report.missing.extend(missing.into_iter().map(|image| image.shown_name));
     let was_stopped = progress_sender.is_closed();
     blocking(move || writer.finish(was_stopped)).await?;
-    report.into_reply(&hint.unwrap_or_default())
+    report.into_reply(hint.as_deref().unwrap_or("/sync fetches what online members have"))
 }
 
 /// Writes images until all are done or the user stops the command. Counts them in `report`, except those that are

@@ -597,6 +597,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             }),
         ),
         (
+            "finished-list",
+            Reply::FinishedList(FinishedList {
+                stored: OriginalFiles {
+                    album: album(),
+                    files: vec![OriginalFile {
+                        name: evil(),
+                        hash: HASH.into(),
+                        size: 980,
+                        time: "2026-11-20T18:12:44".into(),
+                    }],
+                    missing: Vec::new(),
+                },
+                finishings: Default::default(),
+            }),
+        ),
+        (
             "my-standing",
             Reply::MyStanding(MyStanding {
                 album: album(),

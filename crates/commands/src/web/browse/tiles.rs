@@ -176,7 +176,7 @@ impl Tile {
     /// It offers a guest nothing that would be refused.
     fn limited_to(mut self, photo: &OutgoingPhoto) -> Self {
         self.live = photo.live_film().map(|film| film.hex());
-        if photo.original().is_none() {
+        if photo.original().is_none() || !photo.gives(&photo.file()) {
             self.beneath = None;
             self.versions = None;
         }

@@ -6,8 +6,10 @@
 //! 2. It does what the typed command would do, such as `rate_images`.
 //! 3. It reports what was written: a command in the album's history, by whose id the page can undo just this change.
 //!
-//! Two more requests of the page are in `gallery_acts/`: the files for a download, and what the user may do.
+//! More requests of the page are in `gallery_acts/`: edits, the files for a download, and what the user may do.
 
+mod edit;
+mod finished;
 mod originals;
 mod standing;
 
@@ -15,11 +17,16 @@ use crdt::ImageView;
 use crdt::note::Field;
 use platform::names::Style;
 
+#[doc(hidden)]
+pub use self::edit::GalleryEdit;
+#[doc(hidden)]
+pub use self::finished::{FinishedFile, FinishedList, Finishing, ListFinished};
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
 use crate::changes::effects::{Effect, effects_text};
 use crate::editing::filter::FilterMany;
 use crate::entrances::announcements::Publication;
+use crate::extension::editing::EditKind;
 use crate::history::undo::{Undo, effects_of};
 use crate::images::add_image::{AddImage, FoundBy};
 use crate::images::rate_image::{Stars, rate_images};
@@ -147,6 +154,11 @@ impl Command for GalleryAct {
                 let (rated, command) = rate_images(node, album, which, Stars(stars)).await?;
                 (Ok(Reply::RatedMany(rated)), command)
             }
+            // Nobody has looked at each result, so the edits that the photos show have to stay.
+            GalleryChange::Filter { images, recipe, show: true } if images.len() > 1 => {
+                let edit = GalleryEdit { album, images, recipe, kind: EditKind::Show };
+                return Box::pin(edit.run(node, progress_sender)).await;
+            }
             GalleryChange::Filter { images, recipe, show } => {
                 if show {
                     report.replacement_seen_by = links_that_show_edits(node, id, &images).await?;
@@ -158,23 +170,7 @@ impl Command for GalleryAct {
                 (filtered.into_result(), command)
             }
         };
-        // A failure may carry the reply about the part that was done.
-        let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
-        report.take_reply(reply)?;
-        let describe = move |node: &Snapshot| {
-            let album = album_here(node, id)?;
-            report.album = album.name().to_owned();
-            // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
-            if let Some(command) = command {
-                report.did = effects_text(&effects_of(node, album, command));
-                report.commands = vec![command.hex()];
-            } else {
-                // Nothing was saved, so the links show the same edit as before.
-                report.replacement_seen_by.clear();
-            }
-            Ok::<_, Failure>(Reply::Acted(report))
-        };
-        node.read_snapshot(describe).await?
+        report.finish(node, id, result, command).await
     }
 }
 
@@ -186,6 +182,33 @@ enum Section {
 }
 
 impl ChangeReport {
+    /// The reply for what a command has returned and written.
+    async fn finish(
+        mut self,
+        node: &Handle,
+        id: AlbumId,
+        result: Result<Reply>,
+        command: Option<CommandId>,
+    ) -> Result<Reply> {
+        // A failure may carry the reply about the part that was done.
+        let reply = result.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))?;
+        self.take_reply(reply)?;
+        let describe = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            self.album = album.name().to_owned();
+            // There is none if nothing had to be written, as when a rating was taken back that nobody had given.
+            if let Some(command) = command {
+                self.did = effects_text(&effects_of(node, album, command));
+                self.commands = vec![command.hex()];
+            } else {
+                // Nothing was saved, so the links show the same edit as before.
+                self.replacement_seen_by.clear();
+            }
+            Ok::<_, Failure>(Reply::Acted(self))
+        };
+        node.read_snapshot(describe).await?
+    }
+
     /// Finds the entries that the page means, in the album or in the trash. Images that are no longer there count as failed.
     async fn find_images(
         &mut self,

@@ -1,0 +1,143 @@
+//! Adds the finished pictures of an edit to the album, with their notes, as one command.
+
+use std::sync::Arc;
+
+use crdt::fact::Image;
+use crdt::note::{Field, Note};
+use node::stacks::Stacks;
+
+use super::job::{Job, Jobs};
+use super::{EditedPhotos, failed};
+use crate::editing::filter::making::NamedImages;
+use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::entrances::announcements::Publication;
+use crate::extension::editing::{EditKeys, EditKind};
+use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_with_words};
+use crate::notes::set_top::notes_to_show;
+use crate::outsiders::cuts::{Edits, has_hide};
+use crate::prelude::*;
+
+pub(super) async fn add(
+    node: &Handle,
+    jobs: Arc<Jobs>,
+    pictures: NamedImages,
+    mut report: FilteredImages,
+) -> Result<EditedPhotos> {
+    let id = jobs.album;
+    let stacks = read_stacks(node, id).await?;
+
+    let start_adding = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        let mut addition = Addition::new(album, &stacks);
+        for (name, picture) in pictures {
+            if let Err(failure) = addition.take(&jobs, picture) {
+                report.failed.push(failed(name, failure));
+            }
+        }
+
+        let Addition { images, notes, mut keys, .. } = addition;
+        match jobs.kind {
+            _ if images.is_empty() => {}
+            EditKind::Show => {
+                keys.links_of_others =
+                    has_hide(&report.recipe).then(|| Publication::names_of_others(node, album))
+            }
+            EditKind::Separate => {
+                keys.public_links =
+                    Publication::following(node, album).iter().map(Publication::short_text).collect()
+            }
+        }
+
+        let (outcome, durable) = start_adding_with_words(node, id, images, IfKnown::LeaveOut, notes)?;
+        Ok::<_, Failure>((report, keys, outcome, durable))
+    };
+    let (mut report, keys, outcome, durable) = node.with(start_adding).await??;
+    wait_until_stored(durable).await?;
+
+    let describe = move |node: &Snapshot| {
+        let known = outcome.known.into_iter();
+        report.already.extend(known.map(|KnownEntry { source, name, hash }| KnownVersion {
+            source,
+            name,
+            hash,
+        }));
+        report.made = entries_of(node, album_here(node, id)?, &outcome.added);
+        Ok(EditedPhotos { report, keys, command: outcome.command })
+    };
+    node.read_snapshot(describe).await?
+}
+
+/// What the command is about to write.
+struct Addition<'a> {
+    album: &'a Album,
+    stacks: &'a Stacks,
+    edits: Edits<'a>,
+    images: NamedImages,
+    files: BTreeSet<BlobHash>,
+    notes: Vec<Fact>,
+    keys: EditKeys,
+}
+
+impl<'a> Addition<'a> {
+    fn new(album: &'a Album, stacks: &'a Stacks) -> Self {
+        Addition {
+            album,
+            stacks,
+            edits: Edits::of(album),
+            images: Vec::new(),
+            files: BTreeSet::new(),
+            notes: Vec::new(),
+            keys: EditKeys::default(),
+        }
+    }
+
+    fn take(&mut self, jobs: &Jobs, mut picture: Image) -> Result<()> {
+        let job = picture.version.as_ref().and_then(|version| jobs.by_source.get(&version.source));
+        let job = job
+            .ok_or_else(|| Failure::new(Code::Internal, "the picture has no source", "please report this"))?;
+
+        let file = picture.hash;
+        let is_new = self.album.images_of_blob(&file).is_empty() && self.files.insert(file);
+        let top = self.stacks.top_above(&file).unwrap_or(file);
+        let wanted_top = if jobs.kind == EditKind::Show { job.photo } else { file };
+        if !is_new && top != wanted_top {
+            let why = "the result is the same file as another image of the album";
+            return Err(Failure::new(Code::Exists, why, "change the recipe a little"));
+        }
+
+        match jobs.kind {
+            EditKind::Show => self.show(job, file)?,
+            EditKind::Separate => {
+                picture.version = None;
+                if is_new {
+                    self.copy_note(Field::Turn, &job.base, file);
+                    self.copy_note(Field::Place, &job.photo, file);
+                }
+            }
+        }
+        self.images.push((job.name.clone(), picture));
+        Ok(())
+    }
+
+    fn show(&mut self, job: &Job, file: BlobHash) -> Result<()> {
+        // Somebody may have cropped the photo while the pictures were made.
+        if let Some(edit) = self.edits.undone_by(self.stacks, job.photo, job.lineage.as_ref()) {
+            return Err(self.edits.refusal(&job.name, edit));
+        }
+
+        let choice = notes_to_show(self.album, self.stacks, vec![(job.photo, file)]);
+        if !choice.is_empty() {
+            self.keys.edited.push(job.name.clone());
+        }
+        self.notes.extend(choice);
+        self.copy_note(Field::Turn, &job.base, file);
+        Ok(())
+    }
+
+    fn copy_note(&mut self, field: Field, from: &BlobHash, to: BlobHash) {
+        let value = self.album.noted(from, field);
+        if value != self.album.noted(&to, field) {
+            self.notes.push(Note::of_file(to, field, value.map(str::to_owned), clock_ms()).into());
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Makes and stores the picture of one photo of an edit.
+
+use std::ops::ControlFlow;
+
+use crdt::fact::Image;
+use decoder::explain::ExplainedError as _;
+use filters::{FilterError, Recipe};
+use metadata::rewrite::{Resolution, wipe_second_pictures, with_image_id};
+use node::together::load_background;
+use versions::VersionError;
+
+use crate::editing::versions::{apply_with_progress, make_version, read_image_bytes, store_version};
+use crate::extension::editing::EditKind;
+use crate::images::finished::find_resolution;
+use crate::outsiders::cuts::Lineage;
+use crate::prelude::*;
+
+/// Digits of a hash that make the id in a separate photo.
+const ID_DIGITS: usize = 32;
+
+pub(super) struct Job {
+    /// The name and the file of the top of the stack.
+    pub name: String,
+    pub photo: BlobHash,
+    /// The picture to which steps are added.
+    pub base: BlobHash,
+    /// What `recipe` runs on.
+    pub source: Image,
+    pub recipe: Recipe,
+    /// That of the result.
+    pub lineage: Option<Lineage>,
+}
+
+/// The jobs of one command. No two have the same source.
+pub(crate) struct Jobs {
+    pub(super) album: AlbumId,
+    pub(super) kind: EditKind,
+    pub(super) by_source: BTreeMap<BlobHash, Job>,
+}
+
+impl Jobs {
+    pub(super) fn new(album: AlbumId, kind: EditKind, jobs: Vec<Job>) -> Self {
+        Jobs { album, kind, by_source: jobs.into_iter().map(|job| (job.source.hash, job)).collect() }
+    }
+
+    /// Returns the entry of a version, also for a separate photo. `None` if the work was stopped.
+    pub async fn make(
+        &self,
+        node: &Handle,
+        source: &Image,
+        progress_sender: &ProgressSender,
+        on_progress: impl FnMut(u64, u64) -> ControlFlow<()> + Send + 'static,
+    ) -> Result<Option<Image>> {
+        let job = &self.by_source[&source.hash];
+        let recipe = load_background(node, self.album, job.recipe.clone()).await?;
+        if self.kind == EditKind::Show {
+            return make_version(node, source, recipe, progress_sender, on_progress).await;
+        }
+
+        let bytes = read_image_bytes(node, source.hash).await?;
+        let mut version =
+            match apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await {
+                Ok(version) => version,
+                Err(VersionError::Filter(FilterError::Cancelled)) => return Ok(None),
+                Err(error) => return Err(error.failure()),
+            };
+
+        let original = job.lineage.as_ref().map_or(source.hash, |lineage| lineage.original);
+        let resolution = find_resolution(node, source.hash, original, &job.name, progress_sender).await?;
+        let file = std::mem::take(&mut version.bytes);
+        version.bytes = blocking(move || as_own_photo(file, resolution)).await;
+
+        store_version(node, source, &recipe, version).await.map(Some)
+    }
+}
+
+/// Nothing will say that this file is an edit, so it is cleaned now and not on its way out.
+fn as_own_photo(mut file: Vec<u8>, resolution: Option<Resolution>) -> Vec<u8> {
+    let id = blake3::hash(&file).to_hex();
+    wipe_second_pictures(&mut file);
+    let file = resolution.and_then(|resolution| resolution.written_into(&file)).unwrap_or(file);
+
+    // Albums know files by their bytes. Without an id this one would be the version that the same recipe makes.
+    with_image_id(&file, &id[..ID_DIGITS]).unwrap_or(file)
+}

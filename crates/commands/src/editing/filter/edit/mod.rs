@@ -1,0 +1,180 @@
+//! `filter --show` and `filter --separate`. Unlike plain `filter` they change what people see of the album, so neither may bring
+//! back what an edit has left out.
+//!
+//! `plan.rs` makes a job for each photo, `job.rs` makes its picture, and `adding.rs` writes all of them as one command.
+
+mod adding;
+mod job;
+mod plan;
+
+use std::sync::Arc;
+
+use decoder::explain::ExplainedError as _;
+
+pub(super) use self::job::Jobs;
+use self::plan::Planner;
+use super::making::{VersionMaker, filter_images};
+use super::named::images_to_filter;
+use super::{FailedVersion, Filter, FilterMany, FilterNamed, FilteredImage, FilteredImages};
+use crate::editing::nobody::sources_without_person;
+use crate::editing::versions::read_recipe;
+use crate::extension::AddedKeys;
+use crate::extension::editing::{EditKeys, EditKind};
+use crate::images::adding::{check_image_name, entries_of, require_right_to_add};
+use crate::prelude::*;
+use crate::selection::image_choice::{ImageChoice, means_one_image};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct EditPhotos {
+    pub(crate) album: Option<String>,
+    pub(crate) which: ImageChoice,
+    pub(crate) recipe: String,
+    pub(crate) new_name: Option<String>,
+    pub(crate) kind: EditKind,
+}
+
+/// How closely the user has looked at what is edited.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Attention {
+    /// A selection, which may be given again after it was stopped.
+    Many,
+    /// One image, by its name.
+    One,
+    /// One image, whose result the user has seen in the editor.
+    Previewed,
+}
+
+pub(crate) struct EditedPhotos {
+    pub report: FilteredImages,
+    pub keys: EditKeys,
+    pub command: Option<CommandId>,
+}
+
+impl EditPhotos {
+    /// What a request of `filter` means with one of the two flags. `None` for any other request.
+    pub(crate) fn instead_of(request: Request, kind: EditKind) -> Option<Self> {
+        let of_many = |names, filter: FilterMany| {
+            let FilterMany { album, recipe, select, .. } = filter;
+            EditPhotos { album, which: ImageChoice { names, select }, recipe, new_name: None, kind }
+        };
+
+        match request {
+            Request::Filter(Filter { album, name, recipe, new_name, .. }) => {
+                Some(EditPhotos { album, which: ImageChoice::from_names(vec![name]), recipe, new_name, kind })
+            }
+            Request::FilterNamed(FilterNamed { names, filter }) => Some(of_many(names, filter)),
+            Request::FilterMany(filter) => Some(of_many(Vec::new(), filter)),
+            _ => None,
+        }
+    }
+
+    pub(crate) async fn edit(
+        self,
+        node: &Handle,
+        attention: Attention,
+        progress_sender: &ProgressSender,
+    ) -> Result<EditedPhotos> {
+        let EditPhotos { album, which, recipe, new_name, kind } = self;
+        let id = require_right_to_add(node, album).await?;
+        let new_name = new_name.as_deref().map(check_image_name).transpose()?;
+        let steps = read_recipe(node, Some(&id.hex()), &recipe).await?;
+
+        let make_plan = move |node: &Snapshot| {
+            let album = album_here(node, id)?;
+            let views = if which.names.is_empty() {
+                which.select.find(node, album)?.views
+            } else {
+                images_to_filter(node, album, &which)?
+            };
+            Ok::<_, Failure>(Planner::new(node, album, steps, kind, attention).plan(views))
+        };
+        let (mut report, jobs) = node.read_snapshot(make_plan).await??;
+
+        let sources = jobs.iter().map(|job| (job.name.clone(), job.source.clone())).collect();
+        let jobs = Arc::new(Jobs::new(id, kind, jobs));
+        let mut made =
+            filter_images(node, sources, progress_sender, &VersionMaker::Edits(jobs.clone())).await;
+        report.failed.extend(made.failed);
+        report.left = made.left;
+
+        if let (Some(name), [(_, image)]) = (new_name, &mut made.versions[..]) {
+            image.name = name;
+        }
+        adding::add(node, jobs, made.versions, report).await
+    }
+}
+
+impl Command for EditPhotos {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(which.select);
+
+    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let id = require_right_to_add(node, self.album.clone()).await?;
+        // The current album may change while this command runs.
+        self.album = Some(id.hex());
+
+        let single_name = match &self.which.names[..] {
+            [name] if means_one_image(node, self.album.as_deref(), name).await? => Some(name.clone()),
+            _ => None,
+        };
+        let attention = if single_name.is_some() { Attention::One } else { Attention::Many };
+        let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
+        let EditedPhotos { report, keys, .. } = Box::pin(self.edit(node, attention, progress_sender)).await?;
+
+        let nobody_found = tokio::select! {
+            names = sources_without_person(node, id, if looks_for_person { &report.made[..] } else { &[] }) => names,
+            () = progress_sender.closed() => Vec::new(),
+        };
+        let result = match single_name {
+            Some(name) => reply_for_one(node, id, name, report).await,
+            None => report.into_result(),
+        };
+
+        match result {
+            Ok(reply) => Ok(reply.with_keys(AddedKeys {
+                nobody_found,
+                of_edits: Box::new(keys),
+                ..AddedKeys::default()
+            })),
+            // The reply inside a failure has no added keys.
+            Err(mut failure) => {
+                failure.hint.extend(keys.warnings().iter().map(|warning| format!("; {warning}")));
+                Err(failure)
+            }
+        }
+    }
+}
+
+async fn reply_for_one(
+    node: &Handle,
+    id: AlbumId,
+    name: String,
+    mut report: FilteredImages,
+) -> Result<Reply> {
+    if let Some(failed) = report.failed.pop() {
+        return Err(Failure::new(failed.code, failed.message, failed.hint));
+    }
+
+    let read_entry = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        let new = !report.made.is_empty();
+        let known: Vec<BlobHash> =
+            report.already.iter().filter_map(|known| BlobHash::from_hex(&known.hash)).collect();
+
+        let image = report.made.pop().or_else(|| entries_of(node, album, &known).pop());
+        let image = image.ok_or_else(|| filters::FilterError::Cancelled.failure())?;
+
+        // The recipe starts from the original, also if a version was named.
+        let entry = BlobHash::from_hex(&image.hash).and_then(|file| album.images_of_blob(&file).pop());
+        let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
+        let source = source.map_or(name, |view| view.name);
+        Ok(Reply::Filtered(FilteredImage { album: report.album, image, source, new }))
+    };
+    node.read_snapshot(read_entry).await?
+}
+
+fn failed(source: String, failure: Failure) -> FailedVersion {
+    FailedVersion { source, code: failure.code, message: failure.message, hint: failure.hint }
+}

@@ -1,0 +1,213 @@
+//! Decides for each chosen photo which recipe runs on which file.
+
+use std::sync::Arc;
+
+use codec::UndecodedMedia;
+use crdt::ImageView;
+use crdt::fact::Image;
+use filters::Recipe;
+use node::stacks::{self, Stacks};
+
+use super::job::Job;
+use super::{Attention, failed};
+use crate::common::transfers::{is_within_reach, not_here};
+use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::extension::editing::EditKind;
+use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, is_of_look};
+use crate::outsiders::left_out::undecoded_kind;
+use crate::outsiders::{Grant, Outside, Withheld};
+use crate::prelude::*;
+
+pub(super) struct Planner<'a> {
+    node: &'a Snapshot,
+    album: &'a Album,
+    stacks: Arc<Stacks>,
+    edits: Edits<'a>,
+    /// What the user has typed.
+    steps: Recipe,
+    kind: EditKind,
+    attention: Attention,
+}
+
+impl<'a> Planner<'a> {
+    pub fn new(
+        node: &'a Snapshot,
+        album: &'a Album,
+        steps: Recipe,
+        kind: EditKind,
+        attention: Attention,
+    ) -> Self {
+        Planner {
+            node,
+            album,
+            stacks: stacks::current(node, album),
+            edits: Edits::of(album),
+            steps,
+            kind,
+            attention,
+        }
+    }
+
+    /// The report has the photos that get no job.
+    pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>) {
+        let mut report = FilteredImages {
+            album: self.album.name().to_owned(),
+            recipe: self.steps.to_string(),
+            ..FilteredImages::default()
+        };
+        let is_of_many = self.attention == Attention::Many;
+        let mut seen = BTreeSet::new();
+        let mut jobs = Vec::new();
+
+        for view in views {
+            let photo = self.stacks.top_above(&view.image.hash).and_then(|top| self.entry(&top));
+            let photo = photo.unwrap_or_else(|| view.clone());
+            let base = self.base_of(view, &photo);
+
+            let is_film = undecoded_kind(&photo).is_some_and(UndecodedMedia::is_film);
+            if !seen.insert(base.image.hash) || (is_film && is_of_many) {
+                continue;
+            }
+            report.total += 1;
+
+            if is_film && self.kind == EditKind::Show {
+                let why = format!("{} is a film, and only photos can show an edit", photo.name);
+                report.failed.push(failed(
+                    photo.name,
+                    Failure::new(Code::Usage, why, "/stage open NAME makes a short clip of a video"),
+                ));
+            } else if is_of_many && self.kind == EditKind::Show && self.ends_with_steps(&base) {
+                report.already.push(KnownVersion {
+                    source: photo.name,
+                    name: base.name,
+                    hash: base.image.hash.hex(),
+                });
+            } else {
+                match self.job(&photo, base) {
+                    Ok(job) => jobs.push(job),
+                    Err(failure) => report.failed.push(failed(photo.name, failure)),
+                }
+            }
+        }
+        (report, jobs)
+    }
+
+    fn entry(&self, file: &BlobHash) -> Option<ImageView> {
+        self.album.images_of_blob(file).into_iter().next()
+    }
+
+    /// The picture to which the steps are added.
+    fn base_of(&self, chosen: ImageView, photo: &ImageView) -> ImageView {
+        let is_version_beneath = chosen.image.version.is_some() && chosen.image.hash != photo.image.hash;
+        let is_one = self.attention != Attention::Many;
+        let is_meant_itself = match self.kind {
+            EditKind::Show => is_one && is_version_beneath,
+            EditKind::Separate => is_one || is_version_beneath,
+        };
+
+        if is_meant_itself {
+            return chosen;
+        }
+        self.stacks.shown(self.album, &photo.image.hash).unwrap_or_else(|| photo.clone())
+    }
+
+    /// Whether the steps are the last ones of this picture, or of its look.
+    fn ends_with_steps(&self, base: &ImageView) -> bool {
+        let added: Vec<String> = self.steps.to_string().split('+').map(str::to_owned).collect();
+        let mut present =
+            self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
+
+        if added.iter().all(|step| is_of_look(step)) {
+            present.retain(|step| is_of_look(step));
+        }
+        present.ends_with(&added)
+    }
+
+    fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
+        let base_file = base.image.hash;
+        let lineage =
+            self.edits.lineage(base_file).map(|lineage| lineage.followed_by(&self.steps.to_string()));
+        let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
+
+        let (source, recipe) = match (self.kind, undone) {
+            (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
+            (EditKind::Show, None) => self.one_recipe(base.image),
+            (EditKind::Separate, _) => {
+                self.check_separate(photo, undone)?;
+                (base.image, self.steps.clone())
+            }
+        };
+
+        if !is_within_reach(self.node, &source.hash) {
+            return Err(not_here(self.node, &source.hash, &source.name));
+        }
+        Ok(Job {
+            name: photo.name.clone(),
+            photo: photo.image.hash,
+            base: base_file,
+            source,
+            recipe,
+            lineage,
+        })
+    }
+
+    /// A photo of its own goes out on links, whatever holds for the photo that it was made of.
+    fn check_separate(&self, photo: &ImageView, undone: Option<BlobHash>) -> Result<()> {
+        let outside = Outside::with_stacks(self.album, self.stacks.clone(), Grant::default());
+        if outside.withholds(&photo.image.hash) == Some(Withheld::Waiting) {
+            let why = format!("a visitor has sent {}, and no member has let it out yet", photo.name);
+            return Err(Failure::new(Code::Usage, why, "see /answers"));
+        }
+
+        let Some(edit) = undone else { return Ok(()) };
+        let is_intended = match self.attention {
+            Attention::Previewed => true,
+            // Whoever crops the next print out of a scan wants another part of it.
+            Attention::One => !self.edits.hides(edit) && self.steps.to_string().split('+').any(is_new_frame),
+            Attention::Many => false,
+        };
+        if is_intended {
+            return Ok(());
+        }
+
+        let mut refusal = self.edits.refusal(&photo.name, edit);
+        if let Some(edit) = self.entry(&edit).filter(|_| self.edits.lost_cut(&photo.image.hash).is_none()) {
+            refusal.hint =
+                format!("start from the edit: /filter {} RECIPE --separate", as_argument(&edit.name));
+        }
+        Err(refusal)
+    }
+
+    /// The earliest file from which one recipe leads to `base` and on through the new steps. That is the original, unless the recipe
+    /// would be too long, or has a step that cannot be run here.
+    fn one_recipe(&self, base: Image) -> (Image, Recipe) {
+        let mut source = base;
+        let mut recipe = self.steps.clone();
+
+        for _ in 0..GENERATIONS_MAX {
+            let Some(version) = &source.version else { break };
+            let Some(earlier) = self.entry(&version.source) else { break };
+            let Ok(longer) = format!("{}+{recipe}", version.recipe).parse::<Recipe>() else { break };
+
+            // Another decoder may find a picture of another size in a RAW, and a cut would then lie elsewhere.
+            let media = earlier.image.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
+            let has_same_decoder =
+                media.is_some_and(|media| codec::pixel_engine(media) == version.pixel_engine);
+            let may_move_cut =
+                stacks::is_raw(&earlier.image) && !has_same_decoder && has_cut(&longer.to_string());
+            let lacks_background =
+                longer.background_file().is_some_and(|file| self.entry(&BlobHash(file)).is_none());
+            if may_move_cut || lacks_background {
+                break;
+            }
+
+            source = earlier.image;
+            recipe = longer;
+        }
+        (source, recipe)
+    }
+}
+
+fn is_new_frame(step: &str) -> bool {
+    step.starts_with("crop:") || step.starts_with("unskew:")
+}

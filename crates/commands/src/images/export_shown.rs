@@ -1,0 +1,186 @@
+//! `export --shown`: writes one finished file for each photo, into a folder or an archive.
+
+use node::blobs::discard_if_damaged;
+
+use super::export::{Export, ExportLayout, ExportReport, ExportZip};
+use super::files::write_failure;
+use super::finished::{FinishedFile, Finishing};
+use super::writing::shown::{FinishedWriter, finished_images};
+use super::writing::{ArchiveWriter, FolderWriter, ImageToWrite, WriteOutcome, write_images};
+use crate::common::transfers;
+use crate::outsiders::cuts::Edits;
+use crate::prelude::*;
+use crate::progress::report_progress;
+use crate::selection::select::SelectFlags;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct ExportShown {
+    album: Option<String>,
+    path: PathBuf,
+    is_archive: bool,
+    select: SelectFlags,
+    by_date: bool,
+}
+
+struct Listing {
+    report: ExportReport,
+    images: Vec<(ImageToWrite, Option<Finishing>)>,
+    /// The photos that are not written, by their names.
+    refused: Vec<(String, Failure)>,
+}
+
+impl Command for ExportShown {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+    selects_by!(select);
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (path, is_archive) = (self.path.clone(), self.is_archive);
+        let listing = node.read_snapshot(move |node| self.list(node)).await??;
+
+        if is_archive {
+            let writer = blocking(move || ArchiveWriter::open(path)).await?;
+            Box::pin(write(node, writer, listing, progress_sender)).await
+        } else {
+            let replaces_files = false;
+            let writer = blocking(move || FolderWriter::open(path, replaces_files)).await?;
+            Box::pin(write(node, writer, listing, progress_sender)).await
+        }
+    }
+}
+
+impl ExportShown {
+    /// What a request of `export` means with the flag. `None` for any other request.
+    pub(crate) fn instead_of(request: Request) -> Option<Self> {
+        let (album, path, select, layout, is_archive) = match request {
+            Request::Export(Export { album, dir, select, layout }) => (album, dir, select, layout, false),
+            Request::ExportZip(ExportZip { album, zip, select, layout }) => {
+                (album, zip, select, layout, true)
+            }
+            _ => return None,
+        };
+        let select = SelectFlags { stacks: true, ..select };
+        Some(ExportShown { album, path, is_archive, select, by_date: layout.by_date })
+    }
+
+    fn list(&self, node: &Snapshot) -> Result<Listing> {
+        let album = node.album(self.album.as_deref())?;
+        let stacks = node::stacks::current(node, album);
+        let edits = Edits::of(album);
+
+        let files = self.select.find(node, album)?.views.into_iter().map(|view| view.image.hash);
+        let photos: BTreeSet<BlobHash> = files.map(|file| stacks.top_above(&file).unwrap_or(file)).collect();
+
+        let mut pictures = Vec::new();
+        let mut refused = Vec::new();
+        for photo in photos {
+            let picture = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
+
+            // These files are made to be passed on, so a crop that was removed or overruled still counts.
+            if let Some(edit) = edits.undone_by(&stacks, photo, edits.lineage(picture).as_ref()) {
+                let name = album.images_of_blob(&photo).pop().map(|view| view.name).unwrap_or_default();
+                let refusal = edits.refusal(&name, edit);
+                refused.push((name, refusal));
+            } else {
+                pictures.push(picture);
+            }
+        }
+
+        let mut images = finished_images(album, &stacks, &pictures);
+        for (image, _) in &mut images {
+            image.lay_out(node, album, ExportLayout { by_date: self.by_date, ..ExportLayout::default() });
+        }
+
+        let report = ExportReport {
+            album: album.name().to_owned(),
+            dir: self.path.display().to_string(),
+            ..ExportReport::default()
+        };
+        Ok(Listing { report, images, refused })
+    }
+}
+
+/// Writes the files that have to be made, one at a time, and then copies the others.
+async fn write(
+    node: &Handle,
+    mut writer: impl FinishedWriter,
+    listing: Listing,
+    progress_sender: &ProgressSender,
+) -> Result<Reply> {
+    let Listing { mut report, images, mut refused } = listing;
+    let total = images.len() as u64;
+    let mut as_stored = Vec::new();
+
+    for (image, finishing) in images {
+        let Some(finishing) = finishing else {
+            as_stored.push(image);
+            continue;
+        };
+        if report_progress(progress_sender, "exporting", report.written + report.already, total, "images")
+            .is_break()
+        {
+            break;
+        }
+
+        let file = match Box::pin(make(node, &image, finishing, progress_sender)).await {
+            Ok(file) => file,
+            Err(failure) if failure.code == Code::NotFound => {
+                report.missing.push(image.shown_name);
+                continue;
+            }
+            Err(failure) => {
+                refused.push((image.shown_name, failure));
+                continue;
+            }
+        };
+        report.turned += u64::from(file.lacks_turn);
+
+        let name = image.file.name.clone();
+        let outcome;
+        (outcome, writer) = blocking(move || (writer.write_finished(&image, &file.bytes), writer)).await;
+        match outcome? {
+            WriteOutcome::Written => report.written += 1,
+            WriteOutcome::AlreadyThere => report.already += 1,
+            _ => report.clashes.push(name),
+        }
+    }
+
+    let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
+    with_refused(result, &refused)
+}
+
+async fn make(
+    node: &Handle,
+    image: &ImageToWrite,
+    mut finishing: Finishing,
+    progress_sender: &ProgressSender,
+) -> Result<FinishedFile> {
+    let (blobs, file) = (node.blobs.clone(), image.hash);
+    finishing.prepare(node, file, &image.shown_name, progress_sender).await?;
+
+    let stored = blocking(move || blobs.read(&file.0)).await;
+    transfers::end_use(node, vec![file]);
+
+    match stored {
+        Ok(bytes) => finishing.finish(&node.decoder, bytes).await,
+        Err(error) => {
+            discard_if_damaged(node, file).await;
+            Err(write_failure(&error))
+        }
+    }
+}
+
+/// Makes the result a partial failure that names the refused photos, and gives the reason for the first.
+fn with_refused(result: Result<Reply>, refused: &[(String, Failure)]) -> Result<Reply> {
+    let Some((_, first)) = refused.first() else { return result };
+    let names: Vec<String> = refused.iter().map(|(name, _)| name.clone()).collect();
+    let message = format!("not written: {} ({})", human::list_names(&names, 20), first.message);
+
+    Err(match result {
+        Ok(reply) => {
+            Failure { reply: reply.for_failure(), ..Failure::new(Code::Partial, message, first.hint.clone()) }
+        }
+        Err(failure) => Failure { message: format!("{}; {message}", failure.message), ..failure },
+    })
+}

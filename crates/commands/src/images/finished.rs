@@ -1,0 +1,177 @@
+//! The *finished file* of a picture, which `export --shown` writes and the gallery's Download gives. It is upright, and an edit has
+//! the resolution of its original and no second picture.
+//!
+//! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
+//! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG.
+
+use codec::Media;
+use crdt::fact::Image;
+use decoder::Decoder;
+use decoder::explain::ExplainedError as _;
+use metadata::rewrite::{Resolution, turned_jpeg, wipe_second_pictures};
+
+use super::turning::turned;
+use crate::common::transfers;
+use crate::prelude::*;
+
+/// What has to be done with a stored file. It gives the same bytes each time.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct Finishing {
+    turn: u16,
+    /// For an edit, the hash of the file that it goes back to.
+    original: Option<String>,
+    /// The media type of the finished file.
+    media: String,
+    changes_format: bool,
+    dots_per_inch: Option<u16>,
+}
+
+#[doc(hidden)]
+pub struct FinishedFile {
+    pub bytes: Vec<u8>,
+    /// Whether it is a clip that the album shows turned.
+    pub lacks_turn: bool,
+}
+
+fn media_of(image: &Image) -> Option<Media> {
+    Media::from_mime(&image.shape.as_ref()?.media)
+}
+
+impl Finishing {
+    /// For a picture in the stack of `photo`. `None` if the stored file is finished, or nothing can be done with it, as with a film.
+    pub(crate) fn of(album: &Album, picture: &Image, photo: &Image) -> Option<Self> {
+        let turn = album.turn(&picture.hash);
+        let is_clip = picture
+            .version
+            .as_ref()
+            .is_some_and(|version| versions::clip::is_clip_engine(&version.pixel_engine));
+        if is_clip || (turn == 0 && picture.version.is_none()) {
+            return None;
+        }
+
+        // Whoever picks the RAW beneath a photo wants the RAW.
+        let is_raw_of_pair = node::stacks::is_raw(picture) && picture.hash != photo.hash;
+        if is_raw_of_pair || picture.size > codec::Limits::default().file_bytes_max {
+            return None;
+        }
+
+        let stored = media_of(picture)?;
+        let media = match stored {
+            Media::Gif => return None,
+            Media::Webp if media_of(photo) == Some(Media::Webp) => Media::Webp,
+            Media::Webp | Media::Png | Media::Tiff | Media::Bmp => Media::Png,
+            _ => Media::Jpeg,
+        };
+        let original = picture.version.as_ref().map(|_| photo.hash.hex());
+        Some(Finishing {
+            turn,
+            original,
+            media: media.mime().to_owned(),
+            changes_format: media != stored,
+            dots_per_inch: None,
+        })
+    }
+
+    fn media(&self) -> Media {
+        Media::from_mime(&self.media).unwrap_or(Media::Png)
+    }
+
+    /// The name of `named`, with an ending that fits the finished file of `picture`.
+    pub(crate) fn file_name(finishing: Option<&Self>, picture: &Image, named: &Image) -> String {
+        match finishing.map(Self::media).or_else(|| media_of(picture)) {
+            Some(media) if Some(media) != media_of(named) => {
+                let stem = named
+                    .name
+                    .rsplit_once('.')
+                    .filter(|(stem, ending)| !stem.is_empty() && ending.len() <= 5);
+                format!("{}.{}", stem.map_or(named.name.as_str(), |(stem, _)| stem), media.extension())
+            }
+            _ => named.name.clone(),
+        }
+    }
+
+    /// Fetches the stored file, and looks up the resolution. Errors: `not_found` if the file does not come.
+    pub(crate) async fn prepare(
+        &mut self,
+        node: &Handle,
+        file: BlobHash,
+        name: &str,
+        progress_sender: &ProgressSender,
+    ) -> Result<()> {
+        transfers::require(node, file, name, progress_sender).await?;
+
+        let original = self.original.as_deref().and_then(BlobHash::from_hex).unwrap_or(file);
+        let resolution = find_resolution(node, file, original, name, progress_sender).await?;
+        self.dots_per_inch = resolution.map(|resolution| resolution.0);
+        Ok(())
+    }
+
+    /// Errors: those of the decoder, if the picture has to be written anew.
+    pub async fn finish(&self, decoder: &Decoder, mut bytes: Vec<u8>) -> Result<FinishedFile> {
+        if self.original.is_some() {
+            wipe_second_pictures(&mut bytes);
+        }
+
+        if self.turn != 0 || self.changes_format {
+            if let Some(jpeg) = turned_jpeg(&bytes, self.turn) {
+                bytes = jpeg;
+            } else if is_clip(decoder, &bytes).await? {
+                return Ok(FinishedFile { bytes, lacks_turn: self.turn != 0 });
+            } else {
+                bytes = self.write_anew(decoder, &bytes).await?;
+            }
+        }
+
+        let with_resolution = self.dots_per_inch.and_then(|dots| Resolution(dots).written_into(&bytes));
+        Ok(FinishedFile { bytes: with_resolution.unwrap_or(bytes), lacks_turn: false })
+    }
+
+    async fn write_anew(&self, decoder: &Decoder, bytes: &[u8]) -> Result<Vec<u8>> {
+        let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
+        let (media, turn) = (self.media(), self.turn);
+
+        blocking(move || {
+            // The whole of it moves here, with the memory that is reserved for it.
+            let picture = picture;
+            let raster = turned(&picture.decoded.raster, turn)?;
+            let encoded = codec::encode_file(media, &raster, &picture.decoded.metadata.without_face_boxes());
+            encoded.map(|file| file.bytes).map_err(|error| error.failure())
+        })
+        .await
+    }
+}
+
+async fn is_clip(decoder: &Decoder, bytes: &[u8]) -> Result<bool> {
+    let clip = versions::clip::open(decoder, bytes, async || std::future::pending::<()>().await).await;
+    Ok(clip.map_err(|error| error.failure())?.is_some())
+}
+
+/// The resolution of a picture that is here, unless it is the default. A version has only that in EXIF, so without one its original
+/// is fetched, if a connected member has it.
+pub(crate) async fn find_resolution(
+    node: &Handle,
+    picture: BlobHash,
+    original: BlobHash,
+    name: &str,
+    progress_sender: &ProgressSender,
+) -> Result<Option<Resolution>> {
+    let read = |file: BlobHash| {
+        let blobs = node.blobs.clone();
+        blocking(move || Resolution::read(std::fs::File::open(blobs.path(&file.0)?).ok()?))
+    };
+
+    let mut resolution = read(original).await;
+    if resolution.is_none() && picture != original {
+        resolution = read(picture).await;
+    }
+
+    let can_be_fetched =
+        move |node: &mut Node| !node.engine.is_here(&original) && transfers::is_within_reach(node, &original);
+    if resolution.is_none() && node.with(can_be_fetched).await? {
+        transfers::download(node, vec![original], name, progress_sender).await?;
+        resolution = read(original).await;
+        transfers::end_use(node, vec![original]);
+    }
+    Ok(resolution.filter(|resolution| !resolution.is_default()))
+}

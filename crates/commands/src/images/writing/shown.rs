@@ -1,0 +1,67 @@
+//! Lists pictures as finished files (`images/finished.rs`). The picture that a photo shows gets the photo's name and time.
+
+use crdt::ImageView;
+use node::stacks::Stacks;
+
+use super::{ImageToWrite, ImageWriter, WriteOutcome};
+use crate::images::file_names::file_names;
+use crate::images::finished::Finishing;
+use crate::prelude::*;
+
+/// A destination that also takes files which the album does not store.
+pub(crate) trait FinishedWriter: ImageWriter {
+    fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome>;
+}
+
+/// Lists these files, each once. The names depend on all photos of the album, so that a photo has the same one in each export.
+pub(crate) fn finished_images(
+    album: &Album,
+    stacks: &Stacks,
+    pictures: &[BlobHash],
+) -> Vec<(ImageToWrite, Option<Finishing>)> {
+    let entry = |file: &BlobHash| album.images_of_blob(file).into_iter().next();
+    let mut unlisted: BTreeSet<BlobHash> = pictures.iter().copied().collect();
+    let mut names = Vec::new();
+    let mut listed = Vec::new();
+
+    let mut list = |picture: &ImageView, photo: &ImageView, named: &ImageView, is_wanted: bool| {
+        let finishing = Finishing::of(album, &picture.image, &photo.image);
+        let name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
+        if is_wanted {
+            listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));
+        }
+        names.push((name, named.image.hash));
+    };
+
+    for photo in album.images().filter(|view| !stacks.is_beneath(&view.image.hash)) {
+        let edit = stacks.shown(album, &photo.image.hash);
+        let picture = edit.as_ref().unwrap_or(&photo);
+        list(picture, &photo, &photo, unlisted.remove(&picture.image.hash));
+    }
+
+    // What is left is not shown for its photo, and keeps its own name.
+    for picture in unlisted.iter().filter_map(entry) {
+        let photo = stacks.top_above(&picture.image.hash).and_then(|top| entry(&top));
+        list(&picture, photo.as_ref().unwrap_or(&picture), &picture, true);
+    }
+
+    let files = file_names(&names, &|_| None);
+    let mut images = Vec::new();
+    for (position, hash, size, named, finishing) in listed {
+        let image = ImageToWrite {
+            shown_name: named.name,
+            file: files[position].clone(),
+            hash,
+            size,
+            time: named.image.taken.unwrap_or_else(|| rfc3339(named.image.at)),
+            is_turned: album.turn(&hash) != 0,
+            id: named.id,
+            album: album.id(),
+            photo: None,
+            owns_stem: false,
+            words: None,
+        };
+        images.push((image, finishing));
+    }
+    images
+}

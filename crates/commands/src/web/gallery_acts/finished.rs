@@ -1,0 +1,70 @@
+//! Lists the finished files for the gallery's Download. The gallery's server makes them of the stored files while it sends them.
+
+use super::{OriginalFile, OriginalFiles, Originals};
+use crate::common::transfers;
+#[doc(hidden)]
+pub use crate::images::finished::{FinishedFile, Finishing};
+use crate::images::writing::shown::finished_images;
+use crate::prelude::*;
+
+/// Asks for the same files as [`Originals`] does, with their names as finished files.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct ListFinished(pub Originals);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct FinishedList {
+    /// Hashes and sizes are those of the stored files.
+    pub stored: OriginalFiles,
+    /// By the hashes of those that are not sent as they are.
+    pub finishings: BTreeMap<String, Finishing>,
+}
+
+impl Command for ListFinished {
+    const ACCESS: Access = Access::Guest;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let label = self.0.album.clone();
+        let mut stored = OriginalFiles::try_from(self.0.run(node, progress_sender).await?)?;
+
+        let sizes: BTreeMap<BlobHash, u64> = stored
+            .files
+            .drain(..)
+            .filter_map(|file| Some((BlobHash::from_hex(&file.hash)?, file.size)))
+            .collect();
+        let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
+        let list = move |node: &Snapshot| {
+            let album = node.album(label.as_deref())?;
+            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures))
+        };
+
+        let mut finishings = BTreeMap::new();
+        for (image, finishing) in node.read_snapshot(list).await?? {
+            if let Some(mut finishing) = finishing {
+                let prepared = finishing.prepare(node, image.hash, &image.shown_name, progress_sender).await;
+                transfers::end_use(node, vec![image.hash]);
+                if prepared.is_err() {
+                    stored.missing.push(image.shown_name);
+                    continue;
+                }
+                finishings.insert(image.hash.hex(), finishing);
+            }
+
+            let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
+            stored.files.push(OriginalFile {
+                name: image.file.name,
+                hash: image.hash.hex(),
+                size,
+                time: image.time,
+            });
+        }
+        Ok(Reply::FinishedList(FinishedList { stored, finishings }))
+    }
+}
+
+impl Show for FinishedList {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.stored.page(paint, columns)
+    }
+}

@@ -1,0 +1,156 @@
+//! `filter --show`, `like:NAME` and `filter --separate`, and that no edit brings back by accident what another has left out.
+//! `scripts/e2e/finished_files.py` has other programs read the files.
+
+use serde_json::{Value, json};
+
+use super::{add_stacks, album, files, names_in};
+use crate::world::{Home, World};
+
+fn run(home: &Home<'_>, line: &str) -> Value {
+    home.json(&Vec::from_iter(line.split(' ')))
+}
+
+fn refuses(home: &Home<'_>, line: &str, why: &str) {
+    let run = home.run(&Vec::from_iter(line.split(' ')), "");
+    assert!(run.code != 0 && run.err.contains(why), "{line}: {}", run.err);
+}
+
+/// The recipe of the edit that a photo shows, which has to be made of the photo itself.
+fn recipe_of(home: &Home<'_>, photo: &str) -> String {
+    let list = run(home, "get-images");
+    let images = list["images"].as_array().unwrap();
+    let photo = images.iter().find(|image| image["name"] == photo).unwrap();
+    let Some(edit) = images.iter().find(|image| image["hash"] == photo["stack"]["shows"]["hash"]) else {
+        return String::new();
+    };
+
+    assert_eq!(edit["version_of"], photo["hash"]);
+    edit["recipe"].as_str().unwrap().to_owned()
+}
+
+fn add_two(world: &World, home: &Home<'_>) {
+    world.image("a.bmp", 1);
+    world.image("b.bmp", 2);
+    run(home, "add-image a.bmp b.bmp");
+}
+
+#[test]
+fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+
+    for (line, of_a, of_b) in [
+        ("filter a crop:1,1,5,4 --show", "crop:1,1,5,4", ""),
+        ("filter --all invert --show", "crop:1,1,5,4+invert", "invert"),
+        ("filter *.bmp invert --show", "crop:1,1,5,4+invert", "invert"),
+        ("undo", "crop:1,1,5,4", ""),
+        ("filter a.bmp sepia+flip:h --show", "crop:1,1,5,4+sepia+flip:h", ""),
+        ("filter --all like:a.bmp --show", "crop:1,1,5,4+sepia+flip:h", "sepia"),
+        ("filter --all grayscale", "crop:1,1,5,4+sepia+flip:h", "sepia"),
+        ("set-top --filter grayscale --rating none", "crop:1,1,5,4+sepia+flip:h", "grayscale"),
+        ("set-top *.bmp", "crop:1,1,5,4+sepia+flip:h", ""),
+    ] {
+        run(&home, line);
+        assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], [of_a, of_b], "{line}");
+    }
+
+    refuses(&home, "filter a.bmp like:b.bmp", "shows no edit");
+    refuses(&home, "filter b.bmp like:a.crop-1-1-5-4.webp", "only crops");
+    refuses(&home, "filter a.bmp like", "takes the name of a photo");
+    refuses(&home, "filter a.grayscale.webp invert --show", "leaves out of a.bmp");
+    assert_eq!(run(&home, "set-top --filter grayscale")["kept_edits"], json!(["a.bmp"]));
+
+    run(&home, "set-top a.grayscale.webp");
+    assert_eq!(recipe_of(&home, "a.bmp"), "grayscale");
+}
+
+#[test]
+fn steps_past_the_limit_of_a_recipe_go_on_from_the_shown_version() {
+    let world = World::new();
+    let home = album(&world);
+    add_two(&world, &home);
+
+    let full = run(&home, &format!("filter a.bmp crop:1,1,5,4{} --show", "+invert".repeat(15)));
+    let next = run(&home, "filter a.bmp sepia --show");
+    assert_eq!(next["image"]["version_of"], full["image"]["hash"]);
+    assert_eq!(run(&home, "set-top a*.bmp")["kept_edits"], json!(["a.bmp"]));
+}
+
+#[test]
+fn a_separate_photo_is_in_no_stack_even_if_its_version_exists() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    run(&home, "filter a.bmp crop:0,0,3,4 --show");
+
+    run(&home, "filter a.bmp crop:0,0,3,4 --separate --as left.webp");
+    run(&home, "filter a.bmp crop:3,0,3,3 --separate --as right.webp");
+    assert_eq!(run(&home, "filter a.bmp crop:3,0,3,3 --separate")["new"], false);
+    assert_eq!(
+        names_in(&run(&home, "get-images --stacks")["images"]),
+        ["a.bmp", "b.bmp", "left.webp", "right.webp"]
+    );
+
+    refuses(&home, "filter a.bmp sepia --separate", "start from the edit");
+    assert_eq!(run(&home, "filter *.bmp sepia --separate --sort name")["made"][0]["width"], 3);
+}
+
+#[test]
+fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_stacks(&world, &home);
+    assert_eq!(run(&home, "filter --all invert --show")["total"], 3);
+
+    assert_eq!(run(&home, "export out --shown")["written"], 3);
+    assert_eq!(files(&world, "out"), ["DSC_1.JPG", "IMG_1.JPG", "single.png"]);
+    assert_eq!(run(&home, "export out --shown")["already"], 3);
+
+    run(&home, "filter single.bmp crop:1,1,5,4 --show --as crop.webp");
+    refuses(&home, "export out --shown", "another content");
+    run(&home, "remove-image crop.webp");
+    refuses(&home, "export other --shown", "not written: single.bmp");
+    assert_eq!(files(&world, "other"), ["DSC_1.JPG", "IMG_1.JPG"]);
+}
+
+#[test]
+fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
+    let (world, both) = (World::new(), ["alice", "bob"]);
+    let _peers = world.trip(&both);
+    let [alice, bob] = both.map(|name| world.home(name));
+    add_two(&world, &alice);
+    run(&alice, "filter b.bmp crop:1,1,5,4 --show");
+    world.sync(&both);
+
+    run(&bob, "offline");
+    run(&alice, "filter a.bmp crop:1,1,5,4 --show --as crop.webp");
+    run(&alice, "filter b.bmp sepia --show");
+    for stars in 1..=5 {
+        run(&bob, &format!("rate-image a.bmp {stars}"));
+    }
+    run(&bob, "filter --all invert --show");
+    run(&bob, "online");
+    world.sync(&both);
+    assert_eq!(recipe_of(&alice, "a.bmp"), "invert");
+
+    // Both edits of b.bmp have its crop.
+    let link = run(&alice, "publish space --url http://127.0.0.1:0");
+    let view = || run(&alice, &format!("published --view {}", link["id"].as_str().unwrap()));
+    assert_eq!(names_in(&view()["photos"]), ["b.bmp"]);
+
+    // None of these is a choice between the two.
+    refuses(&alice, "filter --all grayscale --show", "/setTop crop.webp");
+    run(&alice, "set-top a.inv*");
+    run(&alice, "create-album best");
+    run(&alice, "enter-album trip");
+    refuses(&alice, "copy-image a.bmp --to best", "crop.webp leaves out");
+    assert_eq!(names_in(&view()["withheld"]), ["a.bmp"]);
+
+    run(&alice, "set-top a.invert.webp");
+    assert_eq!(names_in(&view()["photos"]), ["a.bmp", "b.bmp"]);
+
+    world.sync(&both);
+    let hidden = run(&bob, "filter a.bmp hide:0,0,4,4 --show");
+    assert!(hidden["links_of_others"][0].as_str().unwrap().starts_with("alice's link"), "{hidden}");
+}
