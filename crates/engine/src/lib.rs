@@ -99,6 +99,8 @@ pub struct Engine {
     transfer: Transfer,
     /// See [`Engine::begin_freeing`].
     being_freed: BTreeSet<BlobHash>,
+    /// See [`Engine::set_housemates`].
+    housemates: BTreeSet<PublicKey>,
     outbox: Outbox,
     /// Number of refused messages and ops, by kind.
     refused: BTreeMap<&'static str, u64>,
@@ -155,6 +157,7 @@ impl Engine {
             followers: Followers::default(),
             transfer: Transfer::new(u16::from_le_bytes([seed[0], seed[1]])),
             being_freed: BTreeSet::new(),
+            housemates: BTreeSet::new(),
             outbox: Outbox::default(),
             refused: BTreeMap::new(),
             fresh_refusals: BTreeMap::new(),
@@ -174,6 +177,7 @@ impl Engine {
             neighbours: self.neighbours.clone(),
             transfer: self.transfer.clone(),
             being_freed: self.being_freed.clone(),
+            housemates: self.housemates.clone(),
             ..Self::new(self.config, [0; 32])
         }
     }

@@ -10,6 +10,7 @@
 mod cover;
 mod mark;
 mod tables;
+mod unasked;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +26,8 @@ pub(crate) use cover::source_of;
 use cover::{Claim, Entries};
 pub use mark::PurgeMark;
 pub(crate) use tables::Purges;
+#[doc(hidden)]
+pub use unasked::PurgedUnasked;
 
 /// A purge that is in force: it is live, and its author had the say over an entry of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]

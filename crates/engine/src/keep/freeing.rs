@@ -92,6 +92,12 @@ impl Engine {
         Freeing { copies: copies.max(1), proofs, asked: BTreeSet::new() }
     }
 
+    /// Says which devices are other homes of this household. They have the very same file on the same disk, so they prove nothing.
+    #[doc(hidden)]
+    pub fn set_housemates(&mut self, devices: BTreeSet<PublicKey>) {
+        self.housemates = devices;
+    }
+
     /// Whether a file is marked. It is not sent then, or a cheat could fetch it to make its proof.
     pub fn is_being_freed(&self, blob: &BlobHash) -> bool {
         self.being_freed.contains(blob)
@@ -117,6 +123,7 @@ impl Engine {
     fn able_to_prove(&self, id: AlbumId) -> impl Iterator<Item = PublicKey> {
         let able = self.links.devices().filter(move |(peer, user)| {
             self.links.is_swarming(peer)
+                && !self.housemates.contains(peer)
                 && self.transfer.shares(peer, &id)
                 && self.album(&id).is_some_and(|album| self.stays_in(album, user, peer))
         });
@@ -173,7 +180,7 @@ impl Engine {
                 blobs.retain(|blob| !trash.contains(blob));
             }
         }
-        Permit { blobs, takes_copies: false, engine: PhantomData }
+        Permit { blobs, is_chosen: false, takes_copies: false, engine: PhantomData }
     }
 
     /// Drops the receipt of a device whose proof was wrong.

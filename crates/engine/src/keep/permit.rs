@@ -12,6 +12,7 @@ use crate::Engine;
 #[must_use]
 pub struct Permit<'a> {
     pub(crate) blobs: Vec<BlobHash>,
+    pub(crate) is_chosen: bool,
     pub(crate) takes_copies: bool,
     pub(crate) engine: PhantomData<&'a Engine>,
 }
@@ -20,6 +21,12 @@ impl Permit<'_> {
     /// The files.
     pub fn blobs(&self) -> &[BlobHash] {
         &self.blobs
+    }
+
+    /// Whether they go by a person's word. If not, they go by proofs.
+    #[doc(hidden)]
+    pub fn is_chosen(&self) -> bool {
+        self.is_chosen
     }
 
     /// Whether their images leave this device, so that what was made of them goes too.

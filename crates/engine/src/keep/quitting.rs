@@ -81,6 +81,11 @@ impl Quitting {
             }
             let mut purged = plan.originals.keys().copied().collect();
             album.keep_named(&mut purged, &album.purges());
+            for photo in purger.user(engine).iter().flat_map(|user| album.purged_unasked(user)) {
+                if !purger.has_set_aside(&photo) {
+                    purged.remove(&photo.image.hash);
+                }
+            }
             plan.originals.retain(|blob, _| !purged.contains(blob));
         }
         plan.read_other_albums(engine, purger);
@@ -162,7 +167,7 @@ impl Quitting {
                 _ => {}
             }
         }
-        Some((Permit { blobs: going, takes_copies: true, engine: PhantomData }, unproven))
+        Some((Permit { blobs: going, is_chosen: false, takes_copies: true, engine: PhantomData }, unproven))
     }
 }
 
@@ -185,6 +190,12 @@ impl Engine {
         self.transfer.selection.quitting.remove(&album);
         self.begin_pass(now, Job::Select);
         self.fetch_due(now);
+    }
+
+    /// An album that stays on this device, and has a live entry of a file.
+    #[doc(hidden)]
+    pub fn album_showing(&self, blob: &BlobHash) -> Option<&Album> {
+        self.albums().find(|album| !album.images_of_blob(blob).is_empty() && !self.is_quitting(&album.id()))
     }
 
     pub(super) fn is_quitting(&self, album: &AlbumId) -> bool {

@@ -93,6 +93,10 @@ impl Receipts {
         let unlinked = self.holders.iter().enumerate().filter(|(_, it)| !is_linked(&it.device));
         let Some((place, _)) = unlinked.min_by_key(|(_, it)| it.confirmed_ms) else { return };
         self.holders[place] = holder;
+        self.clear_place(place);
+    }
+
+    fn clear_place(&mut self, place: usize) {
         for (short, bits) in self.bits.clone().iter().filter(|(_, bits)| **bits & (1 << place) != 0) {
             self.bits.insert(*short, bits & !(1 << place));
             self.changed_pages.insert(page_of(*short));
@@ -209,6 +213,15 @@ impl Engine {
             // Guards refuse a device for all albums if it was revoked in one.
             && !self.albums().any(|album| album.device_revoked(user, device))
             && !self.albums.get(&album.id()).is_some_and(|replica| replica.quitters.includes(user, device))
+    }
+
+    /// Drops all receipts of a device whose home has been deleted. If it comes back from a backup, it gives new ones.
+    #[doc(hidden)]
+    pub fn drop_receipts_of(&mut self, device: &PublicKey) {
+        let receipts = &mut self.transfer.receipts;
+        if let Some(place) = receipts.place_of(device) {
+            receipts.clear_place(place);
+        }
     }
 
     /// Takes in one of the values that [`Engine::take_receipts`] gave in an earlier run.

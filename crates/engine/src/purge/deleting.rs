@@ -10,11 +10,17 @@ use super::Purger;
 use crate::{Engine, Event, Permit};
 
 impl Purger {
-    /// The permit for those of the blobs that the last step has named. It is empty if an album has changed since.
+    /// The permit for those of the blobs that the last step has named. It is empty if an album has changed since. It leaves out
+    /// the user's own photos that have yet to be set aside.
     pub fn permit<'a>(&self, engine: &'a Engine, blobs: &[BlobHash]) -> Permit<'a> {
         let is_current = self.is_current(engine);
-        let blobs = blobs.iter().filter(|blob| is_current && self.doomed.contains(blob)).copied().collect();
-        Permit { blobs, takes_copies: true, engine: PhantomData }
+        let must_stay = |blob: &BlobHash| {
+            engine.is_here(blob) && self.own_photo(blob).any(|photo| !self.has_set_aside(photo))
+        };
+
+        let mut blobs = blobs.to_vec();
+        blobs.retain(|blob| is_current && self.doomed.contains(blob) && !must_stay(blob));
+        Permit { blobs, is_chosen: true, takes_copies: true, engine: PhantomData }
     }
 
     /// The purges of an album whose delay is over. Only these leave a vault, also if this device wrote them: a call back may find

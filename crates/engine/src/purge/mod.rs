@@ -9,6 +9,7 @@
 //! 3. Then it compares the album with the linked members, as it may have missed a call back. If it cannot, it waits for the delay
 //!    once more, a day at most.
 //! 4. A blob stays while any entry of any album here names it that is not due for deletion itself.
+//! 5. A photo that the user first added and has not given up is set aside first (`own_photos`).
 //!
 //! The shell calls [`Purger::step`] when it [is behind](Purger::is_behind) and now and then, and does what the [`Sweep`] says.
 //! With large albums it first has another thread [rehearse](Purger::rehearse) the step.
@@ -16,14 +17,15 @@
 
 mod deleting;
 mod edits;
+mod own_photos;
 mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey};
-use crdt::purge::{Purge, PurgeMark};
+use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
+use crdt::purge::{Purge, PurgeMark, PurgedUnasked};
 use serde::{Deserialize, Serialize};
 
 use crate::{Engine, Standing};
@@ -41,7 +43,7 @@ pub enum Progress {
     Unknown,
     /// The images are hidden, and their bytes wait for the delay to end.
     Hidden,
-    /// It is over, but bytes stay because another image names them.
+    /// It is over, but bytes stay because another image names them, or because their first adder has set them aside.
     Kept,
     /// None of the bytes are there.
     Deleted,
@@ -72,11 +74,20 @@ struct AlbumPurges {
     with_work: BTreeSet<BlobHash>,
     /// The blobs of the entries that the due purges cover.
     purged: BTreeSet<BlobHash>,
+    /// The user for whom `own_photos` was read.
+    user: Option<UserId>,
+    /// What others have purged of that user's photos.
+    own_photos: BTreeMap<BlobHash, PurgedUnasked>,
 }
 
 impl AlbumPurges {
     /// Returns whether purges or trash may have changed.
-    fn read(&mut self, album: &Album) -> bool {
+    fn read(&mut self, album: &Album, user: Option<UserId>) -> bool {
+        if std::mem::replace(&mut self.user, user) != user || !self.read_at.has_same_purges(album) {
+            let photos = user.iter().flat_map(|user| album.purged_unasked(user));
+            self.own_photos = photos.map(|photo| (photo.image.hash, photo)).collect();
+        }
+
         let mark = std::mem::replace(&mut self.read_at, PurgeMark::of(album));
         if !mark.is_past(album) {
             return false;
@@ -124,6 +135,9 @@ pub struct Purger {
     swept: BTreeSet<BlobHash>,
     /// For each purge that is due: the blobs of the entries that it covers, once somebody has asked.
     blobs_by_op: BTreeMap<HeaderHash, OnceLock<BTreeSet<BlobHash>>>,
+    user: Option<UserId>,
+    /// The files of which the shell has set a copy aside, each with the purges for which it did.
+    set_aside: BTreeMap<BlobHash, BTreeSet<HeaderHash>>,
 }
 
 /// What [`Purger::rehearse`] has read and planned.
@@ -174,9 +188,10 @@ impl Purger {
         let Some(blobs) = self.blobs_by_op.get(op) else { return Progress::Hidden };
         let blobs = blobs.get_or_init(|| album.blobs_purged_by(purges));
         let is_pending = |blob| self.doomed.contains(blob) && !self.is_swept(engine, blob);
+        let is_set_aside = |blob: &BlobHash| self.own_photo(blob).any(|photo| self.has_set_aside(photo));
         if blobs.iter().any(is_pending) {
             Progress::Hidden
-        } else if blobs.iter().any(|blob| engine.is_here(blob)) {
+        } else if blobs.iter().any(|blob| engine.is_here(blob) || is_set_aside(blob)) {
             Progress::Kept
         } else {
             Progress::Deleted
@@ -271,11 +286,12 @@ impl Purger {
 
     /// Returns whether purges or an expiring trash may have changed.
     fn read_albums(&mut self, engine: &Engine) -> bool {
+        self.user = self.user(engine);
         let count_before = self.albums.len();
         self.albums.retain(|id, _| engine.album(id).is_some_and(Album::knows_purges));
         let mut has_changed = self.albums.len() != count_before;
         for album in engine.albums().filter(|album| album.knows_purges()) {
-            has_changed |= self.albums.entry(album.id()).or_default().read(album);
+            has_changed |= self.albums.entry(album.id()).or_default().read(album, self.user);
         }
         has_changed
     }

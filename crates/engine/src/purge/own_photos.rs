@@ -1,0 +1,64 @@
+//! Somebody else's purge is no reason to delete a photo that this user first added. No permit covers such a file until the shell
+//! has set a copy of it aside.
+
+use std::collections::BTreeSet;
+
+use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
+use crdt::purge::PurgedUnasked;
+
+use super::Purger;
+use crate::Engine;
+
+impl Purger {
+    /// Says whose device this is. A step learns that from the engine, but only while the user is logged in.
+    #[doc(hidden)]
+    pub fn set_user(&mut self, user: UserId) {
+        self.user = Some(user);
+    }
+
+    /// The user's photos that others have purged, that no album here shows, and that have not been set aside. They may not be here.
+    #[doc(hidden)]
+    pub fn to_set_aside<'a>(
+        &'a self,
+        engine: &'a Engine,
+    ) -> impl Iterator<Item = (AlbumId, &'a PurgedUnasked)> {
+        let photos = self
+            .albums
+            .iter()
+            .flat_map(|(id, album)| album.own_photos.values().map(move |photo| (*id, photo)));
+        photos.filter(move |(_, photo)| {
+            !self.has_set_aside(photo) && engine.album_showing(&photo.image.hash).is_none()
+        })
+    }
+
+    /// Notes that a copy of a file was set aside for a purge, durably. The shell says so again at each start.
+    #[doc(hidden)]
+    pub fn note_set_aside(&mut self, file: BlobHash, purge: HeaderHash) {
+        self.set_aside.entry(file).or_default().insert(purge);
+    }
+
+    /// Forgets that, because the copy is about to go back into the store. Returns the purges for which it was noted.
+    #[doc(hidden)]
+    pub fn forget_set_aside(&mut self, file: &BlobHash) -> BTreeSet<HeaderHash> {
+        self.set_aside.remove(file).unwrap_or_default()
+    }
+
+    /// Whether a file was set aside for purges that are no longer in force.
+    #[doc(hidden)]
+    pub fn is_called_back(&self, file: &BlobHash) -> bool {
+        self.set_aside.contains_key(file) && self.own_photo(file).next().is_none()
+    }
+
+    pub(crate) fn has_set_aside(&self, photo: &PurgedUnasked) -> bool {
+        self.set_aside.get(&photo.image.hash).is_some_and(|purges| purges.contains(&photo.purge))
+    }
+
+    pub(crate) fn user(&self, engine: &Engine) -> Option<UserId> {
+        engine.me().map(|me| me.author.user()).or(self.user)
+    }
+
+    /// What each album says in which somebody else has purged this file of the user's.
+    pub(super) fn own_photo<'a>(&'a self, file: &'a BlobHash) -> impl Iterator<Item = &'a PurgedUnasked> {
+        self.albums.values().filter_map(move |album| album.own_photos.get(file))
+    }
+}

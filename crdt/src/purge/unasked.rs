@@ -1,0 +1,152 @@
+//! Finds the photos that were purged without the word of the user who first added them. That user's computers set them aside.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::cover::{self, Entries, source_of};
+use crate::album::Album;
+use crate::fact::{Fact, Image};
+use crate::graph::{FactPosition, OpNumber};
+use crate::id::{BlobHash, HeaderHash, UserId};
+
+/// Versions of versions are followed so far. Files may name each other as sources.
+const SOURCES_MAX: usize = 64;
+
+/// A purged photo whose first adder has not given it up.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PurgedUnasked {
+    /// What its first adder's entry says.
+    pub image: Image,
+    /// The op of the last purge that concerns it.
+    pub purge: HeaderHash,
+    /// Who wrote that.
+    pub purged_by: UserId,
+}
+
+impl Album {
+    /// The purged photos that a user first added, and has neither removed nor purged.
+    #[doc(hidden)]
+    pub fn purged_unasked(&self, user: &UserId) -> Vec<PurgedUnasked> {
+        let Some(entries) = &self.purges.entries else { return Vec::new() };
+        let graph = &self.graph;
+
+        let own_entries = self.purges.covered().filter(|entry| graph.author(entry.op) == *user);
+        let by_file: BTreeMap<_, _> = own_entries.map(|entry| (graph.packed(entry).file(), entry)).collect();
+        if by_file.is_empty() {
+            return Vec::new();
+        }
+
+        let history = History::of(self, entries);
+        let describe = |(file, entry): (BlobHash, FactPosition)| {
+            if !history.is_kept_for(user, file) {
+                return None;
+            }
+
+            let last = history
+                .purges_of(&history.with_sources(file))
+                .into_iter()
+                .max_by_key(|it| graph.order(*it))?;
+            let purge = graph.node(last.op).hash;
+            Some(PurgedUnasked { image: self.image_now(entry)?, purge, purged_by: graph.author(last.op) })
+        };
+        by_file.into_iter().filter_map(describe).collect()
+    }
+
+    /// The users who would set some of these files aside if somebody else purged them now, each with those files.
+    #[doc(hidden)]
+    pub fn keepers_after_purge(&self, files: &BTreeSet<BlobHash>) -> BTreeMap<UserId, BTreeSet<BlobHash>> {
+        let entries =
+            self.purges.entries.as_ref().map_or_else(|| Cow::Owned(Entries::of(&self.graph)), Cow::Borrowed);
+        let history = History::of(self, &entries);
+
+        let mut keepers: BTreeMap<UserId, BTreeSet<BlobHash>> = BTreeMap::new();
+        for file in files {
+            for user in history.first_adders(file).into_iter().filter(|user| history.is_kept_for(user, *file))
+            {
+                keepers.entry(user).or_default().insert(*file);
+            }
+        }
+        keepers
+    }
+}
+
+/// Who has added and removed the entries of an album.
+struct History<'a> {
+    album: &'a Album,
+    entries: &'a Entries,
+    /// The valid ops that remove each fact.
+    removals: BTreeMap<FactPosition, Vec<OpNumber>>,
+}
+
+impl<'a> History<'a> {
+    fn of(album: &'a Album, entries: &'a Entries) -> Self {
+        let graph = &album.graph;
+
+        let mut removals: BTreeMap<FactPosition, Vec<OpNumber>> = BTreeMap::new();
+        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
+            for fact in graph.node(op).removed_facts() {
+                removals.entry(*fact).or_default().push(op);
+            }
+        }
+        History { album, entries, removals }
+    }
+
+    fn is_kept_for(&self, user: &UserId, file: BlobHash) -> bool {
+        // A version of somebody else's photo shows that photo, so its maker has no claim to it.
+        let files = self.with_sources(file);
+        if !files.iter().all(|file| self.first_adders(file).contains(user)) {
+            return false;
+        }
+
+        let graph = &self.album.graph;
+        let entries = self.entries.of_file(graph, &file);
+        let removals_of = |entry: &FactPosition| self.removals.get(entry).into_iter().flatten().copied();
+        let own_removals: Vec<OpNumber> =
+            entries.iter().flat_map(removals_of).filter(|op| graph.author(*op) == *user).collect();
+
+        // When the trash expires the owner's device writes the purge, but no person has chosen it.
+        let mut own_purges = self.purges_of(&files);
+        own_purges.retain(|purge| {
+            graph.author(purge.op) == *user
+                && matches!(graph.read_fact(*purge), Fact::Purge { expired: false, .. })
+        });
+
+        // The user must have had the last word on each entry. One that somebody has restored since is wanted again.
+        let is_own_or_earlier =
+            |removal: OpNumber| own_removals.iter().any(|own| *own == removal || graph.sees(*own, removal));
+        let is_given_up = |entry: &FactPosition| {
+            own_purges.iter().any(|purge| graph.sees(purge.op, entry.op))
+                || removals_of(entry).any(is_own_or_earlier)
+        };
+
+        // A purge also covers what an older program restores after it. That is nobody's wish to keep the photo.
+        let is_only_own = !own_purges.is_empty() && own_purges.len() == self.purges_of(&files).len();
+        !entries.iter().all(|entry| is_given_up(entry) || (is_only_own && self.album.purges.covers(*entry)))
+    }
+
+    fn first_adders(&self, file: &BlobHash) -> BTreeSet<UserId> {
+        let graph = &self.album.graph;
+        cover::firsts(graph, &self.entries.of_file(graph, file))
+            .into_iter()
+            .map(|op| graph.author(op))
+            .collect()
+    }
+
+    /// A file, its source if it is a version, and so on, as far as the album has had them.
+    fn with_sources(&self, file: BlobHash) -> Vec<BlobHash> {
+        let graph = &self.album.graph;
+        let source = |file: &BlobHash| {
+            let first =
+                self.entries.of_file(graph, file).into_iter().min_by_key(|entry| graph.order(*entry))?;
+            source_of(graph, first).filter(|source| !self.entries.of_file(graph, source).is_empty())
+        };
+        std::iter::successors(Some(file), source).take(SOURCES_MAX).collect()
+    }
+
+    /// The live purges of these files.
+    fn purges_of(&self, files: &[BlobHash]) -> Vec<FactPosition> {
+        let purges = files.iter().flat_map(|file| self.album.purges.of_file(file));
+        purges.filter(|purge| self.album.is_live(*purge)).collect()
+    }
+}
