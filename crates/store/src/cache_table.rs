@@ -275,7 +275,7 @@ impl CacheTable {
         let open = || platform::private::file().read(true).create(true).truncate(false).open(&self.path);
         open().or_else(|_| {
             // The folder is missing, or something else stands in its place or in the file's.
-            let _ = (fs::remove_file(self.folder()), fs::remove_dir(&self.path));
+            let _ = (platform::scratch::remove_file(self.folder()), fs::remove_dir(&self.path));
             private_dir(self.folder())?;
             open()
         })

@@ -1,7 +1,7 @@
 //! Small helpers for the files in a user's data folder (the *home*): hashes as file names, private folders, durable
 //! renames, and noticing a full disk.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::path::Path;
 
@@ -55,7 +55,7 @@ pub fn rename_without_replacing(temp: NamedTempFile, dest: &Path) -> io::Result<
 /// the empty file; a mere look whether the name is free could cost somebody else's.
 fn rename_over_placeholder(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
     File::create_new(dest)?;
-    disk::persist(temp, dest).inspect_err(|_| _ = fs::remove_file(dest))
+    disk::persist(temp, dest).inspect_err(|_| _ = platform::scratch::remove_file(dest))
 }
 
 /// Whether an error means that there is no room: the disk or the user's quota is full, or the file may not grow any
@@ -65,9 +65,14 @@ pub fn is_full(e: &io::Error) -> bool {
     matches!(e.kind(), StorageFull | QuotaExceeded | FileTooLarge)
 }
 
-/// Removes a file. Returns false if there was none.
+/// Removes one of the program's own files. Returns false if there was none.
 pub(crate) fn remove_if_there(path: &Path) -> io::Result<bool> {
-    match disk::remove_file(path) {
+    was_there(platform::scratch::remove_file(path))
+}
+
+/// Reads the result of removing a file. One that was not there is no error.
+pub(crate) fn was_there(removed: io::Result<()>) -> io::Result<bool> {
+    match removed {
         Ok(()) => Ok(true),
         Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(false),
         Err(e) => Err(e),
@@ -76,6 +81,8 @@ pub(crate) fn remove_if_there(path: &Path) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
@@ -88,7 +95,7 @@ mod tests {
             temp
         };
         let vanished = temp_with("lost");
-        fs::remove_file(&vanished).unwrap();
+        platform::scratch::remove_file(&vanished).unwrap();
         assert!(rename_over_placeholder(vanished, &dest).is_err() && !dest.exists());
         rename_over_placeholder(temp_with("first"), &dest).unwrap();
         let refused = rename_over_placeholder(temp_with("second"), &dest).unwrap_err();

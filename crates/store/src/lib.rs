@@ -17,7 +17,7 @@
 //!   index/NAME     what was worked out from files, to find them ([`CacheTable`]); can be deleted
 //!   bad/           what `fsck` found rotten: HASH, calotype.db
 //!   opened/KEY/NAME  read-only copies of image bytes for other programs ([`Blobs::lend`])
-//!   set-aside/ALBUM/NAME  originals of albums that were quit, which nobody proved ([`Aside`])
+//!   set-aside/ALBUM/NAME  files of no album, which may be last copies ([`Aside`])
 //!   ballast        4 MiB that are given up on a full disk, so that deleting still works
 //!   tmp/           emptied at each open
 //! ```
@@ -35,7 +35,7 @@ pub mod db;
 mod files;
 pub mod home;
 
-pub use blobs::{ASIDE_DAYS, Aside, AsideFolder, CheckPlace, CheckedSlice};
+pub use blobs::{ASIDE_DAYS, Aside, AsideFile, AsideFolder, CheckPlace, CheckedSlice};
 pub use blobs::{
     BLOB_BYTES_MAX, Blob, BlobError, Blobs, CHUNK_BYTES, ChunkList, FILM_BYTES_MAX, FsckProgress, FsckReport,
     ListError, NewList, Part, PartError, PartInfo, Progress, Room, Siblings, StagedBlob, chunk_count,

@@ -91,7 +91,7 @@ impl Backup {
                 .and_then(|()| dest.parent().map_or(Ok(()), sync_user_dir))
                 .map_err(failed)?;
         } else {
-            let _ = fs::remove_file(&temp);
+            let _ = platform::scratch::remove_file(&temp);
         }
         state
     }

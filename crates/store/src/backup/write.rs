@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use platform::deleting::{Permit, Reason};
 use platform::disk;
 
 use super::checksums::{self, Checksums};
@@ -16,6 +17,9 @@ use super::{
 use crate::db::snapshot;
 use crate::files::disk_space;
 use crate::{Hash, Home, Trouble, sync_user_dir};
+
+/// An earlier state goes only when the new one is durable. The photos lie outside the states, and stay.
+const REPLACED: Permit = Permit::because(Reason::Proved);
 
 /// What the file that marks a backup tells a person. The program reads only its name.
 const MARK_TEXT: &str = "This folder is a backup of calotype. It holds secret keys: keep it private.\n\
@@ -58,7 +62,7 @@ fn claim_folder(path: &Path, device: &str) -> Result<File, BackupError> {
 fn prepare(path: &Path, mark: &mut File, text: &str) -> io::Result<()> {
     let tmp = path.join("tmp");
     if tmp.exists() {
-        disk::remove_folder(&tmp)?;
+        platform::scratch::remove_folder(&tmp)?;
     }
 
     mark.write_all(text.as_bytes())?;
@@ -133,7 +137,7 @@ impl NewBackup {
         let failed = error_at(&self.path, fs::metadata(from).map_or(0, |about| about.len()));
         let copy = platform::private::file().create_new(true).open(&to).map_err(&failed)?;
         if let Err((trouble, error)) = snapshot::write(from, &to) {
-            fs::remove_file(&to).map_err(&failed)?;
+            platform::scratch::remove_file(&to).map_err(&failed)?;
             return Err(match trouble {
                 Trouble::NoRoom => failed(io::ErrorKind::StorageFull.into()),
                 _ => BackupError::Database { path: from.into(), why: error.to_string() },
@@ -248,7 +252,7 @@ impl NewBackup {
         commit().map_err(error_at(&self.path, text.len() as u64))?;
         for earlier in names.iter().filter(|name| StateName::parse(name).is_some()) {
             // If it stays, the next backup tries again.
-            let _ = disk::remove_folder(self.states.join(earlier));
+            let _ = REPLACED.remove_folder(self.states.join(earlier));
         }
         Ok(())
     }
@@ -256,6 +260,6 @@ impl NewBackup {
 
 impl Drop for NewBackup {
     fn drop(&mut self) {
-        let _ = disk::remove_folder(self.path.join("tmp"));
+        let _ = platform::scratch::remove_folder(self.path.join("tmp"));
     }
 }

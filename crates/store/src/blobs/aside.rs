@@ -1,25 +1,27 @@
-//! Originals that a quit could not delete, because nobody proved a copy. They are ordinary files, `set-aside/ALBUM/NAME`, so that
-//! people can look at them and add them again with any program, also an older calotype.
-//!
-//! A folder is deleted [`ASIDE_DAYS`] after its last file came. Its age is counted up in a hidden file, so that a clock that is
-//! set years ahead deletes nothing. If that file is lost, the time begins anew.
+//! Files that no album of this home holds any more, and that may be last copies: nobody has proved another, and their owner has not
+//! given them up. They are ordinary files, `set-aside/FOLDER/NAME`, so that people can look at them and add them again with any
+//! program. They stay until a person deletes them, or until they go back into the store.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
+use platform::deleting::{Permit, Reason};
 use platform::disk;
 use platform::names::Style;
 
-use crate::files::{hex, private_dir, sync_dir};
+use crate::files::{hex, private_dir, sync_dir, unhex};
 use crate::{Blobs, Hash};
 
-/// For how many days files stay set aside, at least.
+/// For how many days files stay set aside, at least. They have no end, but earlier releases delete them after this time.
 pub const ASIDE_DAYS: u64 = 30;
-const DAY_SECONDS: u64 = 24 * 60 * 60;
-/// Most time that counts between two looks at the clock. A machine that is on once a week still counts right.
-const STEP_SECONDS_MAX: u64 = 7 * DAY_SECONDS;
+/// Earlier releases count a folder's age up in this file.
 const AGE_FILE: &str = ".age";
+/// A cache with a line `HASH NAME` for each file of its folder. The last line about a name counts.
+const HASHES_FILE: &str = ".hashes";
+const SIDECAR_ENDING: &str = "xmp";
 /// With an ending and the digits that tell namesakes apart, a name stays below the 255 bytes that disks take.
 const STEM_BYTES_MAX: usize = 220;
 const ENDING_BYTES_MAX: usize = 16;
@@ -32,12 +34,53 @@ pub struct Aside(Blobs);
 pub struct AsideFolder {
     /// Where it is.
     pub path: PathBuf,
-    /// The names of its files, sorted.
+    /// The names of its files, sorted, without their sidecars.
     pub names: Vec<String>,
     /// Their size.
     pub bytes: u64,
-    /// Rounded up.
+    /// Always [`ASIDE_DAYS`].
     pub days_left: u64,
+}
+
+/// One file that is set aside, in this home or in another of its household.
+#[doc(hidden)]
+#[derive(Debug, Clone)]
+pub struct AsideFile {
+    /// Where it is.
+    pub path: PathBuf,
+    /// Its hash when it was last read. Somebody may have edited it since.
+    pub hash: Hash,
+}
+
+impl AsideFile {
+    /// The files of a folder. Those whose hashes are not known yet are read, which may take long.
+    pub fn all_in(folder: &Path) -> Vec<AsideFile> {
+        let text = fs::read_to_string(folder.join(HASHES_FILE)).unwrap_or_default();
+        let lines = text.lines().filter_map(|line| line.split_once(' '));
+        let known: BTreeMap<&str, Hash> =
+            lines.filter_map(|(hash, name)| Some((name, unhex(hash)?))).collect();
+
+        let with_hash = |name: String| {
+            let path = folder.join(&name);
+            let hash = known.get(name.as_str()).copied().or_else(|| read_and_note_hash(&path).ok())?;
+            Some(AsideFile { path, hash })
+        };
+        names_in(folder).into_iter().filter_map(with_hash).collect()
+    }
+
+    /// Whether its folder is the one that this name stands for.
+    pub fn is_in(&self, folder: &str) -> bool {
+        self.path.parent().is_some_and(|parent| parent.ends_with(file_name(folder, "")))
+    }
+
+    /// Deletes it with its sidecar.
+    pub fn delete(&self, permit: Permit) -> io::Result<()> {
+        permit.remove_file(&self.path)?;
+
+        // Most files have none.
+        let _ = permit.remove_file(self.path.with_added_extension(SIDECAR_ENDING));
+        Ok(())
+    }
 }
 
 impl Blobs {
@@ -52,6 +95,7 @@ impl Aside {
     pub fn move_in(&self, hash: &Hash, folder: &str, name: &str) -> io::Result<PathBuf> {
         let path = self.free_path(hash, folder, name)?;
         disk::rename(self.0.paths.blob(hash), &path)?;
+        note_hash(&path, hash);
         Ok(path)
     }
 
@@ -63,10 +107,85 @@ impl Aside {
             let copy = |_| self.0.export(hash, &path, false).map(drop).map_err(io::Error::other);
             fs::hard_link(self.0.paths.blob(hash), &path).or_else(copy)?;
         }
+        note_hash(&path, hash);
         Ok(path)
     }
 
-    fn free_path(&self, hash: &Hash, folder: &str, name: &str) -> io::Result<PathBuf> {
+    /// Sets a file aside durably: the one at `source`, which is moved, or else a copy of the blob. If the folder has the same bytes
+    /// under this name already, as after a crash, it does not get them twice.
+    #[doc(hidden)]
+    pub fn keep(
+        &self,
+        hash: &Hash,
+        source: Option<&Path>,
+        folder: &str,
+        name: &str,
+        sidecar: Option<&str>,
+    ) -> io::Result<()> {
+        let directory = self.make_folder(folder)?;
+        let marks = [String::new(), format!("~{}", &hex(hash)[..6])];
+        let mut earlier = marks.iter().map(|mark| directory.join(file_name(name, mark)));
+
+        let path = match (earlier.find(|path| Aside::hash_of(path).is_ok_and(|other| other == *hash)), source)
+        {
+            (Some(path), _) => path,
+            (None, None) => self.copy_in(hash, folder, name)?,
+            (None, Some(source)) => {
+                let path = self.free_path(hash, folder, name)?;
+                disk::sync(&fs::File::options().write(true).open(source)?)?;
+                disk::rename(source, &path)?;
+                note_hash(&path, hash);
+                path
+            }
+        };
+
+        let sidecar_path = path.with_added_extension(SIDECAR_ENDING);
+        if let Some(text) = sidecar.filter(|_| !sidecar_path.exists()) {
+            let temp = self.0.paths.temp_with(text.as_bytes())?;
+            disk::sync(temp.as_file())?;
+            disk::persist(temp, &sidecar_path)?;
+        }
+        sync_dir(&directory)
+    }
+
+    /// Adds a line to a text file, durably.
+    #[doc(hidden)]
+    pub fn keep_line(&self, folder: &str, name: &str, line: &str) -> io::Result<()> {
+        let directory = self.make_folder(folder)?;
+        let mut file =
+            platform::private::file().append(true).create(true).open(directory.join(file_name(name, "")))?;
+
+        file.write_all(format!("{line}\n").as_bytes())?;
+        disk::sync(&file)?;
+        sync_dir(&directory)
+    }
+
+    /// Reads a file, and returns its hash.
+    #[doc(hidden)]
+    pub fn hash_of(path: &Path) -> io::Result<Hash> {
+        // Opening a pipe would wait for ever.
+        if !path.metadata()?.is_file() {
+            return Err(io::ErrorKind::InvalidInput.into());
+        }
+        Ok(blake3::Hasher::new().update_reader(fs::File::open(path)?)?.finalize().into())
+    }
+
+    /// Makes sure that the store has a sound copy of a file, durably. Returns false if the file no longer has its hash.
+    #[doc(hidden)]
+    pub fn copy_to_store(&self, file: &AsideFile) -> io::Result<bool> {
+        let hash = Aside::hash_of(&file.path)?;
+        if hash != file.hash {
+            note_hash(&file.path, &hash);
+            return Ok(false);
+        }
+
+        if self.0.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
+            return Ok(true);
+        }
+        Ok(self.0.import_file(&file.path).map_err(io::Error::other)?.hash == hash)
+    }
+
+    fn make_folder(&self, folder: &str) -> io::Result<PathBuf> {
         let root = self.0.paths.aside();
         let folder = root.join(file_name(folder, ""));
         if !folder.is_dir() {
@@ -74,7 +193,11 @@ impl Aside {
             private_dir(&folder)?;
             root.ancestors().take(2).try_for_each(sync_dir)?;
         }
-        crate::files::remove_if_there(&folder.join(AGE_FILE))?;
+        Ok(folder)
+    }
+
+    fn free_path(&self, hash: &Hash, folder: &str, name: &str) -> io::Result<PathBuf> {
+        let folder = self.make_folder(folder)?;
         let (mut path, mut tries) = (folder.join(file_name(name, "")), 0);
         while path.symlink_metadata().is_ok() {
             tries += 1;
@@ -106,44 +229,45 @@ impl Aside {
     /// The folders that have files.
     pub fn folders(&self) -> Vec<AsideFolder> {
         let read = |path: PathBuf| {
-            let (mut names, mut bytes) = (Vec::new(), 0);
-            for file in entries(&path).filter(|it| !it.file_name().as_encoded_bytes().starts_with(b".")) {
-                names.push(file.file_name().to_string_lossy().into_owned());
-                bytes += file.metadata().map_or(0, |about| about.len());
-            }
-            names.sort();
-            let days_left =
-                ASIDE_DAYS.saturating_sub(read_age(&path).map_or(0, |(age, _)| age) / DAY_SECONDS);
-            AsideFolder { path, names, bytes, days_left }
+            let bytes =
+                visible_entries(&path).map(|file| file.metadata().map_or(0, |about| about.len())).sum();
+            AsideFolder { names: names_in(&path), path, bytes, days_left: ASIDE_DAYS }
         };
         self.paths().into_iter().map(read).filter(|folder| !folder.names.is_empty()).collect()
     }
 
-    /// Deletes a folder, because its time is over or the user has said so.
+    /// Deletes a folder, because the user has said so.
+    #[deprecated = "these may be last copies: calotype deletes them only with a permit"]
     pub fn delete(&self, folder: &Path) -> io::Result<()> {
+        self.delete_with(Permit::because(Reason::Chosen), folder)
+    }
+
+    /// Deletes one of the [`Aside::folders`].
+    #[doc(hidden)]
+    pub fn delete_with(&self, permit: Permit, folder: &Path) -> io::Result<()> {
         match self.paths().iter().any(|path| path == folder) {
-            true => disk::remove_folder(folder),
+            true => permit.remove_folder(folder),
             false => Err(io::ErrorKind::NotFound.into()),
         }
     }
 
-    /// Counts the ages up, and returns the folders that it has deleted. `ran` is how long the program has run since the last call.
-    pub fn expire(&self, now: SystemTime, ran: Duration) -> Vec<PathBuf> {
+    /// Deletes nothing, and so returns no folder.
+    #[deprecated = "what is set aside does not expire"]
+    pub fn expire(&self, _now: SystemTime, _ran: Duration) -> Vec<PathBuf> {
+        self.tend();
+        Vec::new()
+    }
+
+    /// To be called at each start, and now and then.
+    #[doc(hidden)]
+    pub fn tend(&self) {
         // A crash or a full disk may have kept `sync` from doing this.
         self.unshare();
 
-        let now = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-        let mut paths = self.paths();
-        paths.retain(|folder| {
-            let (age, latest) = read_age(folder).map_or((0, now), |(age, latest)| {
-                let step = now.saturating_sub(latest).min(STEP_SECONDS_MAX).max(ran.as_secs());
-                (age.saturating_add(step), latest.max(now))
-            });
-            // If this fails, the files only stay longer.
-            let _ = fs::write(folder.join(AGE_FILE), format!("{age} {latest}\n"));
-            age >= ASIDE_DAYS * DAY_SECONDS && self.delete(folder).is_ok()
-        });
-        paths
+        // If an earlier release is started in this home, it has to count its days from the beginning.
+        for folder in self.paths() {
+            let _ = platform::scratch::remove_file(folder.join(AGE_FILE));
+        }
     }
 }
 
@@ -151,11 +275,31 @@ fn entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
     fs::read_dir(folder).into_iter().flatten().flatten()
 }
 
-/// In seconds: the age of a folder, and the latest time that the clock has shown.
-fn read_age(folder: &Path) -> Option<(u64, u64)> {
-    let text = fs::read_to_string(folder.join(AGE_FILE)).ok()?;
-    let (age, latest) = text.strip_suffix('\n')?.split_once(' ')?;
-    Some((age.parse().ok()?, latest.parse().ok()?))
+fn visible_entries(folder: &Path) -> impl Iterator<Item = fs::DirEntry> + use<> {
+    entries(folder).filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."))
+}
+
+/// Sorted, and without sidecars.
+fn names_in(folder: &Path) -> Vec<String> {
+    let names: BTreeSet<String> =
+        visible_entries(folder).map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
+    let is_sidecar = |name: &str| {
+        name.rsplit_once('.').is_some_and(|(file, ending)| ending == SIDECAR_ENDING && names.contains(file))
+    };
+
+    names.iter().filter(|name| !is_sidecar(name)).cloned().collect()
+}
+
+fn read_and_note_hash(path: &Path) -> io::Result<Hash> {
+    Aside::hash_of(path).inspect(|hash| note_hash(path, hash))
+}
+
+/// If this fails, the file is only read once more.
+fn note_hash(path: &Path, hash: &Hash) {
+    // Each line begins with a line end, so one that a crash has cut off spoils no other.
+    let line = format!("\n{} {}", hex(hash), path.file_name().unwrap_or_default().to_string_lossy());
+    let list = platform::private::file().append(true).create(true).open(path.with_file_name(HASHES_FILE));
+    let _ = list.and_then(|mut list| list.write_all(line.as_bytes()));
 }
 
 /// A name that every disk takes and that is not hidden, with `mark` before its ending.

@@ -16,12 +16,16 @@ use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 use std::time::{Duration, SystemTime};
 
+use platform::deleting::{Permit, Reason};
 use platform::disk;
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
 use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
 use crate::files::{self, hex, private_dir, unhex};
+
+/// For copies of blobs that nobody has changed.
+const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
 
 /// How long an unchanged copy is kept after it was last handed out.
 const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -91,14 +95,14 @@ impl Blobs {
     pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {
-            copy.parent().map_or(Ok(()), disk::remove_folder)?;
+            copy.parent().map_or(Ok(()), |folder| ONLY_A_COPY.remove_folder(folder))?;
         }
         for hash in hashes {
             files::remove_if_there(&self.playing_copy_path(hash))?;
         }
         for file in entries(&self.paths.bad_folder()) {
             if file.file_name().to_str().and_then(unhex).is_some_and(|hash| hashes.contains(&hash)) {
-                disk::remove_file(file.path())?;
+                ONLY_A_COPY.remove_file(file.path())?;
             }
         }
         self.remove_uploads_of(hashes)
@@ -125,7 +129,10 @@ fn remove_unused_copies(paths: &BlobPaths, unused_for: Duration) -> usize {
     };
     let mut removed_count = 0;
     for folder in folders.map(|entry| entry.path()) {
-        if is_unused(&folder) && unchanged_copy(&folder).is_some() && disk::remove_folder(&folder).is_ok() {
+        if is_unused(&folder)
+            && unchanged_copy(&folder).is_some()
+            && ONLY_A_COPY.remove_folder(&folder).is_ok()
+        {
             removed_count += 1;
         }
     }
@@ -182,7 +189,7 @@ fn find_or_make_copy(
                 return Err(error);
             }
             // The bytes rotted, or a power cut came before they were on the disk. The next round makes the copy again.
-            disk::remove_folder(&folder).map_err(write_failed)?;
+            ONLY_A_COPY.remove_folder(&folder).map_err(write_failed)?;
             continue;
         }
         mark_handed_out(&folder, &file).map_err(write_failed)?;

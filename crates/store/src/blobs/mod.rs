@@ -33,9 +33,10 @@ use crate::{Hash, Home, files};
 
 use parts::OpenParts;
 use paths::{BlobPaths, read_error};
+use platform::deleting::{Permit, Reason};
 use serve::ListCache;
 
-pub use aside::{ASIDE_DAYS, Aside, AsideFolder};
+pub use aside::{ASIDE_DAYS, Aside, AsideFile, AsideFolder};
 pub use check::{CheckPlace, CheckedSlice};
 pub use chunk_list::ChunkList;
 pub use error::{BlobError, ListError, PartError};
@@ -191,11 +192,18 @@ impl Blobs {
     /// Removes a blob. Returns false if it was not here. The caller must know that nothing names it any more.
     #[deprecated = "this may be the last copy of a photo: the node deletes only by `keep::delete`, with a permit"]
     pub fn remove(&self, hash: &Hash) -> Result<bool, BlobError> {
+        self.remove_with(Permit::because(Reason::Chosen), hash)
+    }
+
+    /// Removes a blob. Returns false if it was not here.
+    #[doc(hidden)]
+    pub fn remove_with(&self, permit: Permit, hash: &Hash) -> Result<bool, BlobError> {
         self.lists.forget(hash);
-        let remove =
-            |path: PathBuf| files::remove_if_there(&path).map_err(|source| BlobError::Io { path, source });
-        remove(self.paths.list(hash))?;
-        remove(self.paths.blob(hash))
+        let list = self.paths.list(hash);
+        files::remove_if_there(&list).map_err(|source| BlobError::Io { path: list, source })?;
+
+        let path = self.paths.blob(hash);
+        files::was_there(permit.remove_file(&path)).map_err(|source| BlobError::Io { path, source })
     }
 
     /// All blobs with their sizes in bytes, in order of hashes.

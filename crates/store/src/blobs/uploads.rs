@@ -6,10 +6,14 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use platform::deleting::{Permit, Reason};
 use platform::disk;
 
 use crate::blobs::Blobs;
 use crate::{Hash, files};
+
+/// Nobody was told that an unfinished upload is stored, so its sender still has the file.
+const UNFINISHED: Permit = Permit::because(Reason::NoOriginal);
 
 /// Bytes that are compared at each end of an upload.
 const SAMPLE_BYTES: u64 = 4096;
@@ -37,7 +41,7 @@ impl Blobs {
             |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|it| it.path());
         for folder in self.paths.uploads().into_iter().flat_map(entries) {
             for upload in entries(folder.clone()).filter(|upload| is_meant(upload)) {
-                files::remove_if_there(&upload)?;
+                files::was_there(UNFINISHED.remove_file(&upload))?;
                 // This fails if the sender has begun again meanwhile.
                 let _ = fs::remove_dir(&folder);
             }

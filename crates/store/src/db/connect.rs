@@ -169,7 +169,7 @@ mod tests {
         assert!(matches!(open_writer(&home), Err(OpenError::NotOurs { .. })));
         assert_eq!(std::fs::read(home.database()).unwrap(), before);
 
-        std::fs::remove_file(home.database()).unwrap();
+        platform::scratch::remove_file(home.database()).unwrap();
         let (db, _) = open_writer(&home).unwrap();
         db.pragma_update(None, "user_version", NEWEST_SCHEMA + 1).unwrap();
         drop(db);

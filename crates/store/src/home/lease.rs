@@ -191,7 +191,7 @@ impl Lease {
         if let Ok(Some(_)) = self.file.read_if_own() {
             self.file.is_released.store(true, Ordering::SeqCst);
             // If this fails, the next process finds a holder that has ended.
-            let _ = disk::remove_file(&self.file.path);
+            let _ = platform::scratch::remove_file(&self.file.path);
         }
     }
 }
@@ -273,7 +273,7 @@ fn create(path: &Path, description: &[u8], is_on_local_disk: bool) -> io::Result
 
     drop(file);
     if written.is_err() {
-        let _ = disk::remove_file(path);
+        let _ = platform::scratch::remove_file(path);
     }
     written
 }

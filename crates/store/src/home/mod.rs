@@ -205,8 +205,8 @@ fn empty_folder(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         match entry.file_type()?.is_dir() {
-            true => platform::disk::remove_folder(entry.path())?,
-            false => platform::disk::remove_file(entry.path())?,
+            true => platform::scratch::remove_folder(entry.path())?,
+            false => platform::scratch::remove_file(entry.path())?,
         }
     }
     Ok(())

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use platform::deleting::{Permit, Reason};
 use store::{Blobs, Home};
 
 fn day(number: u64) -> SystemTime {
@@ -30,25 +31,37 @@ fn no_name_leaves_the_folder_hides_a_file_or_replaces_another() {
     for (number, path) in paths {
         assert_eq!((path.parent().unwrap(), std::fs::read(&path).unwrap()), (&*only.path, vec![number]));
     }
-    assert!(blobs.aside().delete(&only.path.join("..")).is_err());
+    assert!(blobs.aside().delete_with(Permit::because(Reason::Chosen), &only.path.join("..")).is_err());
 }
 
 #[test]
-fn a_folder_goes_thirty_days_after_its_last_file_came_whatever_the_clock_does() {
+#[allow(deprecated)]
+fn a_folder_stays_however_old_an_earlier_release_has_found_it() {
     let folder = tempfile::tempdir().unwrap();
     let blobs = open(&folder);
     let aside = blobs.aside();
-    let add = || aside.move_in(&blobs.import(b"a").unwrap().hash, "trip", "a.jpg").unwrap();
-    let days_left_on = |number| {
-        aside.expire(day(number), Duration::ZERO);
-        aside.folders().first().map(|folder| folder.days_left)
+    let path = aside.move_in(&blobs.import(b"a").unwrap().hash, "trip", "a.jpg").unwrap();
+    std::fs::write(path.with_file_name(".age"), "2591999 0\n").unwrap();
+
+    assert!(aside.expire(day(400), Duration::from_secs(400 * 86_400)).is_empty());
+    assert!(path.exists() && !path.with_file_name(".age").exists());
+}
+
+#[test]
+fn a_file_is_kept_once_and_does_not_pass_for_the_blob_after_an_edit() {
+    let folder = tempfile::tempdir().unwrap();
+    let blobs = open(&folder);
+    let aside = blobs.aside();
+    let hash = blobs.import(b"a").unwrap().hash;
+    for _ in 0..2 {
+        aside.keep(&hash, None, "trip", "a.jpg", Some("words")).unwrap();
+    }
+
+    let [file] = &store::AsideFile::all_in(&aside.folders()[0].path)[..] else {
+        panic!("not one file")
     };
-    add();
-    assert_eq!([0, 5].map(days_left_on), [Some(30), Some(25)]);
-    add();
-    assert_eq!([10, 17, 24, 31, 38, 39].map(days_left_on), [30, 23, 16, 9, 2, 1].map(Some));
-    assert_eq!(days_left_on(40), None);
-    add();
-    assert_eq!([40, 440, 0, 440, 41].map(days_left_on), [30, 23, 23, 23, 23].map(Some));
-    assert_eq!(aside.expire(day(64), Duration::from_secs(23 * 86_400)).len(), 1);
+    assert!(aside.copy_to_store(file).unwrap());
+
+    std::fs::write(&file.path, "edited").unwrap();
+    assert!(!aside.copy_to_store(file).unwrap());
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use platform::disk::file_id;
 use store::{Aside, Blobs, Hash, Home, Siblings};
@@ -66,9 +66,8 @@ fn a_file_that_is_set_aside_can_be_edited_without_harm_to_a_sibling() {
     let ann = open(folder, "ann", "ben");
     let ben = open(folder, "ben", "ann");
 
-    // The second stands for a crash before `sync`: the next start counts the ages up.
-    let endings: [fn(&Aside); 2] =
-        [|aside| aside.sync().unwrap(), |aside| drop(aside.expire(SystemTime::now(), Duration::ZERO))];
+    // The second stands for a crash before `sync`: the next start makes up for it.
+    let endings: [fn(&Aside); 2] = [|aside| aside.sync().unwrap(), Aside::tend];
 
     for (seed, end) in (4..).zip(endings) {
         let bytes = noise(seed, 50_000);
