@@ -6,7 +6,7 @@ use publish::Random;
 use rand::Rng as _;
 use serde::{Deserialize, Serialize};
 
-use crate::{Allowance, Outcome, Secrets, Waiting, hex};
+use crate::{Allowance, Outcome, Secrets, Sender, Waiting, WaitingFile, hex};
 
 /// How many answers that have arrived are remembered, so that a copy of their pieces adds nothing.
 const ARRIVED_MAX: usize = 100_000;
@@ -14,6 +14,8 @@ const ARRIVED_MAX: usize = 100_000;
 const REFUSED_MAX: usize = 1_000;
 /// How many of those that have arrived have a receipt in the offer.
 const ARRIVED_RECEIPTS_MAX: usize = 4_000;
+/// How many refused files are remembered by name.
+const NAMED_REFUSALS_MAX: usize = 100;
 
 /// It has the private key: without it, what waits in the storage cannot be read.
 #[derive(Serialize, Deserialize)]
@@ -29,6 +31,20 @@ pub struct Ledger {
     pub(crate) offered: Offered,
     /// When the link was opened or last had a new piece, in milliseconds since 1970 by this computer's clock.
     pub(crate) active_at: u64,
+    #[serde(default)]
+    refusals: Vec<Refusal>,
+}
+
+/// A file that did not get into the album. Its texts are as the visitor has sent them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Refusal {
+    /// The name that its sender has typed.
+    pub sender: String,
+    /// The name of the file.
+    pub name: String,
+    /// Why it was refused.
+    pub reason: Outcome,
 }
 
 /// What a link has taken in so far.
@@ -83,6 +99,7 @@ impl Ledger {
             counts: Counts::default(),
             offered: Offered::default(),
             active_at: 0,
+            refusals: Vec::new(),
         }
     }
 
@@ -109,6 +126,30 @@ impl Ledger {
     /// When the link was opened or last had a new piece, in milliseconds since 1970.
     pub fn active_at(&self) -> u64 {
         self.active_at
+    }
+
+    /// The files that were refused last, the oldest first.
+    pub fn refusals(&self) -> &[Refusal] {
+        &self.refusals
+    }
+
+    /// What each of the complete files would cost that wait because the allowance has no room for them.
+    pub fn over_limit(&self) -> impl Iterator<Item = u64> {
+        let complete =
+            self.waiting.files().values().filter(|file| file.is_complete() && file.allowed_bytes > 0);
+        complete.filter(|file| !self.has_room_for(file, 0)).map(WaitingFile::cost)
+    }
+
+    /// Whether the allowance has room for a complete file, if `reserved` bytes of it are about to be used.
+    pub(crate) fn has_room_for(&self, file: &WaitingFile, reserved: u64) -> bool {
+        file.cost() <= file.allowed_bytes.saturating_sub(self.counts.bytes + reserved)
+    }
+
+    pub(crate) fn note_refusal(&mut self, sender: &Sender, name: &str, reason: Outcome) {
+        if self.refusals.len() >= NAMED_REFUSALS_MAX {
+            self.refusals.remove(0);
+        }
+        self.refusals.push(Refusal { sender: sender.name.clone(), name: name.to_owned(), reason });
     }
 
     pub(crate) fn is_settled(&self, id: &str) -> bool {

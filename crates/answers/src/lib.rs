@@ -6,6 +6,7 @@
 //! - A [`Mailbox`] opens only after a probe has tried what a visitor must not be able to do.
 //! - No size that a piece states is allocated, and nothing is downloaded to the disk before all pieces of a file are there.
 //! - A piece is deleted only after the [`Ledger`] says durably what became of its answer, and that only after the [`Recipient`] has it.
+//!   A complete file that the album does not take is set aside, and one beyond the allowance waits.
 //!
 //! This crate knows nothing of albums, and decodes no picture.
 
@@ -26,7 +27,7 @@ use futures_util::future::BoxFuture;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 
-pub use ledger::{Counts, Ledger};
+pub use ledger::{Counts, Ledger, Refusal};
 pub use mailbox::{Mailbox, Setup};
 pub use piece::{CONTENT_BYTES, Deed, FILE_PIECE_BYTES, HEAD_BYTES, Head, Lock, Secrets, Sender, Words};
 pub use schedule::Schedule;
@@ -85,6 +86,14 @@ pub trait Recipient: Sync {
     /// Is told before [`Recipient::add_files`] when a file was last changed, in seconds since 1970, if its sender has said so.
     #[doc(hidden)]
     fn note_modified_time(&self, _path: PathBuf, _seconds: u64) {}
+
+    /// Keeps a complete file that the album does not take, durably. It may move the file. Its sender has read "Stored", so without
+    /// this the pieces stay in the storage.
+    fn set_aside(&self, _sender: Sender, _path: PathBuf) -> BoxFuture<'_, Result<()>> {
+        let failure =
+            Failure::new(messages::Code::Denied, "a file cannot be set aside", "it waits on the web space");
+        Box::pin(std::future::ready(Err(failure)))
+    }
 
     /// Adds a comment or a heart, or takes one back, durably. `stored_ms` is when the storage got it, if it tells.
     fn add_words(

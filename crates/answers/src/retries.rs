@@ -1,4 +1,4 @@
-//! Decides when a file is tried again that could not be added for no known reason, and when it is given up.
+//! Decides when a file is tried again that could not be added for no known reason, and when it is set aside.
 //!
 //! The cause may be the file, if it makes the decoder crash, or this computer. Each try costs a download, so the pauses double. The
 //! publisher sees the error, and has a month to fix the computer.

@@ -9,7 +9,7 @@ use crdt::name::{clean_for_display, image_name};
 use serde::{Deserialize, Serialize};
 
 use crate::retries::Retries;
-use crate::{CONTENT_BYTES, Deed, FILE_BYTES_MAX, Head, Outcome, Sender};
+use crate::{CONTENT_BYTES, Deed, FILE_BYTES_MAX, FILE_COST_MIN, Head, Outcome, Sender};
 
 /// A slot that has a piece, as a listing shows it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -40,6 +40,11 @@ impl WaitingFile {
     /// Whether there is a piece for each index.
     pub fn is_complete(&self) -> bool {
         self.pieces.len() as u64 == self.size.div_ceil(CONTENT_BYTES as u64)
+    }
+
+    /// What it counts against the allowance.
+    pub(crate) fn cost(&self) -> u64 {
+        self.size.max(FILE_COST_MIN)
     }
 
     /// Whether a head is that of this file's piece with this index.

@@ -20,6 +20,7 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 use futures_util::stream::{self, StreamExt as _, TryStreamExt as _};
 use messages::{Code, Failure};
+use platform::deleting::{Permit, Reason};
 use publish::{Keys, ROOT};
 use remote::{Address, Bytes, Credentials, Options, Served, Store};
 use url::Url;
@@ -35,6 +36,8 @@ const OWN_FOLDER: &str = "answers";
 const PIECES_FOLDER: &str = "in";
 /// By deleting this file the publisher closes a folder at once, also in a share, where it cannot delete folders.
 const OPEN_MARK: &str = "open";
+/// For what is no part of a complete answer, so that nobody has read "Stored" about it.
+const NOTHING_STORED: Permit = Permit::because(Reason::NoOriginal);
 
 /// The storage of a link.
 #[derive(Clone)]
@@ -143,13 +146,18 @@ impl Storage {
         Ok(names)
     }
 
+    /// For the publisher's own files.
     async fn delete(&self, names: Vec<String>) -> Result<()> {
-        let deletions = names.into_iter().map(|name| self.delete_one(name)).collect::<Vec<_>>();
+        self.delete_with(NOTHING_STORED, names).await
+    }
+
+    async fn delete_with(&self, permit: Permit, names: Vec<String>) -> Result<()> {
+        let deletions = names.into_iter().map(|name| self.delete_one(permit, name)).collect::<Vec<_>>();
         stream::iter(deletions).buffer_unordered(REQUESTS_AT_ONCE).try_collect().await
     }
 
-    async fn delete_one(&self, name: String) -> Result<()> {
-        self.store.delete(&self.path(&name)).await
+    async fn delete_one(&self, permit: Permit, name: String) -> Result<()> {
+        self.store.delete_with(permit, &self.path(&name)).await
     }
 
     async fn put_open_mark(&self) -> Result<()> {
@@ -199,8 +207,12 @@ pub struct Mailbox<'a> {
     has_changed: bool,
     /// Whether files that have failed before are tried again without a pause.
     is_thorough: bool,
-    /// Pieces to delete as soon as the ledger is stored.
+    /// Whether the link ends, so that nothing can go on waiting in its storage.
+    is_closing: bool,
+    /// Pieces to delete as soon as the ledger is stored: those of no use, and those of words that were handed on.
     spent: Vec<Stored>,
+    /// The same for the pieces of each settled file.
+    settled_files: Vec<(Permit, Vec<Stored>)>,
     /// The first failure that has concerned only one answer, and so did not hold up the others.
     trouble: Option<Failure>,
 }
@@ -223,7 +235,9 @@ impl<'a> Mailbox<'a> {
             now_ms,
             has_changed: false,
             is_thorough: false,
+            is_closing: false,
             spent: Vec::new(),
+            settled_files: Vec::new(),
             trouble: None,
         })
     }
@@ -286,7 +300,14 @@ impl<'a> Mailbox<'a> {
                     Ok(())
                 }
             };
-            taken.and(offered.await)
+            taken.and(offered.await)?;
+
+            // Until the new offer was there, a sender could finish a file and read "Stored". The next visit would refuse it.
+            if allowance.bytes == 0 && widest.bytes > 0 {
+                self.read_pieces(widest, false).await?;
+                self.add_complete_files().await?;
+            }
+            Ok(())
         })
     }
 
@@ -295,23 +316,32 @@ impl<'a> Mailbox<'a> {
         Box::pin(self.storage.require_root())
     }
 
-    /// Stops senders, takes in what waits, and then deletes all. Unfinished files are lost. After a failure it can be called again.
+    /// Stops senders, takes in or sets aside what is complete, and then deletes all. Unfinished files are lost. After a failure it
+    /// can be called again.
     pub fn close(&mut self) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
+            self.is_closing = true;
             self.withdraw_offer().await?;
             self.read_pieces(self.ledger.offered.allowance, false).await?;
             self.add_complete_files().await?;
-            self.discard().await?;
+            self.discard_with(NOTHING_STORED).await?;
             self.leave_receipts().await
         })
     }
 
     /// Deletes the offer and all pieces, without taking them in.
+    #[deprecated = "senders were told that these files are stored: `close` sets them aside"]
     pub fn discard(&mut self) -> BoxFuture<'_, Result<()>> {
+        self.discard_with(Permit::because(Reason::Chosen))
+    }
+
+    /// Deletes the offer and all pieces, without taking them in.
+    #[doc(hidden)]
+    pub fn discard_with(&mut self, permit: Permit) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
             self.withdraw_offer().await?;
             let pieces = self.storage.names_in(&self.storage.pieces).await?;
-            self.storage.delete(pieces.into_iter().collect()).await
+            self.storage.delete_with(permit, pieces.into_iter().collect()).await
         })
     }
 
@@ -329,9 +359,12 @@ impl<'a> Mailbox<'a> {
     }
 
     /// Notes what became of an answer. Its pieces are deleted with the next commit.
-    fn settle(&mut self, id: &str, outcome: Outcome) {
+    fn settle(&mut self, id: &str, outcome: Outcome, permit: Permit) {
         if let Some(file) = self.ledger.waiting.remove(id) {
-            self.spent.extend(file.pieces.into_values().flatten());
+            if outcome != Outcome::Arrived {
+                self.ledger.note_refusal(&file.sender, &file.name, outcome);
+            }
+            self.settled_files.push((permit, file.pieces.into_values().flatten().collect()));
         }
         self.ledger.settle(id, outcome);
         self.has_changed = true;
@@ -345,8 +378,16 @@ impl<'a> Mailbox<'a> {
             self.has_changed = false;
         }
 
-        let spent = std::mem::take(&mut self.spent);
-        let names = spent.iter().map(|stored| self.storage.piece_name(&stored.slot)).collect();
-        self.storage.delete(names).await
+        let mut groups = std::mem::take(&mut self.settled_files);
+        groups.push((NOTHING_STORED, std::mem::take(&mut self.spent)));
+
+        let storage = &self.storage;
+        let mut deletions = Vec::new();
+        for (permit, pieces) in groups {
+            deletions.extend(
+                pieces.iter().map(|stored| storage.delete_one(permit, storage.piece_name(&stored.slot))),
+            );
+        }
+        stream::iter(deletions).buffer_unordered(REQUESTS_AT_ONCE).try_collect().await
     }
 }

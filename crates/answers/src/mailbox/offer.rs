@@ -143,7 +143,8 @@ impl Mailbox<'_> {
         };
 
         let allowance = ledger.offered.allowance;
-        let bytes_left = allowance.bytes.saturating_sub(ledger.counts.bytes);
+        let bytes_left =
+            allowance.bytes.saturating_sub(ledger.counts.bytes + ledger.over_limit().sum::<u64>());
         let slots = self.storage.bucket.as_ref().map(|(url, _)| Slots {
             url: url.as_str(),
             files: FILE_SLOTS,

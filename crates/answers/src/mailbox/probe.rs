@@ -251,7 +251,7 @@ impl Probe<'_> {
             return Ok(());
         }
 
-        self.storage.delete_one(self.storage.piece_name(OPEN_MARK)).await?;
+        self.storage.delete(vec![self.storage.piece_name(OPEN_MARK)]).await?;
         let slot = self.new_slot(HEAD_BYTES, "");
         if self.is_written(&slot, &HEADERS, HEAD_BYTES).await? {
             let hint = self.hint("", "if (!-f $document_root$answers/open) { return 403; }");

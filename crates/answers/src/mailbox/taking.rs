@@ -6,13 +6,14 @@ use std::time::UNIX_EPOCH;
 
 use futures_util::stream::{self, StreamExt as _};
 use messages::{Code, Failure};
+use platform::deleting::{Permit, Reason};
 use platform::names::Style;
 use tokio::io::AsyncWriteExt as _;
 
-use super::{Mailbox, REQUESTS_AT_ONCE, Storage};
+use super::{Mailbox, NOTHING_STORED, REQUESTS_AT_ONCE, Storage};
 use crate::{
-    Allowance, CONTENT_BYTES, Deed, FILE_COST_MIN, FILE_PIECE_BYTES, HEAD_BYTES, Head, Outcome, Result,
-    Secrets, Sender, Stored, WaitingFile, Words, is_hex,
+    Allowance, CONTENT_BYTES, Deed, FILE_PIECE_BYTES, HEAD_BYTES, Head, Outcome, Result, Secrets, Sender,
+    Stored, WaitingFile, Words, is_hex,
 };
 
 /// How many heads are in memory at once.
@@ -54,7 +55,13 @@ impl Mailbox<'_> {
             }
         }
 
+        // The offer tells visitors that nothing is left while files wait beyond the allowance.
+        let count_before = self.ledger.over_limit().count();
         self.ledger.waiting.admit_complete_files(allowance.bytes);
+        if self.ledger.over_limit().count() != count_before {
+            self.ledger.offered.is_outdated = true;
+            self.has_changed = true;
+        }
         self.commit().await
     }
 
@@ -114,9 +121,9 @@ impl Mailbox<'_> {
         // A heart must not be taken back before it was given.
         all_words.sort_by_key(|(stored, _, _, words)| (stored.at, words.number));
         for (stored, id, sender, words) in all_words {
-            if !self.ledger.is_settled(&id) {
+            if !self.ledger.is_settled(&id) && !self.ledger.waiting.files().contains_key(&id) {
                 let outcome = self.add_words(sender, words, stored.at, allowance).await?;
-                self.settle(&id, outcome);
+                self.settle(&id, outcome, NOTHING_STORED);
                 self.ledger.active_at = self.now_ms;
             }
             self.spent.push(stored);
@@ -147,10 +154,15 @@ impl Mailbox<'_> {
     }
 
     fn note_file_piece(&mut self, stored: Stored, head: &Head, allowance: Allowance) {
-        let Deed::File { size, .. } = head.deed else { return };
-        let added = match self.refusal_of(size, 0, allowance.bytes) {
-            Some(refusal) => Err(refusal),
-            None => self.ledger.waiting.add(stored.clone(), head),
+        let Deed::File { name, .. } = &head.deed else { return };
+
+        // Anybody can copy a head, so a further piece must not get a complete file refused.
+        let known = self.ledger.waiting.files().get(&head.id);
+        let (is_known, is_complete) = (known.is_some(), known.is_some_and(WaitingFile::is_complete));
+
+        let added = match allowance.bytes {
+            0 => Err(Outcome::NotAllowed),
+            _ => self.ledger.waiting.add(stored.clone(), head),
         };
 
         match added {
@@ -159,21 +171,15 @@ impl Mailbox<'_> {
                 self.has_changed = true;
             }
             Ok(false) => self.spent.push(stored),
+            Err(_) if is_complete => self.spent.push(stored),
             Err(refusal) => {
-                self.settle(&head.id, refusal);
+                if !is_known {
+                    self.ledger.note_refusal(&head.sender, name, refusal);
+                }
+                self.settle(&head.id, refusal, NOTHING_STORED);
                 self.spent.push(stored);
             }
         }
-    }
-
-    /// Why the allowance has no room for a file, if `reserved` bytes of it are about to be used.
-    fn refusal_of(&self, size: u64, reserved: u64, allowed_bytes: u64) -> Option<Outcome> {
-        if allowed_bytes == 0 {
-            return Some(Outcome::NotAllowed);
-        }
-
-        let left = allowed_bytes.saturating_sub(self.ledger.counts.bytes + reserved);
-        (size.max(FILE_COST_MIN) > left).then_some(Outcome::TooLarge)
     }
 
     /// Downloads the complete files, and adds them. A piece or file that fails holds no other up; the first such failure of this
@@ -198,25 +204,27 @@ impl Mailbox<'_> {
         queue.reverse();
 
         while let Some((id, first)) = queue.pop() {
-            if let Some(refusal) = self.refusal_of(first.size, 0, first.allowed_bytes) {
-                self.settle(&id, refusal);
+            // The limit only stops new sending. What is stored waits for a wider one, or is set aside when the link ends.
+            let has_room = self.ledger.has_room_for(&first, 0);
+            if !has_room && !self.is_closing {
                 continue;
             }
 
             let sender = first.sender.clone();
-            let mut bytes = first.size.max(FILE_COST_MIN);
+            let mut bytes = first.cost();
             let mut batch = vec![(id, first)];
-            while batch.len() < BATCH_FILES_MAX
+            while has_room
+                && batch.len() < BATCH_FILES_MAX
                 && let Some((_, next)) = queue.last()
                 && next.sender == sender
                 && bytes + next.size <= BATCH_BYTES_MAX
-                && self.refusal_of(next.size, bytes, next.allowed_bytes).is_none()
+                && self.ledger.has_room_for(next, bytes)
             {
-                bytes += next.size.max(FILE_COST_MIN);
+                bytes += next.cost();
                 batch.extend(queue.pop());
             }
 
-            match self.add_batch(sender, batch, bytes).await {
+            match self.add_batch(sender, batch, bytes, has_room).await {
                 Err(failure) if failure.code == Code::Unreachable => return Err(failure),
                 Err(failure) => self.note_trouble(failure),
                 Ok(()) => {}
@@ -233,6 +241,7 @@ impl Mailbox<'_> {
         sender: Sender,
         batch: Vec<(String, WaitingFile)>,
         bytes: u64,
+        has_room: bool,
     ) -> Result<()> {
         // The album makes a copy of its own. This is asked first, or a full disk would cost the whole download at each visit.
         let parent = self.recipient.temp_folder();
@@ -245,9 +254,9 @@ impl Mailbox<'_> {
         let mut paths = Vec::new();
         for (id, file) in batch {
             // Each has a folder of its own, as two may have the same name.
-            let path = folder.path().join(&id).join(Style::HERE.file_name(&file.name));
+            let path = create_file(&folder.path().join(&id), &file.name).await.map_err(disk_failure)?;
             if self.download(&id, &file, &path).await? {
-                downloaded.push((id, file.size));
+                downloaded.push((id, file.cost()));
                 paths.push(path);
             }
         }
@@ -255,41 +264,56 @@ impl Mailbox<'_> {
             return Ok(());
         }
 
-        let results = self.recipient.add_files(sender, paths).await?;
-        for ((id, size), result) in downloaded.into_iter().zip(results) {
-            match result {
-                Ok(outcome) => {
-                    if outcome == Outcome::Arrived {
-                        self.ledger.counts.files += 1;
-                        self.ledger.counts.bytes += size.max(FILE_COST_MIN);
-                    }
-                    self.settle(&id, outcome);
-                }
-                Err(failure) if failure.code == Code::Internal => {
-                    self.has_changed = true;
-                    if self.ledger.waiting.note_failure(&id, self.now_ms).is_given_up() {
-                        self.settle(&id, Outcome::NoPicture);
-                    } else {
-                        self.note_trouble(failure);
-                    }
-                }
-                Err(failure) => self.note_trouble(failure),
+        let results = match has_room {
+            true => self.recipient.add_files(sender.clone(), paths.clone()).await?,
+            false => vec![Ok(Outcome::TooLarge); paths.len()],
+        };
+        for (((id, cost), path), result) in downloaded.into_iter().zip(paths).zip(results) {
+            if let Err(failure) = self.settle_file(&id, cost, &sender, path, result).await {
+                self.note_trouble(failure);
             }
         }
         Ok(())
     }
 
+    /// Decides whether the pieces of a complete file may go, by what came of adding it. After an error the file waits on.
+    async fn settle_file(
+        &mut self,
+        id: &str,
+        cost: u64,
+        sender: &Sender,
+        path: PathBuf,
+        added: Result<Outcome>,
+    ) -> Result<()> {
+        let outcome = match added {
+            Err(failure) if failure.code == Code::Internal => {
+                self.has_changed = true;
+                if !self.ledger.waiting.note_failure(id, self.now_ms).is_given_up() {
+                    return Err(failure);
+                }
+                Outcome::NoPicture
+            }
+            other => other?,
+        };
+
+        match outcome {
+            Outcome::Removed => {
+                self.settle(id, outcome, Permit::because(Reason::Chosen));
+                return Ok(());
+            }
+            Outcome::Arrived => self.ledger.counts.files += 1,
+            _ => self.recipient.set_aside(sender.clone(), path).await?,
+        }
+
+        // What is set aside counts too, or visitors could fill the disk with it.
+        self.ledger.counts.bytes += cost;
+        self.settle(id, outcome, Permit::because(Reason::Proved));
+        Ok(())
+    }
+
     /// Writes a file to the disk. Returns `false` if no copy of one of its pieces opens; those are dropped, and the file waits on.
     async fn download(&mut self, id: &str, file: &WaitingFile, path: &Path) -> Result<bool> {
-        let parent = path.parent().map(PathBuf::from).unwrap_or_default();
-        tokio::fs::create_dir(parent).await.map_err(disk_failure)?;
-        let mut target = match tokio::fs::File::create_new(path).await {
-            Err(error) if error.kind() == std::io::ErrorKind::InvalidFilename => {
-                self.settle(id, Outcome::NoPicture);
-                return Ok(false);
-            }
-            created => created.map_err(disk_failure)?,
-        };
+        let mut target = tokio::fs::File::create(path).await.map_err(disk_failure)?;
 
         let mut useless: Option<Vec<Stored>> = None;
         {
@@ -331,7 +355,7 @@ impl Mailbox<'_> {
         for (newest_ms, piece_count, id) in self.ledger.waiting.unfinished() {
             let is_silent = newest_ms.is_some_and(|newest| newest / 1000 < silent_since);
             if waiting_count > pieces_max && is_silent {
-                self.settle(&id, Outcome::Incomplete);
+                self.settle(&id, Outcome::Incomplete, NOTHING_STORED);
                 waiting_count -= piece_count;
             }
         }
@@ -339,6 +363,20 @@ impl Mailbox<'_> {
 
     fn note_trouble(&mut self, failure: Failure) {
         self.trouble.get_or_insert(failure);
+    }
+}
+
+/// Makes a folder with an empty file. If the disk refuses its name, it gets another.
+async fn create_file(folder: &Path, name: &str) -> std::io::Result<PathBuf> {
+    tokio::fs::create_dir(folder).await?;
+
+    let path = folder.join(Style::HERE.file_name(name));
+    match tokio::fs::File::create_new(&path).await {
+        Err(error) if error.kind() == std::io::ErrorKind::InvalidFilename => {
+            let plain = folder.join("photo");
+            tokio::fs::File::create_new(&plain).await.map(|_| plain)
+        }
+        created => created.map(|_| path),
     }
 }
 

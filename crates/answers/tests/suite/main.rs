@@ -29,6 +29,7 @@ struct World {
     keys: Keys,
     ledger: Mutex<Vec<u8>>,
     files: Mutex<BTreeMap<String, Vec<u8>>>,
+    aside: Mutex<Vec<Vec<u8>>>,
     /// From this write of the home on all fail, as after a crash.
     writes_left: AtomicU32,
     /// How many more files the home fails to add, for no known reason.
@@ -44,6 +45,7 @@ impl World {
             keys: Keys::new(None, random),
             ledger: Mutex::new(serde_json::to_vec(&Ledger::new(random)).unwrap()),
             files: Mutex::default(),
+            aside: Mutex::default(),
             writes_left: AtomicU32::new(u32::MAX),
             faults_left: AtomicU32::new(0),
             vanishing: Mutex::default(),
@@ -171,6 +173,12 @@ impl Recipient for World {
         Box::pin(async move { Ok(paths.into_iter().map(add).collect()) })
     }
 
+    fn set_aside(&self, _: Sender, path: PathBuf) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(
+            async move { self.write().map(|()| self.aside.lock().unwrap().push(fs::read(path).unwrap())) },
+        )
+    }
+
     fn add_words(&self, _: Sender, _: Words, _: Option<u64>) -> BoxFuture<'_, Result<Outcome, Failure>> {
         unreachable!("these tests send no words")
     }
@@ -263,7 +271,7 @@ async fn a_file_outlasts_a_week_in_which_the_home_fails_and_is_seldom_downloaded
 }
 
 #[tokio::test]
-async fn a_file_is_refused_when_it_has_failed_on_30_days_however_long_the_computer_was_off() {
+async fn a_file_is_set_aside_when_it_has_failed_on_30_days_however_long_the_computer_was_off() {
     let random = &mut ChaCha8Rng::seed_from_u64(4);
     let world = World::new(random).await;
     world.store(&world.pieces_of(ID, b"a photo", random)[0], random);
@@ -276,6 +284,32 @@ async fn a_file_is_refused_when_it_has_failed_on_30_days_however_long_the_comput
 
     world.visit(29 * 7 * DAY).await.unwrap();
     assert_eq!((world.piece_count(), &world.offer()["receipts"]), (0, &json!({ID: "no-picture"})));
+    assert_eq!(*world.aside.lock().unwrap(), [b"a photo"]);
+}
+
+#[tokio::test]
+async fn a_file_beyond_the_limit_waits_for_a_wider_one_or_is_set_aside_at_the_end() {
+    for is_closed in [false, true] {
+        let random = &mut ChaCha8Rng::seed_from_u64(9);
+        let world = World::new(random).await;
+        let one_file = Allowance { bytes: answers::FILE_COST_MIN + 1, ..ALLOWANCE };
+        world.mailbox(Duration::ZERO).visit(one_file, None).await.unwrap();
+
+        for id in [ID, OTHER_ID] {
+            world.store(&world.pieces_of(id, id.as_bytes(), random)[0], random);
+        }
+        for days in [0, 400] {
+            world.mailbox(days * DAY).visit(one_file, None).await.unwrap();
+            assert_eq!((world.piece_count(), &world.offer()["bytes_left"]), (1, &json!(0)));
+        }
+
+        match is_closed {
+            true => world.mailbox(Duration::ZERO).close().await.unwrap(),
+            false => world.visit(Duration::ZERO).await.unwrap(),
+        }
+        let counts = (world.files.lock().unwrap().len(), world.aside.lock().unwrap().len());
+        assert_eq!(counts, if is_closed { (1, 1) } else { (2, 0) });
+    }
 }
 
 #[tokio::test]

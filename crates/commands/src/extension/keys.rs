@@ -6,10 +6,14 @@ use terminal::Paint;
 
 use super::links::{SendingResult, StillShown, WaitingPhotos};
 use super::{ImageSafety, PersonsReport, SafetyCaution};
+use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
 use crate::command::Show;
 use crate::printing::json_line;
 use crate::printing::page::Page;
 use crate::registry::Reply;
+
+/// Most refused answers that people are shown. `--json` has more.
+const REFUSALS_SHOWN: usize = 10;
 
 /// The added keys of one reply. `--json` prints those that are set after the reply's own.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -28,6 +32,18 @@ pub struct AddedKeys {
     /// Of `holders`: one for each of its images, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<ImageSafety>,
+    /// Of `status`: the size of the files that are set aside.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub set_aside_bytes: Option<u64>,
+    /// Of `purge` and `empty-trash`: the members whose computers set some of the images aside.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub set_aside_by: Vec<KeptByAdder>,
+    /// Of `published` and `answers`: the files that wait beyond the limit of a link.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub over_limit: Vec<OverLimit>,
+    /// Of the same: the files that were refused last.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub refused_answers: Vec<RefusedAnswer>,
     /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
@@ -63,6 +79,9 @@ impl AddedKeys {
             page.out.insert_str(0, "OFFLINE: this peer syncs with nobody\n");
             page.next = Some("/online".to_owned());
         }
+
+        page.out.extend(self.set_aside_by.iter().map(KeptByAdder::line));
+        page.out.extend(self.refused_answers.iter().rev().take(REFUSALS_SHOWN).map(RefusedAnswer::line));
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));

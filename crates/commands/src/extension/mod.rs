@@ -14,6 +14,7 @@
 
 pub(crate) mod editing;
 mod flags;
+pub(crate) mod kept;
 mod keys;
 pub(crate) mod links;
 pub(crate) mod rating;

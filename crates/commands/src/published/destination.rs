@@ -195,6 +195,7 @@ impl Trial {
 
         // The file is deleted even if it could not be read.
         let problem = read_back.await;
+        #[allow(clippy::disallowed_methods, reason = "it has just been written as a probe")]
         let deletion = store.delete_and_tell(&name).await;
         Ok(Trial { problem: problem?, deletion: deletion? })
     }

@@ -265,7 +265,7 @@ impl LinkFiles {
         self.with(|files| {
             let _lock = files.folder.lock()?;
             for kind in intake::FILE_KINDS.into_iter().chain(["ledger", "status", "link", "chosen", "lock"]) {
-                let _ = platform::disk::remove_file(files.folder.path(&files.name(kind)));
+                let _ = platform::scratch::remove_file(files.folder.path(&files.name(kind)));
             }
             Ok(())
         })
@@ -293,7 +293,7 @@ impl LinkFiles {
         let (kind, other_kind) = if is_new_kind { ("chosen", "link") } else { ("link", "chosen") };
         self.write(kind, &to_json(link))?;
 
-        let _ = platform::disk::remove_file(self.folder.path(&self.name(other_kind)));
+        let _ = platform::scratch::remove_file(self.folder.path(&self.name(other_kind)));
         Ok(())
     }
 

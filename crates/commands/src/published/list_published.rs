@@ -246,7 +246,7 @@ impl Command for Publications {
             list.elsewhere.extend(end_elsewhere(node, told, self.forget).await?);
             list.given_up.push(id);
         }
-        Ok(Reply::PublishedList(list))
+        super::answering::outside_album::add_keys(Reply::PublishedList(list), node, chosen).await
     }
 }
 

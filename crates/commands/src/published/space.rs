@@ -1,11 +1,15 @@
 //! All that a site does to the world: to its folder on the web space, and to its ledger in the home.
 
+use platform::deleting::{Permit, Reason};
 use publish::{PIECE_BYTES, Random, Sealed, Space, is_piece};
 use rand::rngs::OsRng;
 use remote::{Address, Deletion, Options, Served, Store};
 
 use super::link::{Link, LinkFiles};
 use crate::prelude::*;
+
+/// What a link shows was made of the album's photos.
+const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
 
 const ROOT_BYTES_MAX: u64 = 16 << 20;
 /// Short, as a command waits this long when the machine is offline. The keeper tries again.
@@ -39,7 +43,9 @@ impl WebSpace {
 
         let piece = Sealed::new(1, PIECE_BYTES, &mut OsRng).pieces().swap_remove(0);
         self.put(&piece.name, vec![0]).await?;
-        Ok(self.store.delete_and_tell(&self.path(&piece.name)).await? == Deletion::KeptAsVersion)
+        #[allow(clippy::disallowed_methods, reason = "it has just been written as a probe")]
+        let deletion = self.store.delete_and_tell(&self.path(&piece.name)).await?;
+        Ok(deletion == Deletion::KeptAsVersion)
     }
 
     /// Not in a share, where deleting a folder deletes what others have put into it.
@@ -93,7 +99,7 @@ impl Space for WebSpace {
     }
 
     async fn delete(&self, name: String) -> Result<()> {
-        self.store.delete(&self.path(&name)).await
+        self.store.delete_with(ONLY_A_COPY, &self.path(&name)).await
     }
 
     async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {

@@ -5,6 +5,7 @@
 
 use answers::{Ledger, Mailbox, Schedule};
 use node::run::sleep_to_beat;
+use platform::deleting::{Permit, Reason};
 use publish::LOOK_INTERVAL_MS;
 use rand::rngs::OsRng;
 use tokio_util::task::AbortOnDropHandle;
@@ -120,8 +121,8 @@ pub(in crate::published) async fn open(
     let mut mailbox = mailbox(link, earlier.unwrap_or_else(|| Ledger::new(&mut OsRng)), &recipient)?;
     if let Err(failure) = mailbox.open(terms.allowance(), link.until).await {
         if is_new {
-            // What was written goes again, as far as the web space lets it.
-            let _ = mailbox.discard().await;
+            // What was written goes again, as far as the web space lets it. No visitor has been offered to send.
+            let _ = mailbox.discard_with(Permit::because(Reason::NoOriginal)).await;
             remove_ledger(files).await;
         }
         return Err(failure);
@@ -206,8 +207,8 @@ async fn visit(node: &Handle, files: &LinkFiles, link: &Link, doubts: bool) -> R
     Ok(Some(Visited { has_new_files: ledger.counts().files > files_before, active_at: ledger.active_at() }))
 }
 
-/// For a link that ends: takes in what waits, and deletes the rest. If its maker has lost the album, it only deletes. With `doubts`,
-/// files that have failed before are tried at once.
+/// For a link that ends: takes in what waits, and deletes unfinished files. If its maker may no longer add to the album, all is set
+/// aside instead. With `doubts`, files that have failed before are tried at once.
 pub(in crate::published) async fn close(
     node: &Handle,
     files: &LinkFiles,
@@ -225,15 +226,17 @@ pub(in crate::published) async fn close(
     let right = node.with(move |node| shared_album(node, &album, &maker).map(drop)).await?;
 
     let recipient = AlbumOfLink::new(node, files, link).await?;
+    let recipient = match right {
+        Ok(()) => recipient,
+        Err(failure) if failure.code == Code::Denied => recipient.without_right(),
+        Err(failure) => return Err(failure),
+    };
+
     let mut mailbox = mailbox(link, ledger, &recipient)?;
     if doubts {
         mailbox.doubt();
     }
-    match right {
-        Ok(()) => mailbox.close().await,
-        Err(failure) if failure.code == Code::Denied => mailbox.discard().await,
-        Err(failure) => Err(failure),
-    }
+    mailbox.close().await
 }
 
 /// Visits a link's storage while the node runs. It stops when it is dropped.
@@ -288,7 +291,7 @@ async fn has_ledger(files: &LinkFiles) -> bool {
     files.with(|files| files.folder.path(&files.name(LEDGER)).exists()).await
 }
 
-async fn read_ledger(files: &LinkFiles) -> Result<Option<Ledger>> {
+pub(super) async fn read_ledger(files: &LinkFiles) -> Result<Option<Ledger>> {
     let path = files.folder.path(&files.name(LEDGER));
     match tokio::fs::read(&path).await {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
@@ -303,7 +306,7 @@ async fn read_ledger(files: &LinkFiles) -> Result<Option<Ledger>> {
 async fn remove_ledger(files: &LinkFiles) {
     let remove = |files: &LinkFiles| {
         for kind in [STATUS, LEDGER] {
-            let _ = platform::disk::remove_file(files.folder.path(&files.name(kind)));
+            let _ = platform::scratch::remove_file(files.folder.path(&files.name(kind)));
         }
     };
     files.with(remove).await;
@@ -316,9 +319,9 @@ async fn keep_status(files: &LinkFiles, ledger: &Ledger, error: Option<Failure>)
         bytes: counts.bytes,
         comments: counts.comments,
         refused: counts.refused,
-        unfinished: ledger.waiting().files().len() as u64,
+        unfinished: (ledger.waiting().files().len() - ledger.over_limit().count()) as u64,
         closes: Some(rfc3339(ledger.closes_ms())),
-        error,
+        error: error.or_else(|| super::outside_album::limit_problem(&files.id, ledger)),
     };
     write_status(files, status).await
 }

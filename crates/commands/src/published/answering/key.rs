@@ -85,7 +85,7 @@ pub(crate) async fn remember(folder: &GalleryFolder, place: &Address, key: Crede
 /// The links keep their copies.
 pub(crate) async fn forget(folder: &GalleryFolder) -> Result<()> {
     let path = folder.path(FILE);
-    match blocking(move || platform::disk::remove_file(path)).await {
+    match blocking(move || platform::scratch::remove_file(path)).await {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(folder.failure(&error)),
         _ => Ok(()),
     }

@@ -94,9 +94,11 @@ impl Command for Answers {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         if !self.changes() {
             let read = move |node: &Snapshot| {
-                node.album(self.album.as_deref()).map(|album| list(album, &all_sent(album), None))
+                node.album(self.album.as_deref())
+                    .map(|album| (album.id(), list(album, &all_sent(album), None)))
             };
-            return Ok(Reply::Answers(node.read_snapshot(read).await??));
+            let (album, answers) = node.read_snapshot(read).await??;
+            return super::outside_album::add_keys(Reply::Answers(answers), node, Some(album.hex())).await;
         }
 
         let (list, edit) = plan_edit(node, Origin::Person, move |node: &Snapshot| self.plan(node)).await?;

@@ -7,6 +7,7 @@ use answers::{Outcome, Recipient, Sender, Words};
 use crdt::note::Guest;
 use futures_util::future::BoxFuture;
 use messages::Progress;
+use node::keep::aside;
 use node::library::SentFolders;
 use tokio::sync::{OnceCell, mpsc};
 
@@ -25,6 +26,8 @@ use crate::published::wanted::Outgoing;
 /// In the album's notes, the browser of a visitor begins so. That of a guest is only hex digits, or empty.
 pub(super) const VISITOR_PREFIX: &str = "visitor-";
 const SENDER_DIGITS: usize = 12;
+/// The file that has the comments and hearts which are set aside.
+const WORDS_FILE: &str = "comments.txt";
 
 /// The setting `strip_gps` of the process that runs the node. Answers come without a request that could carry it.
 static STRIP_GPS: AtomicBool = AtomicBool::new(false);
@@ -44,6 +47,10 @@ pub(super) struct AlbumOfLink {
     files: LinkFiles,
     link: Arc<Link>,
     temp_folder: PathBuf,
+    /// Whether the link's maker may still add to the album. If not, all answers are set aside.
+    has_right: bool,
+    /// Whether the user was told that answers are set aside.
+    has_told: AtomicBool,
     /// The photos that the link shows, by the ids that visitors know. It is read for the first comment.
     items: OnceCell<BTreeMap<String, BlobHash>>,
     /// What senders have said of the files that are added next.
@@ -61,11 +68,42 @@ impl AlbumOfLink {
             files: files.clone(),
             link: Arc::new(link.clone()),
             temp_folder: node.with(|node| node.home.path().join("tmp")).await?,
+            has_right: true,
+            has_told: AtomicBool::new(false),
             items: OnceCell::new(),
             stated: Mutex::default(),
             progress_sender,
             _progress_receiver: progress_receiver,
         })
+    }
+
+    pub fn without_right(self) -> Self {
+        AlbumOfLink { has_right: false, ..self }
+    }
+
+    /// Has `write` put something into the set-aside folder for this album's answers, and tells the user.
+    async fn write_aside(
+        &self,
+        write: impl FnOnce(store::Aside, &str) -> std::io::Result<()> + Send + 'static,
+    ) -> Result<()> {
+        // After a quit the album may be gone.
+        let id = AlbumId::from_hex(&self.link.album);
+        let album = self.node.with(move |node| Some(node.engine.album(&id?)?.name().to_owned())).await?;
+        let folder = format!("{}-answers", album.as_ref().unwrap_or(&self.link.id));
+
+        let files = self.node.blobs.aside();
+        blocking(move || write(files, &folder)).await.map_err(aside::failure)?;
+
+        if !self.has_told.swap(true, Ordering::Relaxed) {
+            let why = if self.has_right {
+                "its album did not take them"
+            } else {
+                "you may no longer add to its album"
+            };
+            let text = format!("answers to the link {} are set aside, because {why}", self.link.id);
+            self.node.with(move |node| aside::tell(node, text)).await?;
+        }
+        Ok(())
     }
 
     /// Members learn this, and it does not let them write in the sender's name.
@@ -80,6 +118,10 @@ impl AlbumOfLink {
     }
 
     async fn import(&self, sender: Sender, paths: Vec<PathBuf>) -> Result<Vec<Result<Outcome>>> {
+        if !self.has_right {
+            return Ok(vec![Ok(Outcome::NotAllowed); paths.len()]);
+        }
+
         let Ok(name) = checked_name(&sender.name) else {
             return Ok(vec![Ok(Outcome::BadText); paths.len()]);
         };
@@ -122,6 +164,17 @@ impl AlbumOfLink {
     }
 
     async fn write_words(&self, sender: Sender, words: Words, stored_ms: Option<u64>) -> Result<Outcome> {
+        if !self.has_right {
+            let verb = if words.take_back { " takes back" } else { "" };
+            let line = format!(
+                "{}{verb}: {}",
+                clean(&sender.name),
+                clean(words.text.as_deref().unwrap_or("a heart"))
+            );
+            self.write_aside(move |files, folder| files.keep_line(folder, WORDS_FILE, &line)).await?;
+            return Ok(Outcome::NotAllowed);
+        }
+
         let items = self.items.get_or_try_init(|| self.read_items()).await?;
         let Some(&file) = items.get(&words.item) else { return Ok(Outcome::Removed) };
 
@@ -215,6 +268,16 @@ impl Recipient for AlbumOfLink {
     fn note_modified_time(&self, path: PathBuf, seconds: u64) {
         let mut stated = self.stated.lock().unwrap_or_else(PoisonError::into_inner);
         stated.insert(path, Stated::made_at(Some(seconds)));
+    }
+
+    fn set_aside(&self, sender: Sender, path: PathBuf) -> BoxFuture<'_, Result<()>> {
+        let caption = checked_name(&sender.name).ok().map(|name| format!("Sent by {name}"));
+        let sidecar = metadata::write_xmp(&metadata::Words { caption, ..metadata::Words::default() });
+
+        Box::pin(self.write_aside(move |files, folder| {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            files.keep(&store::Aside::hash_of(&path)?, Some(&path), folder, &name, Some(&sidecar))
+        }))
     }
 
     fn add_words(

@@ -1,0 +1,66 @@
+//! The values of the added keys that tell of files which are kept outside an album.
+
+use answers::Outcome;
+use serde::{Deserialize, Serialize};
+use terminal::{human, shorten};
+
+/// Most columns of a name that a visitor or a member has chosen.
+const NAME_COLUMNS: usize = 40;
+
+/// Purged images that the member who first added them keeps.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeptByAdder {
+    pub user: String,
+    pub images: Vec<String>,
+}
+
+impl KeptByAdder {
+    pub(super) fn line(&self) -> String {
+        let user = shorten(&self.user, NAME_COLUMNS);
+        let images = human::list_names(&self.images, 5);
+        format!(
+            "{user} first added {images}, and is told: what their computers or vaults have of that is set aside, not deleted\n"
+        )
+    }
+}
+
+/// The complete files that wait in the storage of a link, because they are beyond its limit.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct OverLimit {
+    pub link: String,
+    pub files: u64,
+    pub bytes: u64,
+    /// A limit with which all of them are taken in.
+    pub up_to: u64,
+}
+
+/// A file that a visitor has sent, and that did not get into the album.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RefusedAnswer {
+    pub link: String,
+    pub sender: String,
+    pub name: String,
+    pub reason: Outcome,
+}
+
+impl RefusedAnswer {
+    pub(super) fn line(&self) -> String {
+        let why = match self.reason {
+            Outcome::NotAllowed => "the link took no files",
+            Outcome::TooLarge => "it is too large",
+            Outcome::NoPicture => "it cannot be read as a photo or film",
+            Outcome::Removed => "a member has removed it before",
+            Outcome::BadText => "the sender's name is not valid",
+            Outcome::Incomplete => "it was not sent to its end",
+            Outcome::Arrived => return String::new(),
+        };
+        format!(
+            "refused {} from {}: {why}\n",
+            shorten(&self.name, NAME_COLUMNS),
+            shorten(&self.sender, NAME_COLUMNS)
+        )
+    }
+}
