@@ -124,7 +124,7 @@ async fn prepare(
 fn give_up(unfinished: &Path, name: &str, failure: Failure) -> Failure {
     if !unfinished.join("account.json").exists() {
         // If this fails, the next try uses the folder.
-        let _ = disk::remove_folder(unfinished);
+        let _ = platform::scratch::remove_folder(unfinished);
     }
 
     let hint = match failure.code {

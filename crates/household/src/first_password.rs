@@ -28,7 +28,7 @@ impl FirstPassword {
 
     /// Deletes it, so that a phone that is stolen later cannot show the words.
     pub fn forget(&self) -> Result<()> {
-        match disk::remove_file(self.home.join(FIRST_PASSWORD)) {
+        match platform::scratch::remove_file(self.home.join(FIRST_PASSWORD)) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(file_failure(&self.home, &error)),
             _ => Ok(()),
         }

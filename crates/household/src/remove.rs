@@ -2,12 +2,14 @@
 //!
 //! 1. The person's node passes on what other members lack, and writes the backup if they take one along.
 //! 2. It empties its store as a quit does. What another device proves is deleted, and the rest is set aside.
-//! 3. What is set aside moves into the first home, with the files that phones have sent and no album has taken.
-//! 4. Only then is the folder deleted.
+//! 3. Each remaining home stops counting its copies, and stores the files that an album there shows.
+//! 4. What is still set aside moves into the first home, with the files that phones have sent and no album has taken.
+//! 5. Only then is the folder deleted.
 //!
-//! A copy in another home of this computer is a proof like any other, since that home stays: the photo is on as many computers
-//! afterwards as before. If this is cut short, the same command finishes it.
+//! Only here may another home of the household prove a copy. That home stays, so the photo is on as many computers afterwards as
+//! before. If this is cut short, the same command finishes it.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -15,14 +17,16 @@ use std::time::{Duration, Instant};
 
 use commands::api::{
     AccountWords, Albums, Backup, Browsers, ClearHome, Code, Connections, Failure, GetMetadata, HomeContents,
-    Metadata, Progress, RecoveryWords, RemovedPerson, Reply, Request, Result, SelectFlags, SetAsideFolder,
-    Sync,
+    Metadata, Progress, Publications, RecoveryWords, RemovedPerson, Reply, Request, Result, SelectFlags,
+    SetAsideFolder, Sync, TakeOverHome, TakenOver,
 };
 use commands::backup::BackupReport;
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::GalleryFolder;
 use node::household::{Household, PersonsHome};
+use node::keep::aside;
+use platform::deleting::{Permit, Reason};
 use platform::disk;
 
 use crate::process::PersonsNode;
@@ -33,11 +37,10 @@ const SYNC_MS: u64 = 10_000;
 /// How long the node may take to close its home.
 const CLOSE_WAIT: Duration = Duration::from_secs(30);
 const CLOSE_RETRY: Duration = Duration::from_millis(25);
-/// The folder of a home in which `storage` shows files, and deletes them after 30 days.
-const SET_ASIDE: &str = "set-aside";
 
 /// A removal that has changed nothing yet.
 pub struct Removal {
+    settings: Settings,
     household: Household,
     person: PersonsHome,
     node: PersonsNode,
@@ -79,7 +82,7 @@ impl Removal {
             // It fails if nobody is online. What does not get out is set aside.
             let _ = node.control.ask_at_once(sync.into()).await;
         }
-        Ok(Removal { household, person, node, _lock: lock })
+        Ok(Removal { settings: settings.clone(), household, person, node, _lock: lock })
     }
 
     /// The name of the person's account.
@@ -101,6 +104,11 @@ impl Removal {
         let control = &self.node.control;
         let recovery_words = self.unkept_words().await?;
 
+        // Only this home has the keys of the answers that wait at its links. A backup takes the links along.
+        if backup.is_none() {
+            self.end_links(&mut progress).await?;
+        }
+
         // The phones stay connected until the backup has worked. A second, short one adds what they have sent meanwhile.
         if let Some(folder) = &backup {
             self.back_up(folder, &mut progress).await?;
@@ -117,15 +125,39 @@ impl Removal {
         self.node.leave().await;
         cleared?;
 
+        let home = self.person.path.clone();
+        run_blocking(move || wait_until_closed(&home).map_err(|error| file_failure(&home, &error))).await??;
+        let taken_over = Box::pin(hand_over(&self.settings, &self.household, &self.person)).await?;
+
         let name = self.person.name.clone();
         let household = self.household;
         let person = self.person;
-        let delete =
-            move || delete_home(&household, &person).map_err(|error| file_failure(&person.path, &error));
+        let delete = move || {
+            delete_home(&household, &person, &taken_over).map_err(|error| file_failure(&person.path, &error))
+        };
         let set_aside = run_blocking(delete).await??;
 
         let backup = backup.map(|folder| folder.display().to_string());
         Ok(RemovedPerson { name, backup, set_aside, recovery_words })
+    }
+
+    async fn end_links(&self, progress: &mut impl FnMut(&Progress)) -> Result<()> {
+        let end = Publications {
+            album: None,
+            update: false,
+            resend: None,
+            end: Some("all".to_owned()),
+            forget: false,
+        };
+
+        self.node.control.ask(end.into(), progress).await.map(drop).map_err(|failure| {
+            let message = format!("a link of {} cannot be ended, so the home is kept: {}", self.name(), failure.message);
+            let hint = format!(
+                "try again, or give up the link and what waits there: `calotype --home {} published --end all --forget`",
+                self.person.path.display()
+            );
+            Failure::new(failure.code, message, hint)
+        })
     }
 
     /// The recovery words, if the person has neither kept them nor set a password with them.
@@ -154,13 +186,46 @@ impl Removal {
     }
 }
 
-/// Deletes a home whose store is empty. Returns the number of files that were set aside in the first home. Blocks.
-fn delete_home(household: &Household, person: &PersonsHome) -> io::Result<u64> {
-    wait_until_closed(&person.path)?;
+/// Has all other homes take over from one that is emptied and closed. Returns its set-aside files that are in their stores now.
+async fn hand_over(
+    settings: &Settings,
+    household: &Household,
+    leaving: &PersonsHome,
+) -> Result<BTreeSet<PathBuf>> {
+    let mut results = vec![ask_to_take_over(settings, household.first_home(), leaving).await];
+    for person in household.people().map_err(|error| file_failure(&household.folder(), &error))? {
+        if person.name != leaving.name
+            && let Ok(_lock) = locks::lock_home(household, &person.name).await
+        {
+            results.push(ask_to_take_over(settings, &person.path, leaving).await);
+        }
+    }
 
-    let target = |what: &str| household.first_home().join(SET_ASIDE).join(format!("{} {what}", person.name));
+    // A home that does not open, or has no room, later finds its files among those that are set aside in the first home.
+    Ok(results.into_iter().flatten().flat_map(|taken| taken.files).collect())
+}
+
+async fn ask_to_take_over(settings: &Settings, home: &Path, leaving: &PersonsHome) -> Result<TakenOver> {
+    let node = PersonsNode::reach(settings, home).await?;
+    let taken = node.control.get(TakeOverHome { home: leaving.path.clone() }).await;
+    node.leave().await;
+    taken
+}
+
+/// Deletes a home whose store is empty. Returns the number of files that were set aside in the first home. Blocks.
+fn delete_home(
+    household: &Household,
+    person: &PersonsHome,
+    taken_over: &BTreeSet<PathBuf>,
+) -> io::Result<u64> {
+    // Each file of the home was proved by another, or is moved out before the home goes.
+    let permit = Permit::because(Reason::Proved);
+    taken_over.iter().try_for_each(|file| permit.remove_file(file))?;
+
+    let target =
+        |what: &str| household.first_home().join(aside::FOLDER).join(format!("{} {what}", person.name));
     let mut count = 0;
-    for folder in entries_of(&person.path.join(SET_ASIDE))? {
+    for folder in entries_of(&person.path.join(aside::FOLDER))? {
         let album = folder.file_name().unwrap_or_default().to_string_lossy();
         count += move_files(&folder, &target(&album))?;
     }
@@ -174,11 +239,11 @@ fn delete_home(household: &Household, person: &PersonsHome) -> io::Result<u64> {
     // A home that is half deleted must not be started, so it loses its name first.
     let hidden = household.folder().join(format!(".{}.removed", person.name));
     if hidden.exists() {
-        disk::remove_folder(&hidden)?;
+        permit.remove_folder(&hidden)?;
     }
     disk::rename(&person.path, &hidden)?;
     disk::sync_folder(&household.folder())?;
-    disk::remove_folder(&hidden)?;
+    permit.remove_folder(&hidden)?;
     Ok(count)
 }
 
@@ -203,7 +268,7 @@ fn move_files(from: &Path, to: &Path) -> io::Result<u64> {
         return Ok(0);
     }
 
-    // A folder of its own, so that its 30 days begin now.
+    // A folder of its own, so that no file is replaced.
     let mut folder = to.to_owned();
     let mut number = 1;
     while folder.exists() {

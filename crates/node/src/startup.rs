@@ -130,7 +130,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let purging = tokio::spawn(crate::purge::run(handle.clone()));
     let albums = tokio::spawn(crate::albums::run(handle.clone()));
     let parts = tokio::spawn(blobs::find_parts(handle.clone()));
-    let keep = tokio::spawn(crate::keep::run(handle.clone()));
+    let keep = tokio::spawn(crate::keep::start(handle.clone()).await);
     let vaults = tokio::spawn(crate::vaults::start(handle.clone()).await?);
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());

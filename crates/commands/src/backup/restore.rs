@@ -37,7 +37,7 @@ impl RestoreBackup {
         let restored = home.join(SETTINGS_IN_HOME);
         if !report.stopped && restored.exists() {
             if put_in_place(&restored, &settings.file) {
-                let _ = fs::remove_file(&restored);
+                let _ = platform::scratch::remove_file(&restored);
                 report.settings = Some(settings.file.display().to_string());
             } else {
                 report.unused_settings = Some(restored.display().to_string());

@@ -221,7 +221,7 @@ pub(super) async fn remove_model(model: &Files) -> Result<u64> {
 fn remove_folder(folder: &Path) -> Result<u64> {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let bytes = files.filter_map(|file| file.metadata().ok()).map(|about| about.len()).sum();
-    match std::fs::remove_dir_all(folder) {
+    match platform::scratch::remove_folder(folder) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             let message = format!("cannot delete {}: {error}", folder.display());
             Err(Failure::new(Code::Denied, message, "check the folder's owner and permissions"))

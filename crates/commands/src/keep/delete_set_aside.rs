@@ -1,14 +1,17 @@
-//! `delete-set-aside`: deletes the originals that a quit has set aside. Also how `storage` and `status` show them.
+//! `delete-set-aside`: deletes the files that are set aside. Also how `storage` and `status` show them.
+
+use platform::deleting::{Permit, Reason};
 
 use crate::prelude::*;
 
 /// Most names of a folder that people are shown. `--json` has all.
 const NAMES_SHOWN: usize = 10;
 
-/// Delete now what /quitAlbum has set aside
+/// Delete the files that are set aside
 ///
-/// A quit keeps the originals of which no member has proved a copy for 30 days, as ordinary files; /storage shows them. They may be
-/// the last copies. Without --yes this names them, and deletes nothing.
+/// These are originals of which nobody proved a copy at a quit, your own photos that somebody else has purged, and answers that no
+/// album took; /storage shows them. They may be the last copies, so they stay until you delete them. Without --yes this names them,
+/// and deletes nothing.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype delete-set-aside trip --yes
@@ -39,6 +42,7 @@ pub struct SetAsideFolder {
     pub path: String,
     pub files: Vec<String>,
     pub bytes: u64,
+    /// Always 30: the files stay for at least so many days, as they do not expire.
     pub days_left: u64,
 }
 
@@ -51,7 +55,7 @@ impl From<store::AsideFolder> for SetAsideFolder {
 
 impl SetAsideFolder {
     /// A folder has a file of this name if it comes from the home of a person who has left the household.
-    pub const MARK_OF_PERSON: &str = ".person";
+    pub const MARK_OF_PERSON: &str = node::keep::aside::MARK_OF_PERSON;
 
     pub(crate) async fn all(node: &Handle) -> Vec<Self> {
         let aside = node.blobs.aside();
@@ -60,9 +64,9 @@ impl SetAsideFolder {
 
     pub(crate) fn advice(&self) -> String {
         format!(
-            "set aside from {}, deleted in {}: {}\n  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
+            "set aside from {} ({}), kept until you delete it: {}\n  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
             clean(&self.name),
-            human::count(self.days_left, "day", "days"),
+            human::bytes(self.bytes),
             human::list_names(&self.files, NAMES_SHOWN),
             as_argument(&self.path),
             as_argument(&self.name)
@@ -94,7 +98,7 @@ impl DeleteSetAside {
             return Err(Failure::new(Code::Usage, message, "if you are sure, add --yes"));
         }
         for folder in &folders {
-            aside.delete(&folder.path).map_err(|error| {
+            aside.delete_with(Permit::because(Reason::Chosen), &folder.path).map_err(|error| {
                 let message = format!("cannot delete {}: {error}", folder.path.display());
                 Failure::new(
                     Code::Denied,
@@ -111,6 +115,9 @@ impl Command for DeleteSetAside {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        // What an album shows must not go with the rest.
+        Box::pin(node::keep::aside::take_back(node)).await?;
+
         let aside = node.blobs.aside();
         blocking(move || self.delete_in(&aside)).await.map(Reply::SetAsideDeleted)
     }

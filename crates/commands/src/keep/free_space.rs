@@ -89,7 +89,7 @@ impl Command for FreeSpace {
             format!("fewer than {copies} machines have")
         };
         let message = format!("{who} proved a copy, so not freed: {}", human::list_names(&report.kept, 10));
-        let hint = "/holders shows who has them; that machine must be online, and older programs cannot prove a copy";
+        let hint = "/holders shows who has them; that machine must be online, and neither a home of this household nor an older program can prove a copy";
         Err(Failure {
             reply: Reply::Freed(report).for_failure(),
             ..Failure::new(Code::Partial, message, hint)

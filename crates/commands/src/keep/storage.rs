@@ -328,7 +328,7 @@ impl Show for StorageUse {
         }
         if !self.set_aside.is_empty() {
             let bytes = self.set_aside.iter().fold(0, |sum: u64, folder| sum.saturating_add(folder.bytes));
-            rows.push(row("set aside".to_owned(), bytes, "no member proved a copy when you quit".to_owned()));
+            rows.push(row("set aside".to_owned(), bytes, "in no album; these may be last copies".to_owned()));
         }
         rows.push(row("database and other".to_owned(), self.other_bytes, String::new()));
         let limit =

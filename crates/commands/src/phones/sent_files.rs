@@ -3,6 +3,7 @@
 
 use crdt::story::Undos;
 use dav::{Fate, KeptFile};
+use platform::deleting::{Permit, Reason};
 
 use super::add_received::ReceivedFates;
 use super::album_folder::FolderEntries;
@@ -148,7 +149,7 @@ pub(crate) async fn delete_purged(
             for path in files.into_iter().flatten().flatten().map(|entry| entry.path()) {
                 // What cannot be deleted now goes at the next review of the kept files.
                 if is_purged(&path) {
-                    let _ = platform::disk::remove_file(&path);
+                    let _ = Permit::because(Reason::Chosen).remove_file(&path);
                 }
             }
         }

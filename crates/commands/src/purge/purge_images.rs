@@ -11,6 +11,8 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::purges::{DeviceState, device_rows, device_states};
 use crate::arguments::period;
+use crate::extension::AddedKeys;
+use crate::extension::kept::KeptByAdder;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
@@ -26,7 +28,7 @@ const IN_ALBUM_SHOWN: usize = 20;
 /// They may be in the album or in the trash; their versions and previews go too. This machine deletes the files at once.
 /// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can
 /// call it back with /restore. You can purge what you first added; curators and the owner can purge all. Asks whether
-/// you are sure.
+/// you are sure. Whoever first added an image and has not removed it keeps a copy, set aside on their computer.
 ///
 /// A photo takes its RAW or film along; with --yes only if you add --stacks.
 #[derive(Debug, Args)]
@@ -149,6 +151,8 @@ impl Purge {
         let fingerprint = fingerprint.finalize().to_hex().to_string();
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
         let custody = Custody::of(node, album);
+        let keys =
+            AddedKeys { set_aside_by: kept_by_adders(node, album, &user, &images), ..AddedKeys::default() };
         let last_copies = plans
             .iter()
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
@@ -157,7 +161,8 @@ impl Purge {
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
                 return Ok((
-                    Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint }),
+                    Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint })
+                        .with_keys(keys),
                     id,
                     Wish::draft(Vec::new(), Vec::new()),
                 ));
@@ -170,7 +175,7 @@ impl Purge {
         }
         let purged =
             PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
-        Ok((Reply::Purged(purged), id, Wish::Draft(draft)))
+        Ok((Reply::Purged(purged).with_keys(keys), id, Wish::Draft(draft)))
     }
 }
 
@@ -182,7 +187,10 @@ impl Command for Purge {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (mut reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let keys = reply.added_keys();
+        let mut reply = reply.without_keys();
+
         let (album, command) = (edit.album(), edit.write(node).await?);
         if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
             purged.id = Some(command.hex());
@@ -197,7 +205,7 @@ impl Command for Purge {
             node::find::faces::tidy(node).await;
             purged.devices = delete_and_ask(node, album, command).await?;
         }
-        Ok(reply)
+        Ok(reply.with_keys(keys))
     }
 }
 
@@ -367,6 +375,21 @@ fn list_images<'a>(
         listed.shown_by_older |= *is_live && !removes.contains(id);
     }
     images.into_values().collect()
+}
+
+/// The other members who first added some of these images, and have not removed them.
+fn kept_by_adders(node: &Snapshot, album: &Album, me: &UserId, images: &[PurgedImage]) -> Vec<KeptByAdder> {
+    let names: BTreeMap<BlobHash, &String> =
+        images.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, &image.name))).collect();
+    let mut keepers = album.keepers_after_purge(&names.keys().copied().collect());
+    keepers.remove(me);
+
+    let describe = |(user, files): (UserId, BTreeSet<BlobHash>)| {
+        let mut images: Vec<String> = files.iter().map(|file| names[file].clone()).collect();
+        images.sort();
+        KeptByAdder { user: node.name_of(&user), images }
+    };
+    keepers.into_iter().map(describe).collect()
 }
 
 fn names_of(images: &[PurgedImage], is_named: impl Fn(&PurgedImage) -> bool) -> Vec<String> {

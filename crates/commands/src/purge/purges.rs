@@ -90,8 +90,8 @@ pub struct DeviceState {
     pub label: Option<String>,
     /// Whether it is this machine.
     pub here: bool,
-    /// `deleted`; `kept`: another image has the same bytes; `hidden`: it waits for its delay; `older`: its program knows no purges;
-    /// `unconfirmed`.
+    /// `deleted`; `kept`: another image has the same bytes, or its first adder has set it aside; `hidden`: it waits for its delay;
+    /// `older`: its program knows no purges; `unconfirmed`.
     pub state: String,
     /// When it said so; `null` for this machine, and for one that has not answered.
     pub confirmed: Option<String>,
@@ -237,7 +237,7 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
         };
         let state = match &*device.state {
             "hidden" => "hidden, not deleted yet".to_owned(),
-            "kept" => "hidden; keeps bytes that another image has too".to_owned(),
+            "kept" => "hidden; keeps bytes for another image, or set aside".to_owned(),
             "older" => "runs an older program, which keeps the files".to_owned(),
             "unconfirmed" => "has not confirmed".to_owned(),
             other => shorten(other, 20),

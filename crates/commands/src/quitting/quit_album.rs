@@ -4,7 +4,6 @@
 use engine::OtherUse;
 use node::albums::SetAside;
 use node::custody::Custody;
-use store::ASIDE_DAYS;
 
 use crate::albums::entering::refresh_album_list;
 use crate::albums::list::pick_known_album;
@@ -18,7 +17,7 @@ const SYNC_MS: u64 = 3_000;
 /// End your membership of an album, and free its room
 ///
 /// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
-/// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside for 30 days
+/// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside
 /// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after /deleteAlbum.
 /// /leaveAlbum only closes an album.
 #[derive(Debug, Args)]
@@ -282,7 +281,7 @@ impl Show for QuitQuestion {
             );
         }
         if !self.last_copies.is_empty() || !self.unconfirmed.is_empty() {
-            out += &format!("These are set aside for {ASIDE_DAYS} days, and then deleted.\n");
+            out += "These are set aside, and kept until you delete them.\n";
         }
         if !self.unsent.is_empty() {
             out += &format!(
@@ -307,7 +306,7 @@ impl Show for QuitReport {
         if !self.set_aside.is_empty() {
             let names: Vec<String> = self.set_aside.iter().map(|file| file.name.clone()).collect();
             notes += &format!(
-                "set aside for {ASIDE_DAYS} days, as too few members proved a copy: {}; /storage shows where\n",
+                "set aside, as too few members proved a copy: {}; /storage shows where\n",
                 images_text(&names)
             );
         }

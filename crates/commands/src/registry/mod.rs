@@ -298,7 +298,7 @@ commands! {
     at_prompt: asks AtPrompt;
     shutdown: says Shutdown;
     apply: answers Applied(ApplyReport);
-    household: asks ClearHome answers HomeContents(HomeContents) answers Household(HouseholdList) answers PersonsCode(PersonsCode) answers PersonRemoved(RemovedPerson);
+    household: asks ClearHome asks TakeOverHome answers TakenOver(TakenOver) answers HomeContents(HomeContents) answers Household(HouseholdList) answers PersonsCode(PersonsCode) answers PersonRemoved(RemovedPerson);
     fsck: says CheckHome answers Checked(HomeReport);
     backup: asks Backup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
 }

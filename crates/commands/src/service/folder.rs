@@ -76,7 +76,7 @@ impl ServiceFolder {
         let path = self.0.join("launch.json");
         match launch {
             Some(launch) => self.create().and_then(|()| self.write(&path, launch)),
-            None if path.exists() => platform::disk::remove_file(&path),
+            None if path.exists() => platform::scratch::remove_file(&path),
             None => Ok(()),
         }
     }
@@ -122,7 +122,7 @@ impl ServiceFolder {
 
     /// For the keeper, while it has no node. A full disk is no reason for it to end.
     pub fn write_state(&self, state: ServiceState, problem: Option<&str>) {
-        let _ = fs::remove_file(self.ready_file());
+        let _ = platform::scratch::remove_file(self.ready_file());
         let _ = self.write(&self.0.join("state.json"), &(std::process::id(), state, problem));
     }
 

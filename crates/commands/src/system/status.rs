@@ -80,7 +80,7 @@ pub struct NodeState {
     /// The unsafe ones that no machine of a member has, by album.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<LostImages>,
-    /// Number of files that quits have set aside, and that are deleted unless somebody adds them again.
+    /// Number of files that are set aside. They stay until the user deletes them.
     #[serde(default)]
     pub set_aside: u64,
     /// Number of images whose originals are fetched only when they are needed.
@@ -239,7 +239,9 @@ impl Status {
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = blocking(|| codec::selftest::here().failures()).await;
-        let set_aside = SetAsideFolder::all(node).await.iter().map(|folder| folder.files.len() as u64).sum();
+        let aside_folders = SetAsideFolder::all(node).await;
+        let set_aside: u64 = aside_folders.iter().map(|folder| folder.files.len() as u64).sum();
+        let set_aside_bytes = (set_aside > 0).then(|| aside_folders.iter().map(|folder| folder.bytes).sum::<u64>());
         let phones = crate::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
         let count = |node: &Snapshot| {
@@ -308,6 +310,7 @@ impl Status {
 
         let reply = with_waiting_photos(Reply::Status(state), node).await?;
         let reply = reply.change_keys(|keys| keys.cautions = cautions);
+        let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
         let reply = Box::pin(people::add_reports(node, reply)).await;
         Ok(super::offline::with_offline_key(reply, node))
     }
@@ -375,7 +378,10 @@ impl Show for NodeState {
         let images = |count| human::count(count, "image", "images");
         let set_aside = match self.set_aside {
             0 => String::new(),
-            n => format!("{} of albums that you have quit, to be deleted; see /storage", images(n)),
+            n => format!(
+                "{}{}, kept until you type /deleteSetAside; see /storage",
+                human::count(n, "file", "files"), keys.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
+            ),
         };
         let unlocated = match self.unlocated_images {
             0 => String::new(),

@@ -267,6 +267,11 @@ pub fn account_device_name(home: &Path) -> Option<String> {
     Account::read_confirmed(home)?.device_name
 }
 
+/// The key of a home's device, without opening the home.
+pub(crate) fn device_of_home(home: &Path) -> Option<crdt::id::PublicKey> {
+    Some(Account::read_confirmed(home)?.certificate.device)
+}
+
 impl SealedRoot {
     fn new(root: &KeyPair, password: &str) -> Result<Self, Failure> {
         let salt: [u8; 16] = random_bytes();

@@ -18,6 +18,7 @@ const UNNAMED_FOLDER: &str = "files without a name";
 pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(), Failure> {
     let turn = handle.with(|node| node.album_states.turn.clone()).await?;
     let _turn = turn.lock().await;
+    handle.with(crate::keep::housemates::begin_removal).await?;
 
     for id in handle.read_snapshot(private_albums_first).await? {
         let begin = move |node: &mut Node| {

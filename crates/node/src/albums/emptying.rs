@@ -8,7 +8,7 @@ use crdt::id::{AlbumId, BlobHash};
 use engine::{Event, Freeing, Original, OtherUse, Quitting, Unproven};
 use messages::{Code, Failure, Progress};
 use serde::{Deserialize, Serialize};
-use store::{ASIDE_DAYS, Blobs};
+use store::Blobs;
 use terminal::human;
 
 use super::{Quit, files_only_of};
@@ -187,7 +187,7 @@ impl Emptying {
     fn tell_of(&self, aside: &[SetAside]) {
         let names: Vec<String> = aside.iter().map(|file| file.name.clone()).collect();
         let text = format!(
-            "nobody proved a copy of {} in {}, which you have quit: set aside for {ASIDE_DAYS} days, see /storage",
+            "nobody proved a copy of {} in {}, which you have quit: set aside, see /storage",
             human::list_names(&names, 5),
             self.album_name
         );

@@ -49,7 +49,7 @@ fn listed_names(backup: &Backup, home: &Home, damaged: &mut Vec<String>) -> Resu
         FileState::Absent => Vec::new(),
         FileState::Good => {
             let text = fs::read_to_string(&copy);
-            let _ = fs::remove_file(&copy);
+            let _ = platform::scratch::remove_file(&copy);
             match text {
                 Ok(text) => text.lines().map(str::to_owned).collect(),
                 Err(_) => backup.people(),

@@ -140,7 +140,7 @@ pub(crate) fn read_record(home: &Path) -> Vec<PathBuf> {
 pub(crate) fn write_record(home: &Path, folders: &[PathBuf]) -> io::Result<()> {
     let path = home.join(RECORD);
     if folders.is_empty() {
-        return std::fs::remove_file(path);
+        return platform::scratch::remove_file(path);
     }
     let text: Vec<u8> =
         folders.iter().flat_map(|folder| [folder.as_os_str().as_encoded_bytes(), b"\n"].concat()).collect();

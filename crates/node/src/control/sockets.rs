@@ -81,7 +81,7 @@ impl Sockets {
         let mut state = self.state();
         state.new_listeners = None;
         for socket in &state.sockets {
-            let _ = std::fs::remove_file(socket_folders::control_socket_in(&socket.folder));
+            let _ = platform::scratch::remove_file(socket_folders::control_socket_in(&socket.folder));
         }
     }
 
@@ -91,7 +91,7 @@ impl Sockets {
         self.close();
         let mut state = self.state();
         for socket in std::mem::take(&mut state.sockets) {
-            let _ = std::fs::remove_dir_all(socket.folder);
+            let _ = platform::scratch::remove_folder(socket.folder);
         }
         let _ = socket_folders::write_record(&state.home, &[]);
     }
@@ -123,7 +123,7 @@ impl ControlSocket {
     fn new(folder: &Path, new_listeners: &mpsc::UnboundedSender<Listener>) -> io::Result<Self> {
         socket_folders::make_private_folder(folder)?;
         let path = socket_folders::control_socket_in(folder);
-        match std::fs::remove_file(&path) {
+        match platform::scratch::remove_file(&path) {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
             _ => {}
         }

@@ -30,6 +30,10 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
+    pub(crate) fn devices(&self) -> BTreeSet<PublicKey> {
+        self.present.keys().copied().collect()
+    }
+
     pub(super) fn has_left(&self, device: &PublicKey) -> bool {
         self.known.contains(device) && !self.present.contains_key(device)
     }

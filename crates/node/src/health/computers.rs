@@ -2,7 +2,7 @@
 //! people are told of them as one.
 //!
 //! A device sends a *tag* of its computer in its hello: a keyed hash of the id that the system has for itself. Of a device that
-//! sends none, only the address tells that it is on this computer. Nothing is deleted or kept because of a tag.
+//! sends none, only the address tells that it is on this computer. Nothing is deleted because of a tag.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -27,6 +27,11 @@ pub(crate) fn own_tag() -> Option<&'static str> {
         tag_of_id(&chosen.unwrap_or_else(platform::machine::id))
     });
     TAG.as_deref()
+}
+
+/// Whether a remembered tag stands for this computer.
+pub(crate) fn is_own_tag(tag: &str) -> bool {
+    tag == own_tag().unwrap_or(HERE_WITHOUT_ID)
 }
 
 /// The id itself must not leave the computer (machine-id(5)), and the hash tells other programs nothing.

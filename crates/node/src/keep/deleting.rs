@@ -1,10 +1,11 @@
-//! The only place where the files of albums are deleted. `Blobs::remove` does not compile anywhere else in the program.
+//! The only place where the files of albums are deleted. It takes the engine's permit, which names them.
 
 use std::error::Error;
 use std::fs::File;
 
 use crdt::id::BlobHash;
 use engine::Permit;
+use platform::deleting::{self, Reason};
 
 use crate::run::Handle;
 
@@ -25,6 +26,8 @@ pub(crate) struct Deleted {
 /// If one blob fails, the others are still deleted.
 pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
     let (store, mut deleted) = (&handle.blobs, Deleted::default());
+    let reason = if permit.is_chosen() { Reason::Chosen } else { Reason::Proved };
+
     if permit.takes_copies()
         && let Err(error) = store.remove_copies(&permit.blobs().iter().map(|blob| blob.0).collect())
     {
@@ -34,8 +37,9 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
         let size = store.size(&blob.0).unwrap_or(0);
         let large_file = store.path(&blob.0).filter(|_| size > LARGE_BYTES).map(File::open);
         handle.parts.close(*blob);
-        #[expect(deprecated, reason = "the permit allows it")]
-        let removed = store.remove_part(&blob.0).and_then(|_| store.remove(&blob.0));
+        let removed = store
+            .remove_part(&blob.0)
+            .and_then(|_| store.remove_with(deleting::Permit::because(reason), &blob.0));
         match removed {
             Ok(_) => {
                 deleted.gone.push(*blob);

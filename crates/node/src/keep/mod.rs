@@ -2,10 +2,14 @@
 //! (`engine::Policy`, `engine::Freeing`); this folder stores the choices, measures the disk and talks to the holders.
 //!
 //! `tending` is the task that watches the room, and `freeing` makes room. `proofs` has the request by which a holder shows its copy.
-//! `deleting` deletes, also for purges and quits.
+//! `deleting` deletes, also for purges and quits. `aside` looks after what may not be deleted, and `housemates` knows who proves nothing.
 
+#[doc(hidden)]
+pub mod aside;
 mod deleting;
 mod freeing;
+#[doc(hidden)]
+pub mod housemates;
 pub(crate) mod proofs;
 mod tending;
 
@@ -30,7 +34,7 @@ pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
 pub use freeing::{Freed, free_now};
 pub use tending::borrow;
-pub(crate) use tending::run;
+pub(crate) use tending::start;
 
 /// The database's spaces: the user's choices, and what other devices hold.
 const CHOICES: &str = "keep";
@@ -57,6 +61,8 @@ pub(crate) struct Keep {
     is_disk_the_limit: bool,
     has_told_of_disk: bool,
     has_told_of_limit: bool,
+    /// Whether this home is being removed from its household.
+    is_being_removed: bool,
     /// Held while room is measured or made.
     tending: Arc<Mutex<tending::Tending>>,
     /// Held while the policy is changed.
@@ -72,6 +78,7 @@ impl Default for Keep {
             is_disk_the_limit: true,
             has_told_of_disk: false,
             has_told_of_limit: false,
+            is_being_removed: false,
             tending: Arc::default(),
             choosing: Arc::default(),
             provers: Arc::new(Semaphore::new(proofs::AT_ONCE)),

@@ -122,6 +122,8 @@ pub(crate) async fn gather(
     mut freeing: Freeing,
     silent: &mut BTreeSet<PublicKey>,
 ) -> Result<Freeing, Failure> {
+    // The homes of another household have one file between them, so only the first of them proves it.
+    let mut proved_on: BTreeSet<(String, AlbumId, BlobHash)> = BTreeSet::new();
     loop {
         let next = move |node: &mut Node| {
             let question = node.engine.next_question(&mut freeing).zip(node.net.clone());
@@ -138,13 +140,24 @@ pub(crate) async fn gather(
             silent.insert(peer);
             continue;
         };
+
+        let computer = handle.with(move |node| other_computer_of(node, &peer)).await?;
         for (blob, is_right) in verdicts {
             match is_right {
-                true => freeing.note_proof(&question, &blob),
+                true => {
+                    if computer.clone().is_none_or(|tag| proved_on.insert((tag, question.album, blob))) {
+                        freeing.note_proof(&question, &blob);
+                    }
+                }
                 false => handle.enqueue(move |node| node.engine.note_wrong_proof(&peer, &blob)),
             }
         }
     }
+}
+
+/// The tag of a device's computer, if that is known and is not this one.
+fn other_computer_of(node: &Node, device: &PublicKey) -> Option<String> {
+    node.known_devices.get(device)?.computer.clone().filter(|tag| !crate::computers::is_own_tag(tag))
 }
 
 /// Returns the files for which a proof came, each with whether it is right. `None` if nothing came in time.

@@ -6,23 +6,23 @@
 
 use std::collections::BTreeSet;
 use std::future::Future;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use crdt::id::BlobHash;
 use engine::{Engine, Intake, Room, Spare};
 use messages::Failure;
-use store::{ASIDE_DAYS, Blobs};
+use store::Blobs;
 use terminal::human;
 
 use super::freeing::{Freed, free_group, groups};
-use super::{Keep, Limits};
+use super::{Keep, Limits, aside};
 use crate::blobs::blocking;
 use crate::run::{BEAT, Handle, Node, Snapshot, sleep_to_beat};
 use crate::{disk_room, news, random_bytes};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Time between two looks at what was set aside.
-const ASIDE_INTERVAL: Duration = Duration::from_secs(3600);
+/// How long the start of a node waits for set-aside files to go back into the store.
+const TAKE_BACK_WAIT: Duration = Duration::from_secs(2);
 const FILL_PERCENT: u64 = 90;
 const FREE_PERCENT: u64 = 95;
 /// Milliseconds after its last use for which an original stays even above the limit.
@@ -178,7 +178,14 @@ pub(super) async fn measure_now(handle: &Handle) -> Result<(), Failure> {
     handle.with(apply).await
 }
 
-pub(crate) async fn run(handle: Handle) {
+/// Returns the task. A node that runs for one command would end before its first turn, so set-aside files go back first.
+pub(crate) async fn start(handle: Handle) -> impl Future<Output = ()> {
+    // The task goes on with what is left, and logs errors.
+    let _ = tokio::time::timeout(TAKE_BACK_WAIT, Box::pin(aside::take_back(&handle))).await;
+    run(handle)
+}
+
+async fn run(handle: Handle) {
     let storing = async {
         loop {
             let blobs = handle.blobs.clone();
@@ -197,19 +204,30 @@ pub(crate) async fn run(handle: Handle) {
     tokio::select! {
         () = storing => {}
         () = tending => {}
-        () = expire_aside(&handle.blobs) => {}
+        () = tend_aside(&handle) => {}
     }
 }
 
-async fn expire_aside(blobs: &Blobs) {
-    let mut ran = Duration::ZERO;
-    loop {
-        let aside = blobs.aside();
-        for folder in blocking(move || aside.expire(SystemTime::now(), ran)).await {
-            tracing::warn!("deleted {}, which was set aside {ASIDE_DAYS} days ago", folder.display());
+/// Takes set-aside files back, at the start and whenever an album may have come to show one.
+async fn tend_aside(handle: &Handle) {
+    let stamp_of = |node: &mut Node| {
+        let ops: usize = node.engine.albums().map(crdt::Album::op_count).sum();
+        [ops, node.engine.blob_count(), node.entered_albums.len(), 0].map(|count| count as u64)
+    };
+
+    let mut pace = Pace::default();
+    while let Ok(stamp) = handle.with(stamp_of).await {
+        if pace.is_due(stamp) {
+            let began = Instant::now();
+            if let Err(failure) = Box::pin(aside::take_back(handle)).await {
+                tracing::info!("{}", failure.message);
+            }
+
+            let files = handle.blobs.aside();
+            blocking(move || files.tend()).await;
+            pace.note_run(stamp, (began.elapsed() * PAUSE_PER_WORK).min(PAUSE_MAX));
         }
-        tokio::time::sleep(ASIDE_INTERVAL).await;
-        ran = ASIDE_INTERVAL;
+        sleep_to_beat(INTERVAL).await;
     }
 }
 

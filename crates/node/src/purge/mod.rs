@@ -1,9 +1,11 @@
 //! Deletes the files of purged images. `engine::purge` decides which, and when; this file gives it its turns, stores its timers
 //! and deletes. `index_rows` takes them out of the index, and `reports` asks other devices how far they are.
+//! `own_photos` keeps what others have purged of the user's photos.
 //!
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
 mod index_rows;
+pub(crate) mod own_photos;
 mod removed_files;
 mod reports;
 
@@ -19,7 +21,7 @@ use engine::Engine;
 use engine::purge::{Progress, Purger};
 use messages::{Failure, News};
 use store::{Db, Write};
-use tokio::sync::Notify;
+use tokio::sync::{Mutex, Notify};
 
 use crate::news;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
@@ -53,6 +55,8 @@ pub(crate) struct Purging {
     left: Shared<Vec<BlobHash>>,
     /// Asks for a turn.
     wake: Arc<Notify>,
+    /// Held while the user's own photos are set aside.
+    setting_aside: Arc<Mutex<()>>,
     /// When the timers were last stored, in the node's time.
     stored_at: u64,
     /// When one of them last began or ended.
@@ -104,10 +108,15 @@ async fn with<T: Send + 'static>(
 
 impl Purging {
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
-    pub(crate) fn load(db: &Db, now: u64) -> Self {
+    pub(crate) fn load(db: &Db, now: u64, user: Option<UserId>) -> Self {
         let timers = db.get("node", TIMERS_KEY).ok().flatten();
         let timers = timers.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let purger = Purger::new(now, timers.unwrap_or_default());
+        let mut purger = Purger::new(now, timers.unwrap_or_default());
+
+        if let Some(user) = user {
+            purger.set_user(user);
+        }
+        own_photos::load(db, &mut purger);
         Purging { purger: purger.into(), reports: reports::Reports::load(db), ..Purging::default() }
     }
 
@@ -118,6 +127,11 @@ impl Purging {
 
     pub(crate) fn purger(&self) -> &Purger {
         &self.purger
+    }
+
+    /// Waits until no photo is being set aside from the store. None is until the result is dropped.
+    pub(crate) fn pause_setting_aside(&self) -> impl Future<Output = impl Send + use<>> + use<> {
+        self.setting_aside.clone().lock_owned()
     }
 
     /// Called with the durable changes of an album.
@@ -321,6 +335,22 @@ pub(crate) async fn run(handle: Handle) {
 
 /// Deletes all that is due now.
 pub async fn sweep(handle: &Handle) {
+    delete_due(handle).await;
+
+    // The purger has read the albums by now, and has held back the user's own photos.
+    match Box::pin(own_photos::set_aside_stored(handle)).await {
+        Ok(false) => {}
+        Ok(true) => {
+            delete_due(handle).await;
+            handle.enqueue(|node| node.purging.wake.notify_one());
+        }
+        Err(failure) => {
+            let _ = with(handle, move |purging, _, _| purging.warn_once(&failure.message)).await;
+        }
+    }
+}
+
+async fn delete_due(handle: &Handle) {
     let Ok((device, own_handle)) = handle.with(|node| (node.device(), node.handle.clone())).await else {
         return;
     };

@@ -175,7 +175,7 @@ async fn a_damaged_op_starts_a_new_life() {
     bytes[at] ^= 1;
     std::fs::write(&file, bytes).unwrap();
     // A checkpoint would have the op, so it would not be lost (see `checkpoint`).
-    std::fs::remove_dir_all(dir.path().join("home/checkpoints")).unwrap();
+    platform::scratch::remove_folder(dir.path().join("home/checkpoints")).unwrap();
     for _ in 0..2 {
         let (handle, running) = start(dir.path());
         let seen =

@@ -62,6 +62,7 @@ impl Node {
                     news::report_link_up(self, peer, &certificate);
                 }
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
+                crate::keep::housemates::look_up(self);
                 self.feed(Event::Linked { peer, certificate, traits });
                 returning::on_link_up(self, peer, &hello);
                 self.purging.on_link_up(peer, &hello);

@@ -31,7 +31,8 @@ impl Node {
         // Reading them now means that a home is known before it can be removed.
         self.housemates.current(self);
         crate::run::releasing_memory(|| self.load_album_contents())?;
-        self.purging = crate::purge::Purging::load(self.db(), self.now());
+        let user = self.account.as_ref().map(|account| account.certificate.user());
+        self.purging = crate::purge::Purging::load(self.db(), self.now(), user);
         crate::albums::load(self).map_err(explain_read_error)?;
         let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
         self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);

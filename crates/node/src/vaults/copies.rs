@@ -1,6 +1,7 @@
 //! Keeps each log file twice, as `log/NAME` and `log/NAME.copy`. A log file has ops and the keys of packs, so losing one would
 //! cost many photos. The copies are equal byte for byte, so any member can make one from the other.
 
+use platform::deleting::{Permit, Reason};
 use remote::{Bytes, Store};
 use vault::{Name, Unreadable};
 
@@ -119,7 +120,7 @@ impl Vault {
     pub(super) async fn delete_log_file(&self, name: Name) -> Result<()> {
         let paths: Vec<String> = self.state().progress.log_listing.all_paths(&name).cloned().collect();
         for path in paths {
-            self.marked_store().await?.delete(&path).await?;
+            self.marked_store().await?.delete_with(Permit::because(Reason::Proved), &path).await?;
             self.state().progress.bad_log_paths.remove(&path);
         }
 

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use crdt::id::BlobHash;
 use messages::{Code, Failure};
+use platform::deleting::{Permit, Reason};
 use rand::rngs::OsRng;
 use terminal::human;
 use vault::{Deleter, Marker, Name, Pack, Piece, PurgeStep, Unreadable};
@@ -46,10 +47,14 @@ impl Vault {
         }
         let read_purged = move || {
             self.handle.with(move |node| {
-                let album = node.engine.album(&id);
-                album
-                    .map(|album| vault::purged_blobs(album, &node.purging.purger().past_delay(album)))
-                    .unwrap_or_default()
+                let Some(album) = node.engine.album(&id) else { return BTreeSet::new() };
+                let purger = node.purging.purger();
+
+                let mut purged = vault::purged_blobs(album, &purger.past_delay(album));
+                for (_, photo) in purger.to_set_aside(&node.engine) {
+                    purged.remove(&photo.image.hash);
+                }
+                purged
             })
         };
         let (purged, began, mut has_got_on) = (read_purged().await?, Instant::now(), false);
@@ -83,7 +88,10 @@ impl Vault {
             };
             // It may have been called back meanwhile.
             if may_go && read_purged().await?.is_superset(&purged) {
-                self.marked_store().await?.delete(&pack.name.pack_path()).await?;
+                self.marked_store()
+                    .await?
+                    .delete_with(Permit::because(Reason::Chosen), &pack.name.pack_path())
+                    .await?;
                 let state = &mut *self.state();
                 state.unlogged.news.deleted.insert(pack.name);
                 state.progress.deleted_files += 1;
@@ -210,7 +218,8 @@ impl Vault {
             if now.saturating_sub(since) < UNNAMED_MS {
                 unnamed.insert(path, since);
             } else {
-                store.delete(&path).await?;
+                // Only a log file has the key of a pack, so nobody can ever open this one.
+                store.delete_with(Permit::because(Reason::NoOriginal), &path).await?;
                 self.state().progress.deleted_files += 1;
             }
         }
@@ -281,7 +290,7 @@ impl Vault {
         Box::pin(async move {
             let _turn = self.turn.lock().await;
             let store = self.marked_store().await?;
-            store.delete(Marker::PATH).await?;
+            store.delete_scratch(Marker::PATH).await?;
             self.state().progress.has_seen_marker = false;
 
             let mut known: BTreeSet<Name> = self.survey().packs().map(|pack| pack.name).collect();
@@ -293,7 +302,7 @@ impl Vault {
                 // A file with an odd path may be somebody's own, unless its name is one of the vault's.
                 let is_proper = |path: &str| Name::from_path(path).is_some() || path == name.copy_path();
                 for path in listing.all_paths(&name).filter(|path| known.contains(&name) || is_proper(path)) {
-                    store.delete(path).await?;
+                    store.delete_with(Permit::because(Reason::Chosen), path).await?;
                 }
             }
             Ok(())

@@ -190,7 +190,7 @@ impl Vault {
 
     /// Hands those of the pieces to `take` that can be had at all, and notes the others. `None` if the pack gives nothing. It
     /// fails only if the whole storage does, so that one pack does not hold up the others.
-    async fn read_intact_pieces<T: Send + 'static>(
+    pub(super) async fn read_intact_pieces<T: Send + 'static>(
         &self,
         pack: Arc<Pack>,
         pieces: BTreeSet<Piece>,

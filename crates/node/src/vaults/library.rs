@@ -95,7 +95,7 @@ impl Library {
 
     /// Deletes the marker, so that the user's other computers make no further vault here.
     pub async fn delete_marker(&self) -> Result<()> {
-        self.place.open()?.delete(LibraryMarker::PATH).await
+        self.place.open()?.delete_scratch(LibraryMarker::PATH).await
     }
 }
 

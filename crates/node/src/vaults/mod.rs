@@ -15,6 +15,7 @@ mod health;
 mod library;
 mod log;
 mod opening;
+mod own_photos;
 mod rescuing;
 mod schedule;
 mod searching;

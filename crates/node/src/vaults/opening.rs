@@ -291,13 +291,13 @@ pub(super) async fn try_full_pack(store: &Store, path_of: impl FnOnce(Name) -> S
 
     // First with one byte, so that a key that may not delete leaves no more than that behind.
     store.put(&path, bytes.slice(..1)).await?;
-    store.delete(&path).await?;
+    store.delete_scratch(&path).await?;
 
     let read = match store.put(&path, bytes.clone()).await {
         Ok(()) => store.get_range(&path, vault::PACK_BYTES as u64..bytes.len() as u64).await,
         Err(failure) => Err(failure),
     };
-    let deleted = store.delete(&path).await;
+    let deleted = store.delete_scratch(&path).await;
     if read? != Some(bytes.slice(vault::PACK_BYTES..)) {
         let message = format!("{} did not give back what was written", store.address());
         return Err(Failure::new(Code::Damaged, message, "use other storage"));

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use platform::deleting::{Permit, Reason};
 use serde::{Deserialize, Serialize};
 use vault::{Name, Pack, PackNews, Unreadable};
 
@@ -57,7 +58,7 @@ impl Vault {
             let is_whole = store.get_range(&path, last_byte).await?.is_some();
             if !is_whole {
                 // A key that may not delete must not stop the uploads. `--tidy` finds such a leftover.
-                let _ = store.delete(&path).await;
+                let _ = store.delete_with(Permit::because(Reason::NoOriginal), &path).await;
             }
 
             let unlogged = &mut self.state().unlogged;

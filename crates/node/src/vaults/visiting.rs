@@ -484,6 +484,7 @@ impl Vault {
         crate::purge::sweep(&self.handle).await;
         let stamp = self.stamp().await?;
         self.take_stock().await?;
+        let set_aside = Box::pin(self.set_own_photos_aside()).await;
         self.settle_doubts().await?;
         self.name_stray_packs().await?;
 
@@ -492,6 +493,7 @@ impl Vault {
             has_more = Box::pin(self.send_and_delete()).await?;
         }
         self.store_catalog().await?;
+        set_aside?;
         self.state().progress.done = Some(stamp).filter(|_| !has_more);
         Ok(has_more)
     }

@@ -7,6 +7,7 @@ use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use platform::deleting::{Permit, Reason};
 use store::{BlobError, sync_user_dir};
 use tempfile::NamedTempFile;
 
@@ -15,6 +16,9 @@ use super::page::{self, Heading};
 use crate::images::files::write_failure;
 use crate::images::writing::create_folder;
 use crate::prelude::*;
+
+/// For what an earlier export has made of the album's photos.
+const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
 
 const PAGE: &str = "index.html";
 const FILES: &str = "index_files";
@@ -67,7 +71,7 @@ impl WebFolder {
         let (found, deleted): (BTreeSet<_>, BTreeSet<_>) =
             there.into_iter().partition(|file| wanted.contains(file));
         for path in deleted.iter().map(|file| files.join(file)) {
-            std::fs::remove_file(&path).map_err(|error| io_failure(&path, error))?;
+            ONLY_A_COPY.remove_file(&path).map_err(|error| io_failure(&path, error))?;
         }
         Ok(WebFolder { dir, found, deleted, written: Mutex::default() })
     }
@@ -142,7 +146,7 @@ fn find_files(dir: &Path) -> io::Result<BTreeSet<String>> {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with(UNFINISHED) {
-            std::fs::remove_file(entry.path())?;
+            ONLY_A_COPY.remove_file(entry.path())?;
         } else if name.len() == 1 && entry.file_type()?.is_dir() {
             for file in std::fs::read_dir(entry.path())? {
                 let file = file?.file_name().to_string_lossy().into_owned();

@@ -3,9 +3,7 @@
 use std::fs::File;
 
 use ::central::names::caseless;
-use crdt::note::people::{Area, Person};
-use metadata::{Comment, Exported, Named, Version, Words};
-use node::stacks::PhotoPeople;
+use metadata::{Named, Words};
 use store::Blobs;
 
 use super::ImageToWrite;
@@ -14,57 +12,19 @@ use crate::prelude::*;
 
 /// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until [`Sidecar::of`] has the file.
 pub fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
-    let (file, me) = (&image.hash, node.user());
-    // Other programs know one rating. It is this user's, or else the average.
-    let mine = album.ratings(file).find(|(user, _)| Some(*user) == me).map(|(_, stars)| f64::from(stars));
-    let comment = |view: crdt::note::NoteView| Comment {
-        author: node.name_of(&view.user),
-        time: rfc3339(view.note.at),
-        text: view.note.value.unwrap_or_default(),
-    };
-    let mut ratings: Vec<_> = album.ratings(file).map(|(user, stars)| (node.name_of(&user), stars)).collect();
-    ratings.sort();
-    let exported = Exported {
-        file: file.hex(),
-        name: Some(image.name.clone()),
-        by: me.map(|me| node.name_of(&me)).unwrap_or_default(),
-        turn: album.turn(file),
-        ratings,
-        comments: album.comments(file).into_iter().map(comment).collect(),
-        version: image.version.as_ref().map(|version| Version {
-            source: version.source.hex(),
-            recipe: version.recipe.clone(),
-            pixel_engine: version.pixel_engine.clone(),
-            encoder: version.encoder.clone(),
-            pixels: version.pixels.hex(),
-        }),
-    };
-    let people = PhotoPeople::of(node, album).people_in(file);
-    Words {
-        caption: album.caption(file).map(str::to_owned),
-        tags: keywords(album, file, &people),
-        people: people
-            .into_iter()
-            .map(|(person, area)| Named { name: person.name.clone(), area: area.map(Area::parts) })
-            .collect(),
-        size: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
-        rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
-        taken: image.taken.clone(),
-        position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
-        exported: Some(Box::new(exported)),
-        ..Words::default()
-    }
+    let words = node::library::album_words(node, album, image);
+    Words { tags: keywords(album, &image.hash, &words.people), ..words }
 }
 
 /// A file's tags. One that is a former name of somebody in the photo becomes their present name: a member who was apart, or an
 /// older program, may have left it.
-fn keywords(album: &Album, file: &BlobHash, people: &[(&Person, Option<Area>)]) -> Vec<String> {
+fn keywords(album: &Album, file: &BlobHash, people: &[Named]) -> Vec<String> {
     let mut keywords: Vec<String> = album.tags(file).map(str::to_owned).collect();
     for position in (0..keywords.len()).rev() {
         let Some(renamed) = crate::notes::naming::tags::renamed_from(album, &keywords[position]) else {
             continue;
         };
-        if people.iter().any(|(person, _)| person.name == renamed.name) {
+        if people.iter().any(|person| person.name == renamed.name) {
             keywords.remove(position);
             if !keywords.iter().any(|other| crdt::note::is_same_tag(other, &renamed.name)) {
                 keywords.insert(position, renamed.name.clone());

@@ -67,9 +67,8 @@ impl Show for HomeContents {
 
         if self.last_copies > 0 {
             out += &format!(
-                "No other member is known to have {} of them. Those are set aside for {} days, and then deleted.\n",
-                human::group_digits(self.last_copies),
-                store::ASIDE_DAYS
+                "No other member is known to have {} of them. Those are set aside, and kept until you delete them.\n",
+                human::group_digits(self.last_copies)
             );
         }
         out.into()

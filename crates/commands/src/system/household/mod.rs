@@ -4,6 +4,7 @@
 
 mod clear_home;
 mod replies;
+mod take_over_home;
 
 use std::ffi::OsString;
 
@@ -11,6 +12,7 @@ use clap::Subcommand;
 
 pub use self::clear_home::{ClearHome, HomeContents};
 pub use self::replies::{HouseholdList, HouseholdPerson, PersonsCode, RemovedPerson};
+pub use self::take_over_home::{TakeOverHome, TakenOver};
 use crate::prelude::*;
 
 /// Give each person at home an account of their own on this computer
@@ -48,7 +50,7 @@ pub enum HouseholdAction {
         #[arg(value_name = "NAME", required = true)]
         name: Vec<String>,
     },
-    /// Take a person's home off this computer; last copies are set aside for 30 days
+    /// Take a person's home off this computer; last copies are set aside
     Remove {
         /// Their name
         #[arg(value_name = "NAME", required = true)]

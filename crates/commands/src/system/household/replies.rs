@@ -199,8 +199,7 @@ impl Show for RemovedPerson {
         }
         if self.set_aside > 0 {
             notes += &format!(
-                "set aside for {} days, as no other member proved a copy: {}; /storage shows where\n",
-                store::ASIDE_DAYS,
+                "set aside, as no other member proved a copy: {}; /storage shows where\n",
                 human::count(self.set_aside, "file", "files")
             );
         }

@@ -2,6 +2,7 @@
 //! remembers which were delivered. One that was not delivered stays due. The `alarms` are sent in the same way.
 
 use node::jobs::Channel;
+use node::keep::aside;
 use platform::desktop;
 use remote::ntfy::Topic;
 
@@ -35,6 +36,9 @@ impl JobNotices {
 
     /// For a node that ends with its command. It costs nothing unless the jobs' last reports say that a notice is due.
     pub async fn look_if_due(&self) -> Result<()> {
+        self.send_about_aside(Channel::Desktop).await?;
+        self.send_about_aside(Channel::Ntfy).await?;
+
         let is_due = |channel| self.is_open(channel) && !self.node.jobs().untold(channel).is_empty();
         if is_due(Channel::Desktop) || is_due(Channel::Ntfy) {
             self.look().await?;
@@ -86,6 +90,8 @@ impl JobNotices {
             return Ok(());
         }
 
+        self.send_about_aside(channel).await?;
+
         let due = self.node.jobs().untold(channel);
         let statuses = jobs::describe(&self.node, due.clone()).await?;
         for group in jobs::group(&statuses) {
@@ -104,6 +110,26 @@ impl JobNotices {
                 let (job, health) = &due[position];
                 self.node.jobs().note_told(channel, job, health);
             }
+        }
+        Ok(())
+    }
+
+    /// Sends the notices about files that were set aside while no command waited.
+    async fn send_about_aside(&self, channel: Channel) -> Result<()> {
+        if !self.is_open(channel) {
+            return Ok(());
+        }
+
+        for untold in self.node.with(move |node| aside::untold(node, channel)).await? {
+            let text = match &self.person {
+                Some(name) => format!("For {name}: {}.", clean(&untold)),
+                None => format!("{}. `calotype storage` shows what is set aside.", clean(&untold)),
+            };
+            if let Err(why) = self.deliver(channel, &text).await {
+                tracing::info!("a notice about files that are set aside was not delivered: {why}");
+                break;
+            }
+            self.node.with(move |node| aside::note_told(node, channel, &untold)).await?;
         }
         Ok(())
     }

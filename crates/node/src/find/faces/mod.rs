@@ -85,7 +85,7 @@ impl FaceIndex {
     fn turn_off(&self, album: AlbumId) -> io::Result<()> {
         let mut tables = lock(&self.tables);
         tables.remove(&album);
-        match fs::remove_dir_all(self.folder_of(album)) {
+        match platform::scratch::remove_folder(self.folder_of(album)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             result => result.and_then(|()| store::sync_user_dir(&self.folder)),
         }

@@ -80,7 +80,7 @@ impl RenewedPreviews {
             return Ok(());
         }
         for path in files.iter().map(|file| self.path(file)).filter(|path| path.is_file()) {
-            platform::disk::remove_file(path)?;
+            platform::scratch::remove_file(path)?;
         }
         self.examined.remove(&Vec::from_iter(files.iter().map(|file| file.0)))
     }

@@ -74,7 +74,7 @@ pub struct Batch {
 impl Drop for Batch {
     fn drop(&mut self) {
         // What stays is deleted at the next start.
-        let _ = std::fs::remove_dir_all(&self.folder);
+        let _ = platform::scratch::remove_folder(&self.folder);
     }
 }
 
@@ -263,7 +263,7 @@ fn path_inside(name: &str) -> PathBuf {
 
 /// Deletes what was unpacked of an entry that failed, and says why.
 fn discard(path: &Path, error: &io::Error) -> FailedFile {
-    let _ = std::fs::remove_file(path);
+    let _ = platform::scratch::remove_file(path);
     let (code, hint) = match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
             (Code::DiskFull, "free some space: while a file is added, it needs its size twice")

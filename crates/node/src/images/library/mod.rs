@@ -5,6 +5,7 @@
 //!
 //! The reader also decides, for every way of adding, which photos their owner has hidden or deleted ([`Withheld`]).
 
+mod album_words;
 mod apple_lists;
 mod archives;
 mod camcorder;
@@ -24,6 +25,7 @@ use codec::{Moment, UndecodedMedia};
 use metadata::limits::{JSON_BYTES_MAX, XMP_BYTES_MAX};
 use metadata::{Unreadable, Words};
 
+pub use album_words::album_words;
 use apple_lists::AppleLists;
 pub use apple_lists::lacks_apple_list;
 pub use archives::{Archives, Batch, archives_at};

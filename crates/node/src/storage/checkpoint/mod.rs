@@ -164,7 +164,7 @@ mod tests {
         std::fs::write(&file, &old).unwrap();
         let all = ["one", "two", "new"].map(str::to_owned).to_vec();
         assert_eq!(seen(dir.path(), id).await, (all.clone(), false));
-        std::fs::remove_file(&file).unwrap();
+        platform::scratch::remove_file(&file).unwrap();
         assert_eq!(seen(dir.path(), id).await, (all, true), "it is no more than quick");
     }
 
@@ -243,7 +243,7 @@ mod tests {
         let home = store::Home::open(&dir.path().join("home"), std::time::Duration::from_secs(10)).unwrap();
         assert!(Db::open(&home).unwrap().0.verify().unwrap().is_clean());
         drop(home);
-        std::fs::remove_file(&file).unwrap();
+        platform::scratch::remove_file(&file).unwrap();
         let (handle, running) = start(dir.path());
         let same = handle.with(move |node| (words(node, id), node.incarnation)).await.unwrap();
         assert_eq!(same, (vec!["one".to_owned(), "two".to_owned()], life));

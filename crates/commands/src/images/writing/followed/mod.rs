@@ -5,6 +5,7 @@ mod ledger;
 
 use std::path::Path;
 
+use platform::deleting::{Permit, Reason};
 use store::Blobs;
 
 use self::ledger::{Entry, LEDGER_NAME, Ledger, Origin, Stamp};
@@ -12,6 +13,9 @@ use super::folder::{io_failure, read_sidecar};
 use super::sidecars::is_of_earlier_export;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
 use crate::prelude::*;
+
+/// For files that the export has written, and that nobody has changed.
+const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
 
 pub struct FollowedFolder {
     dir: PathBuf,
@@ -96,7 +100,7 @@ impl FollowedFolder {
                 self.clear_around(&path, &hash);
             } else if !is_written || spare.contains(&hash) && !is_unchanged() {
                 cleared.kept.push(name.clone());
-            } else if spare.contains(&hash) && std::fs::remove_file(&path).is_ok() {
+            } else if spare.contains(&hash) && ONLY_A_COPY.remove_file(&path).is_ok() {
                 cleared.deleted += 1;
                 self.clear_around(&path, &hash);
             } else {
@@ -140,7 +144,7 @@ impl FollowedFolder {
             if self.is_plain_file(&sidecar)
                 && read_sidecar(&sidecar).is_some_and(|bytes| is_of_earlier_export(&self.album, hash, &bytes))
             {
-                let _ = std::fs::remove_file(sidecar);
+                let _ = ONLY_A_COPY.remove_file(sidecar);
             }
         }
         let mut folders = path.ancestors().skip(1).take_while(|it| *it != self.dir && !it.is_symlink());

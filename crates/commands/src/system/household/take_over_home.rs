@@ -1,0 +1,31 @@
+//! The request by which `household remove` has each remaining home take over from the one that goes (`node::keep::housemates`).
+
+use crate::prelude::*;
+
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TakeOverHome {
+    pub home: PathBuf,
+}
+
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TakenOver {
+    /// The files that were set aside there, and that this home's store has now.
+    pub files: Vec<PathBuf>,
+}
+
+impl Command for TakeOverHome {
+    const ACCESS: Access = Access::Terminal;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let files = Box::pin(node::keep::housemates::take_over(node, self.home)).await?;
+        Ok(Reply::TakenOver(TakenOver { files }))
+    }
+}
+
+impl Show for TakenOver {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("took over {}\n", human::count(self.files.len() as u64, "file", "files")).into()
+    }
+}

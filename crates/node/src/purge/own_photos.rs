@@ -1,0 +1,169 @@
+//! Sets aside the photos that this user first added and somebody else has purged, each with a sidecar. That happens as soon as the
+//! purge is seen: the user can use them during the delay, and a vault still has those that were freed here.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use crdt::id::{AlbumId, BlobHash, HeaderHash};
+use crdt::purge::PurgedUnasked;
+use decoder::explain::ExplainedError as _;
+use engine::purge::Purger;
+use messages::Failure;
+use store::{Db, Write};
+use terminal::human;
+
+use crate::blobs::blocking;
+use crate::keep::aside;
+use crate::run::{Handle, Node, Snapshot};
+
+/// The database's space with a key for each file and purge for which a copy was set aside. So one that the user has deleted there
+/// does not come back.
+const SET_ASIDE: &str = "purged-set-aside";
+/// The space with the purges of which the user was told that this computer lacks their photos.
+const TOLD_OF_ABSENT: &str = "purged-absent";
+/// After this time a round begins no further file, since the start of the node waits for one.
+const ROUND_MAX: Duration = Duration::from_secs(2);
+
+/// A photo that has yet to be set aside.
+#[derive(Clone)]
+pub(crate) struct OwnPhoto {
+    album: AlbumId,
+    purged: PurgedUnasked,
+}
+
+fn key_of(file: BlobHash, purge: HeaderHash) -> Vec<u8> {
+    [file.0, purge.0].concat()
+}
+
+pub(super) fn load(db: &Db, purger: &mut Purger) {
+    for (key, _) in db.scan(SET_ASIDE, b"").unwrap_or_default() {
+        if let [file, purge] = key.as_chunks::<32>().0 {
+            purger.note_set_aside(BlobHash(*file), HeaderHash(*purge));
+        }
+    }
+}
+
+/// Forgets durably that a file was set aside, so that the next purge does that again.
+pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failure> {
+    let (purges, db) =
+        handle.with(move |node| (node.purging.purger.forget_set_aside(&file), node.db().clone())).await?;
+    let writes = purges.into_iter().map(|purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
+
+    blocking(move || db.commit_wait(writes.collect())).await.map_err(|error| error.failure())
+}
+
+impl OwnPhoto {
+    /// All of them, whether their files are here or not.
+    pub(crate) fn all(node: &Snapshot) -> Vec<OwnPhoto> {
+        let photos = node.purging.purger.to_set_aside(&node.engine);
+        photos.map(|(album, purged)| OwnPhoto { album, purged: purged.clone() }).collect()
+    }
+
+    pub(crate) fn file(&self) -> BlobHash {
+        self.purged.image.hash
+    }
+
+    /// Sets it aside from the store, or from a temporary file that has its bytes.
+    pub(crate) async fn set_aside(&self, handle: &Handle, source: Option<PathBuf>) -> Result<(), Failure> {
+        let photo = self.clone();
+        let describe = move |node: &Snapshot| {
+            let album = node.engine.album(&photo.album)?;
+            let mut words = crate::library::album_words(node, album, &photo.purged.image);
+
+            // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
+            words.people.iter_mut().for_each(|person| person.area = None);
+            Some((format!("{}-purged", album.name()), metadata::write_xmp(&words)))
+        };
+        let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(()) };
+
+        let (file, purge) = (self.file(), self.purged.purge);
+        let name = self.purged.image.name.clone();
+        let blobs = handle.blobs.clone();
+        let keep = move || blobs.aside().keep(&file.0, source.as_deref(), &folder, &name, Some(&sidecar));
+        blocking(keep).await.map_err(aside::failure)?;
+
+        let note = move |node: &mut Node| {
+            node.purging.purger.note_set_aside(file, purge);
+            node.put(SET_ASIDE, &key_of(file, purge), Vec::new());
+        };
+        handle.with(note).await
+    }
+}
+
+/// Works for one round on the photos that are in the store. Returns whether it has set any aside.
+pub(super) async fn set_aside_stored(handle: &Handle) -> Result<bool, Failure> {
+    let look = |node: &mut Node| {
+        let has_work = node.purging.purger.to_set_aside(&node.engine).next().is_some();
+        has_work.then(|| node.purging.setting_aside.clone())
+    };
+    let Some(turn) = handle.with(look).await? else { return Ok(false) };
+    let _turn = turn.lock().await;
+
+    let list = |node: &Snapshot| -> (Vec<OwnPhoto>, Vec<OwnPhoto>) {
+        OwnPhoto::all(node).into_iter().partition(|photo| node.engine.is_here(&photo.file()))
+    };
+    let (stored, absent) = handle.read_snapshot(list).await?;
+    handle.with(move |node| tell_of_absent(node, absent)).await?;
+
+    let began = Instant::now();
+    let mut done = Vec::new();
+    let mut failure = None;
+    for photo in stored {
+        match photo.set_aside(handle, None).await {
+            Ok(()) => done.push(photo),
+            Err(error) => failure = Some(error),
+        }
+        if began.elapsed() >= ROUND_MAX {
+            break;
+        }
+    }
+
+    if done.is_empty() {
+        return failure.map_or(Ok(false), Err);
+    }
+    handle.with(move |node| tell_of(node, &done)).await?;
+    Ok(true)
+}
+
+/// Tells the user that these photos have been set aside.
+pub(crate) fn tell_of(node: &Node, photos: &[OwnPhoto]) {
+    for what in who_purged(node, photos) {
+        aside::tell(node, format!("{what}; this computer has set them aside"));
+    }
+}
+
+/// Tells once for each purge, and only while it can be called back.
+fn tell_of_absent(node: &Node, mut photos: Vec<OwnPhoto>) {
+    let mut purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purged.purge).collect();
+    purges.retain(|purge| {
+        node.purging.purger.time_left(purge) > 0
+            && matches!(node.db().get(TOLD_OF_ABSENT, &purge.0), Ok(None))
+    });
+    photos.retain(|photo| purges.contains(&photo.purged.purge));
+
+    for what in who_purged(node, &photos) {
+        let text = format!(
+            "{what}, and this computer lacks their originals; unless a vault has them, ask for the purge to be called back"
+        );
+        aside::tell(node, text);
+    }
+    for purge in purges {
+        node.put(TOLD_OF_ABSENT, &purge.0, Vec::new());
+    }
+}
+
+/// The beginning of a sentence for each album.
+fn who_purged(node: &Node, photos: &[OwnPhoto]) -> Vec<String> {
+    let mut users_by_album: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    for photo in photos {
+        if let Some(album) = node.engine.album(&photo.album) {
+            users_by_album.entry(album.name()).or_default().insert(node.name_of(&photo.purged.purged_by));
+        }
+    }
+
+    let sentence = |(album, users): (&str, BTreeSet<String>)| {
+        format!("{} purged photos that you added to {album}", human::list_names(&Vec::from_iter(users), 3))
+    };
+    users_by_album.into_iter().map(sentence).collect()
+}
