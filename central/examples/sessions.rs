@@ -38,7 +38,7 @@ struct Central {
 impl Central {
     async fn start(data: &Path, listen: &str) -> Result<Self> {
         let ready = data.with_extension("ready");
-        let _ = std::fs::remove_file(&ready);
+        let _ = platform::scratch::remove_file(&ready);
         let process = Command::new(std::env::current_exe()?)
             .args(["serve".as_ref(), listen.as_ref(), data.as_os_str(), ready.as_os_str()])
             .stderr(Stdio::null())

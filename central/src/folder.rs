@@ -154,7 +154,7 @@ fn remove_file(path: &Path) -> Result<(), FolderError> {
 }
 
 pub(crate) fn remove_if_there(path: &Path) -> io::Result<()> {
-    match std::fs::remove_file(path) {
+    match platform::scratch::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
     }
@@ -233,7 +233,7 @@ mod tests {
         std::fs::write(path.join("a.jpg"), b"").unwrap();
         assert!(matches!(Folder::take(&path), Err(FolderError::NotOurs { .. })));
         assert_eq!(mode(&path), 0o755);
-        std::fs::remove_file(path.join("a.jpg")).unwrap();
+        platform::scratch::remove_file(path.join("a.jpg")).unwrap();
         drop(Folder::take(&path).unwrap());
         assert_eq!(mode(&path), 0o700);
     }

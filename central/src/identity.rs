@@ -138,10 +138,10 @@ mod tests {
         assert_eq!(second.certificate, first.certificate);
         assert_eq!(read_fingerprint(temp.path()).unwrap(), first.fingerprint);
         // If the certificate is lost, the key still gives the same identity.
-        std::fs::remove_file(folder.file(CERTIFICATE)).unwrap();
+        platform::scratch::remove_file(folder.file(CERTIFICATE)).unwrap();
         assert_eq!(Identity::load_or_create(&folder).unwrap().fingerprint, first.fingerprint);
         // Another key's certificate is replaced.
-        std::fs::remove_file(folder.file(KEY)).unwrap();
+        platform::scratch::remove_file(folder.file(KEY)).unwrap();
         let other = Identity::load_or_create(&folder).unwrap();
         assert_ne!(other.fingerprint, first.fingerprint);
         assert_eq!(read_fingerprint(temp.path()).unwrap(), other.fingerprint);

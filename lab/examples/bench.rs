@@ -219,5 +219,5 @@ async fn main() {
         times.sort_unstable();
         println!("the job of a {what} worker begins elsewhere after {times:?} ms");
     }
-    std::fs::remove_dir_all(folder).unwrap();
+    platform::scratch::remove_folder(folder).unwrap();
 }

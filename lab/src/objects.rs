@@ -2,6 +2,7 @@
 //! `--bytes s3://BUCKET[/FOLDER]`. Address, region and keys come from the environment variables that Amazon's own programs read.
 
 use messages::{Code, Failure};
+use platform::deleting::{Permit, Reason};
 use remote::{Address, Bytes, Credentials, Options, Store};
 
 use crate::error::{self, Error, Result};
@@ -52,7 +53,8 @@ impl Objects {
 
     /// Removes an object. One that is not there is no failure.
     pub async fn remove(&self, name: &str) -> Result<()> {
-        self.0.delete(name).await.map_err(for_client)
+        // Clients keep what they hand in, and results are made of that.
+        self.0.delete_with(Permit::because(Reason::NoOriginal), name).await.map_err(for_client)
     }
 }
 

@@ -82,7 +82,7 @@ impl World {
 
     fn up(&self, home: &str, more: &[&str]) -> (Peer, Duration) {
         let ready = self.dir.join(format!("{home}.ready"));
-        let _ = std::fs::remove_file(&ready);
+        let _ = platform::scratch::remove_file(&ready);
         let begun = Instant::now();
         let mut command = self.command(home);
         command.args(["up", "--user", home, "--password-file", "pw", "--ready-file"]).arg(&ready).args(more);

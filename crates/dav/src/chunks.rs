@@ -6,12 +6,16 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use axum::http::StatusCode;
+use platform::deleting::{Permit, Reason};
 use platform::{disk, private};
 
 use crate::incoming::{BUFFER_BYTES, Incoming, Received, require_size};
 use crate::limits::{CHUNKS_MAX, TRANSFER_LIFE, TRANSFERS_MAX};
 use crate::request::Claims;
 use crate::{Refusal, Resource, Result, Source, clock_seconds, hash_text};
+
+/// Nobody was told that an unfinished upload is stored, so its sender still has the file.
+const UNFINISHED: Permit = Permit::because(Reason::NoOriginal);
 
 pub(crate) struct Transfer(PathBuf);
 
@@ -104,7 +108,9 @@ impl Transfer {
     }
 
     pub fn delete_chunk(&self, name: &str) -> Result<()> {
-        number_of(name).and_then(|_| disk::remove_file(self.0.join(name)).ok()).ok_or_else(Refusal::not_found)
+        number_of(name)
+            .and_then(|_| UNFINISHED.remove_file(self.0.join(name)).ok())
+            .ok_or_else(Refusal::not_found)
     }
 
     pub fn delete(self) {
@@ -115,7 +121,7 @@ impl Transfer {
 /// It is renamed first: the chunks that are left at some moment could pass for a whole file.
 fn delete_folder(folder: &Path) {
     let doomed = folder.with_extension(rand::random::<u32>().to_string());
-    let _ = disk::rename(folder, &doomed).and_then(|()| disk::remove_folder(&doomed));
+    let _ = disk::rename(folder, &doomed).and_then(|()| UNFINISHED.remove_folder(&doomed));
 }
 
 /// Deletes the transfers to which nothing has come for too long, and the oldest beyond `count_max`.

@@ -46,7 +46,7 @@ fn own_login_file() -> Result<PathBuf> {
     let unfinished = folder.join(format!("login-{unique_suffix}"));
     let written = std::fs::create_dir_all(&folder).and_then(|()| write_whole(&line, &unfinished, &file));
     // It is there still if the login was linked, and if writing it failed.
-    let _ = std::fs::remove_file(&unfinished);
+    let _ = platform::scratch::remove_file(&unfinished);
     match written {
         // If the file exists by now, another process has just written it.
         Err(error) if error.kind() != ErrorKind::AlreadyExists => Err(Failure::new(

@@ -80,10 +80,10 @@ impl Launcher {
         match &self.format {
             Format::DesktopEntry { icon } => {
                 // An icon that is missing is no reason to keep the entry.
-                let _ = fs::remove_file(icon);
-                fs::remove_file(&self.path)
+                let _ = platform::scratch::remove_file(icon);
+                platform::scratch::remove_file(&self.path)
             }
-            Format::AppBundle => fs::remove_dir_all(&self.path),
+            Format::AppBundle => platform::scratch::remove_folder(&self.path),
         }
     }
 
@@ -112,7 +112,7 @@ fn write_file(path: &Path, content: &[u8]) -> io::Result<()> {
     let unfinished = path.with_added_extension("new");
     let written = fs::write(&unfinished, content).and_then(|()| fs::rename(&unfinished, path));
     if written.is_err() {
-        let _ = fs::remove_file(&unfinished);
+        let _ = platform::scratch::remove_file(&unfinished);
     }
     written
 }

@@ -49,6 +49,6 @@ impl PartialFile {
 impl Drop for PartialFile {
     fn drop(&mut self) {
         // After `finish` there is no such file any more.
-        let _ = std::fs::remove_file(&self.temporary_path);
+        let _ = platform::scratch::remove_file(&self.temporary_path);
     }
 }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use jobs::{Db, DbError, Sql, Value};
+use platform::deleting::{Permit, Reason};
 
 /// Longest name without its number and its ending, in bytes. File systems take 255 in all.
 const STEM_BYTES_MAX: usize = 200;
@@ -155,7 +156,7 @@ pub(super) fn remove_unused(sql: &mut dyn Sql, root: &Path) -> Result<(), DbErro
         )? {
             let path = folder.join(file.text(0)?);
             if (Stamp { size: file.int(1)?, created: file.int(2)? }).is_on(&path) {
-                let _ = std::fs::remove_file(path);
+                let _ = Permit::because(Reason::NoOriginal).remove_file(path);
             }
         }
         let _ = std::fs::remove_dir(folder);

@@ -74,7 +74,7 @@ pub fn run_child(arguments: impl IntoIterator<Item = OsString>) -> Option<ExitCo
 
     // The worker still has to read the result.
     wait_for_end_of_job();
-    let _ = std::fs::remove_dir_all(folder);
+    let _ = platform::scratch::remove_folder(folder);
     Some(ExitCode::SUCCESS)
 }
 

@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 
+use platform::deleting::{Permit, Reason};
 use platform::{disk, private};
 use serde::{Deserialize, Serialize};
 
@@ -120,9 +121,9 @@ impl TreeFolder {
 
     /// Deletes the tree of a connection that has ended, unless it still has a file. Returns whether it is gone.
     pub fn delete_if_empty(&self) -> bool {
-        let _ = disk::remove_folder(self.0.join(CHUNKS));
+        let _ = Permit::because(Reason::NoOriginal).remove_folder(self.0.join(CHUNKS));
         let is_gone =
             |result: io::Result<()>| result.err().is_none_or(|error| error.kind() == io::ErrorKind::NotFound);
-        is_gone(fs::remove_dir(self.files())) && is_gone(disk::remove_folder(&self.0))
+        is_gone(fs::remove_dir(self.files())) && is_gone(platform::scratch::remove_folder(&self.0))
     }
 }

@@ -88,7 +88,7 @@ impl Tree {
         folder.make_folders()?;
         let lock_file = private::file().create(true).truncate(false).open(folder.0.join("lock"))?;
         lock_file.try_lock()?;
-        disk::remove_folder(folder.0.join(TEMPORARY))?;
+        platform::scratch::remove_folder(folder.0.join(TEMPORARY))?;
         folder.make_folders()?;
         chunks::delete_old(&folder.0.join(CHUNKS), TRANSFERS_MAX);
         let (summary, files) = (folder.summary(), folder.numbered_files()?);
@@ -164,8 +164,8 @@ impl Tree {
     fn commit(&self, Stored { state, ledger }: &mut Stored, change: Change) -> Result<()> {
         state.check(&change)?;
         ledger.append(state, &change)?;
-        for name in state.apply(change) {
-            let _ = disk::remove_file(self.folder.files().join(name));
+        for (name, permit) in state.apply(change) {
+            let _ = permit.remove_file(self.folder.files().join(name));
         }
         Ok(())
     }
@@ -285,7 +285,7 @@ impl Tree {
             let change = Change::File { path: path.to_vec(), modified, number, upload: Box::new(upload) };
             self.place(&mut stored, path, claims, change)
         };
-        store().inspect_err(|_| drop(disk::remove_file(&on_disk)))
+        store().inspect_err(|_| drop(platform::scratch::remove_file(&on_disk)))
     }
 
     fn place(&self, stored: &mut Stored, path: &[String], claims: &Claims, change: Change) -> Result<Placed> {

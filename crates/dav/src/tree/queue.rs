@@ -135,7 +135,7 @@ impl Tree {
             let (source, path) = (self.folder.files().join(&upload.file_name), folder.join(name));
             // A file that cannot be staged is missing from the folder, and must not hold up the others.
             if fs::hard_link(&source, &path).is_err() && fs::copy(&source, &path).is_err() && path.exists() {
-                fs::remove_file(&path)?;
+                platform::scratch::remove_file(&path)?;
             }
             batch.files.push(StagedFile {
                 overwritten: Overwritten::find(&upload, &path),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::StatusCode;
+use platform::deleting::{Permit, Reason};
 use serde::{Deserialize, Serialize};
 
 use super::{EarlierFile, Fate};
@@ -143,12 +144,16 @@ impl Upload {
     }
 
     /// What may be a photo is kept until the album has it, even if its client deletes it.
-    fn needs_bytes(&self) -> bool {
-        match self.fate {
-            None | Some(Fate::Refused(_)) => true,
-            Some(Fate::Other) => self.links > 0,
-            Some(Fate::Added(_) | Fate::Removed) => false,
-        }
+    /// `None` while its bytes are needed.
+    fn permit(&self) -> Option<Permit> {
+        let reason = match self.fate {
+            None | Some(Fate::Refused(_)) => return None,
+            Some(Fate::Other) if self.links > 0 => return None,
+            Some(Fate::Added(_)) => Reason::Proved,
+            // Its client has deleted it, or a member has removed it from the album.
+            Some(Fate::Other | Fate::Removed) => Reason::Chosen,
+        };
+        Some(Permit::because(reason))
     }
 }
 
@@ -207,7 +212,7 @@ impl State {
     }
 
     /// Makes a change that was checked. Returns the names of the files that are no longer needed.
-    pub fn apply(&mut self, change: Change) -> Vec<String> {
+    pub fn apply(&mut self, change: Change) -> Vec<(String, Permit)> {
         self.serial += 1;
         let mut touched = Vec::new();
         match change {
@@ -314,14 +319,15 @@ impl State {
     }
 
     /// Forgets what is not needed of an upload. Returns the name of its file if that can go now.
-    fn release(&mut self, number: u64) -> Option<String> {
-        let upload = self.uploads.get_mut(&number).filter(|upload| !upload.needs_bytes())?;
+    fn release(&mut self, number: u64) -> Option<(String, Permit)> {
+        let upload = self.uploads.get_mut(&number)?;
+        let permit = upload.permit()?;
         let file_name = std::mem::take(&mut upload.file_name);
         upload.path = String::new();
         upload.earlier = Vec::new();
         if upload.links == 0 {
             self.uploads.remove(&number);
         }
-        self.on_disk.remove(&number).then_some(file_name)
+        self.on_disk.remove(&number).then_some((file_name, permit))
     }
 }

@@ -129,7 +129,8 @@ impl Files {
         for file in &self.files {
             let path = folder.join(file.name);
             if !is_intact(&path, file).map_err(cannot_read)? {
-                std::fs::remove_file(&path).map_err(|_| cannot_read(io::Error::other("it is damaged")))?;
+                platform::scratch::remove_file(&path)
+                    .map_err(|_| cannot_read(io::Error::other("it is damaged")))?;
                 let message = format!("the model's file {} was damaged, and is removed", path.display());
                 return Err(Failure::new(Code::Damaged, message, format!("`{command}` fetches it again")));
             }

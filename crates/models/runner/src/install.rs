@@ -61,7 +61,7 @@ pub(crate) async fn install(
             let result = install_file(model, file, source, &mut |bytes| progress(done + bytes, total)).await;
             if result.as_ref().is_err_and(|failure| failure.code == Code::DiskFull) {
                 // The albums need the room more.
-                let _ = fs::remove_file(partial_path(folder, file)).await;
+                let _ = platform::scratch::remove_file(partial_path(folder, file));
             }
             result?;
         }
@@ -241,7 +241,7 @@ impl<'a> PartialFile<'a> {
         let failure = |error| cannot_write(self.folder, &error);
         let path = partial_path(self.folder, self.wanted);
         if hex(&self.hash.finish()) != self.wanted.sha256 {
-            fs::remove_file(path).await.map_err(failure)?;
+            platform::scratch::remove_file(path).map_err(failure)?;
             return Err(Failure::new(Code::Damaged, format!("{message}: its SHA-256 is wrong"), hint));
         }
         let (file, installed) = (self.file.into_std().await, self.folder.join(self.wanted.name));

@@ -29,7 +29,7 @@ pub(super) fn prepare_folder(folder: &Path) -> Result<(), String> {
         let path = folder.join(name);
         match std::fs::symlink_metadata(&path) {
             Ok(found) if local::is_socket(&found) => {
-                std::fs::remove_file(&path).map_err(|error| error.to_string())?;
+                platform::scratch::remove_file(&path).map_err(|error| error.to_string())?;
             }
             Ok(_) => return Err(format!("{name} in it is not a socket")),
             Err(error) if error.kind() == ErrorKind::NotFound => {}

@@ -301,7 +301,7 @@ async fn links_go_on_and_come_up_where_the_sockets_were_removed() {
     let (mut a, mut b) = pair(1, 2).await;
     let bus = a.net.shared.clone();
     for (n, gone) in [(3, a.folder.path().join("ipc")), (4, a.folder.path().to_owned())] {
-        std::fs::remove_dir_all(&gone).unwrap();
+        platform::scratch::remove_folder(&gone).unwrap();
         let mut c = Node::start(n).await;
         c.net.subscribe(album(1));
         c.dial(&a);

@@ -112,7 +112,7 @@ async fn make_copy(
     find(&gallery.node, album, &film.hash)
         .await
         .map(drop)
-        .inspect_err(|_| _ = fs::remove_file(&film.copy_path))
+        .inspect_err(|_| _ = platform::scratch::remove_file(&film.copy_path))
 }
 
 fn convert(copies: &Copies, film: &StoredFile, kind: UndecodedMedia) -> Result<()> {
@@ -157,7 +157,7 @@ fn trim(folder: &Path, bytes_max: u64) {
     for (_, len, path) in copies.into_iter().rev() {
         bytes += len;
         if bytes > bytes_max {
-            let _ = fs::remove_file(path);
+            let _ = platform::scratch::remove_file(path);
         }
     }
 }

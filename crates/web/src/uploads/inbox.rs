@@ -11,9 +11,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use platform::deleting::{Permit, Reason};
 use tokio::sync::{Mutex, Semaphore};
 
 use crate::limits::{UNFINISHED_UPLOAD_KEEP_TIME, UNFINISHED_UPLOADS_MAX, UPLOAD_PIECES_AT_ONCE_MAX};
+
+/// A sender is told "added" only when the album has the file, so nobody relies on the copy here.
+const NOT_ACKNOWLEDGED: Permit = Permit::because(Reason::NoOriginal);
 
 /// Size of the list of added files at which its older half is dropped, in bytes. A line has about 140.
 const ADDED_BYTES_MAX: u64 = 32 << 20;
@@ -61,7 +65,7 @@ impl Inbox {
     }
 
     pub fn delete(path: &Path) {
-        let _ = path.parent().map(fs::remove_dir_all);
+        let _ = path.parent().map(|folder| NOT_ACKNOWLEDGED.remove_folder(folder));
     }
 
     /// Deletes the files of which nothing has come for too long, and the oldest beyond `count_max`.
@@ -76,7 +80,7 @@ impl Inbox {
         folders.sort_unstable();
         for (index, (time, folder)) in folders.into_iter().rev().enumerate() {
             if index >= count_max || time.elapsed().is_ok_and(|age| age > UNFINISHED_UPLOAD_KEEP_TIME) {
-                let _ = fs::remove_dir_all(folder);
+                let _ = NOT_ACKNOWLEDGED.remove_folder(folder);
             }
         }
     }

@@ -97,7 +97,7 @@ impl Peer {
 
     async fn start(&mut self, flags: impl IntoIterator<Item = OsString>) -> Result<Ready> {
         let ready_file = self.dir.join(format!("{}.json", self.name));
-        let _ = std::fs::remove_file(&ready_file);
+        let _ = platform::scratch::remove_file(&ready_file);
         let mut command = command(&self.dir, &self.home(), self.name)?;
         command.arg("up").arg("--ready-file").arg(&ready_file).args(flags);
         let mut child = platform::process::start_tied_async(&mut command)
@@ -152,7 +152,7 @@ impl Peer {
     pub fn remove_sockets(&self) {
         let sockets = node::control_socket_path(&self.home());
         if let Some(folder) = sockets.parent().filter(|folder| !folder.starts_with(&self.dir)) {
-            let _ = std::fs::remove_dir_all(folder);
+            let _ = platform::scratch::remove_folder(folder);
         }
     }
 

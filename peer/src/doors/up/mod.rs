@@ -57,7 +57,7 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
     warn_other_central(&running, &invocation.settings);
     let ready_file = flags.ready_file.as_ref().map(|file| invocation.cwd.join(file));
     // A ready file of an earlier run would name a dead process. This process has the home now, so the file is its own to remove.
-    let remove_ready_file = || drop(ready_file.as_ref().map(std::fs::remove_file));
+    let remove_ready_file = || drop(ready_file.as_ref().map(platform::scratch::remove_file));
     remove_ready_file();
     let server = web::Server::beside_node(&invocation.settings);
     let household = server.household();
