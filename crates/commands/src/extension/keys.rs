@@ -4,9 +4,9 @@ use messages::Failure;
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
+use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
 use super::links::{SendingResult, StillShown, WaitingPhotos};
 use super::{ImageSafety, PersonsReport, SafetyCaution};
-use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
 use crate::command::Show;
 use crate::printing::json_line;
 use crate::printing::page::Page;

@@ -241,7 +241,8 @@ impl Status {
         let inexact = blocking(|| codec::selftest::here().failures()).await;
         let aside_folders = SetAsideFolder::all(node).await;
         let set_aside: u64 = aside_folders.iter().map(|folder| folder.files.len() as u64).sum();
-        let set_aside_bytes = (set_aside > 0).then(|| aside_folders.iter().map(|folder| folder.bytes).sum::<u64>());
+        let set_aside_bytes =
+            (set_aside > 0).then(|| aside_folders.iter().map(|folder| folder.bytes).sum::<u64>());
         let phones = crate::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
         let count = |node: &Snapshot| {
@@ -380,7 +381,8 @@ impl Show for NodeState {
             0 => String::new(),
             n => format!(
                 "{}{}, kept until you type /deleteSetAside; see /storage",
-                human::count(n, "file", "files"), keys.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
+                human::count(n, "file", "files"),
+                keys.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
             ),
         };
         let unlocated = match self.unlocated_images {

@@ -14,7 +14,8 @@ use crate::run::{Handle, Node};
 /// Tells the engine who they are. It is called for each new link, since somebody who moves out takes their device's key along.
 pub(crate) fn look_up(node: &mut Node) {
     // A home that is being removed hands its files to those that stay, and a proof is how they show that they have one.
-    let devices = if node.keep.is_being_removed { BTreeSet::new() } else { node.housemates.current(node).devices() };
+    let devices =
+        if node.keep.is_being_removed { BTreeSet::new() } else { node.housemates.current(node).devices() };
     node.engine.set_housemates(devices);
 }
 

@@ -7,8 +7,8 @@
 pub(super) mod intake;
 pub(super) mod key;
 pub(crate) mod list_answers;
-mod own_answers;
 pub(super) mod outside_album;
+mod own_answers;
 pub(crate) mod publish_for_answers;
 mod recipient;
 pub(crate) mod sending_test;
