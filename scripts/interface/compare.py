@@ -253,6 +253,11 @@ class Comparison:
             self.pair_members(path, types, successor.children("items"))
 
 
+# docs/internals/interface.md says why these could not be avoided.
+NEW_FILTERS = ["Enhance", "Balance", "Exposure", "Unfade", "Straighten", "Unskew", "Hide"]
+KNOWN_BREAKS = ["filters::Step has become non-exhaustive", *(f"filters::Step has the new variant {name}" for name in NEW_FILTERS)]
+
+
 def main() -> None:
     if len(sys.argv) != 3:
         sys.exit(__doc__)
@@ -262,7 +267,12 @@ def main() -> None:
 
     released = Workspace(Path(sys.argv[1]))
     comparison = Comparison(released, Workspace(Path(sys.argv[2])))
-    breaks = comparison.run()
+    breaks = []
+    for line in comparison.run():
+        if line.rpartition(" (")[0] in KNOWN_BREAKS:
+            print(f"known: {line}")
+        else:
+            breaks.append(line)
 
     for line in breaks:
         print(line)

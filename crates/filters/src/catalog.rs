@@ -1,6 +1,8 @@
 //! The texts about the filters that people read, for example in `/filters`. Each filter's own file has its text, as
 //! `INFO`.
 
+use std::sync::LazyLock;
+
 /// One filter, for help texts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FilterInfo {
@@ -24,7 +26,20 @@ impl FilterInfo {
     }
 }
 
+/// What ordinary photos need most often. These come first in the catalog.
+const EVERYDAY: [&str; 13] = [
+    "enhance", "balance", "exposure", "unfade", "straighten", "crop", "unskew", "hide", "shadows",
+    "highlights", "contrast", "saturation", "warmth",
+];
+
 /// Every filter, in the order people should meet them.
 pub fn catalog() -> &'static [FilterInfo] {
-    crate::step::CATALOG
+    static SORTED: LazyLock<Vec<FilterInfo>> = LazyLock::new(|| {
+        let mut filters = crate::step::CATALOG.to_vec();
+        filters.sort_by_key(|filter| {
+            EVERYDAY.iter().position(|name| *name == filter.name).unwrap_or(usize::MAX)
+        });
+        filters
+    });
+    &SORTED
 }

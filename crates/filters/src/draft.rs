@@ -15,10 +15,9 @@ use std::sync::Arc;
 use crate::backdrop::Backdrop;
 use crate::background::Background;
 use crate::error::{FilterError, RecipeError};
-use crate::limits::RECIPE_BYTES_MAX;
 use crate::palette::Palette;
 use crate::raster::Raster;
-use crate::recipe::{Recipe, parse_steps};
+use crate::recipe::{Recipe, check_limits, parse_steps};
 use crate::step::Step;
 use crate::style::Style;
 
@@ -158,10 +157,8 @@ impl Draft {
         };
         let steps = self.steps.into_iter().map(complete_step).collect::<Result<_, E>>()?;
         let recipe = Recipe::new(steps, self.background)?;
-        match recipe.to_string().len() {
-            bytes if bytes > RECIPE_BYTES_MAX => Err(RecipeError::TooLong { bytes }.into()),
-            _ => Ok(recipe),
-        }
+        check_limits(&recipe.to_string())?;
+        Ok(recipe)
     }
 
     /// [`Draft::complete`] for callers that can look up colours only. A draft that takes another picture's style is an

@@ -160,8 +160,9 @@ pub enum FilterError {
         /// What there is.
         found: u64,
     },
-    /// The rectangle is not inside the picture.
-    #[error("crop:{x},{y},{crop_width},{crop_height} reaches outside the picture, which is {width}x{height}")]
+    /// The rectangle of `crop` is not inside the picture, or that of `hide` misses it. A rectangle without width and height is a
+    /// corner of `unskew`.
+    #[error("{} outside the picture, which is {width}x{height}", what_is_outside([*.x, *.y, *.crop_width, *.crop_height], [*.width, *.height]))]
     CropOutside {
         /// Left edge of the rectangle.
         x: u32,
@@ -185,4 +186,15 @@ pub enum FilterError {
     /// The picture that was given as the background has other pixels than the recipe says.
     #[error("the picture for the background is decoded differently here")]
     OtherBackground,
+}
+
+/// How the message of [`FilterError::CropOutside`] begins. Only `crop` refuses a rectangle that starts within the picture.
+fn what_is_outside([x, y, width, height]: [u32; 4], picture: [u32; 2]) -> String {
+    if width == 0 {
+        format!("the corner {x},{y} lies")
+    } else if x >= picture[0] || y >= picture[1] {
+        format!("the box {x},{y},{width},{height} reaches")
+    } else {
+        format!("crop:{x},{y},{width},{height} reaches")
+    }
 }

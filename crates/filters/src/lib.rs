@@ -67,8 +67,9 @@ use filter::{
     style,
 };
 use kernels::{
-    blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits, median_16_bits,
-    median_window, paired, palette, planes, premultiply, resample, resize_sample, running_sum, tone,
+    bicubic, blur_sample, boxes, clahe_tiles, convolve, gaussian, histogram, lanczos, median_8_bits,
+    median_16_bits, median_window, paired, palette, planes, premultiply, resample, resize_sample,
+    running_sum, thumbnail, tone,
 };
 use math::{angle, binary32, decimal, divide, oklab, powers, sine, ycrcb};
 use pipeline::{bands, chain, memory, plan, rows, stream, stripes, survey, survey_pass, view};

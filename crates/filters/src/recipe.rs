@@ -11,13 +11,13 @@ use std::sync::Arc;
 
 use crate::background::PictureId;
 use crate::error::{FilterError, RecipeError};
-use crate::limits::{RECIPE_BYTES_MAX, STEPS_MAX};
+use crate::limits::{HIDDEN_BOXES_MAX, RECIPE_BYTES_MAX, STEPS_MAX};
 use crate::plan::Plan;
 use crate::raster::{Raster, Shape};
 use crate::step::Step;
 use crate::{chain, survey_pass};
 
-/// 1 to [`STEPS_MAX`] steps, each with its parameters in range.
+/// 1 to [`STEPS_MAX`] steps, each with its parameters in range. Up to 64 steps `hide` count towards no limit.
 ///
 /// As text, the steps are `name[:p1[,p2…]]` joined by `+`, in at most [`RECIPE_BYTES_MAX`] bytes.
 /// [`Display`](fmt::Display) writes the *canonical* text: two recipes are equal exactly if their canonical texts are,
@@ -66,24 +66,49 @@ pub(crate) fn parse_steps<T>(
     text: &str,
     parse_step: impl Fn(&str) -> Result<T, RecipeError>,
 ) -> Result<Vec<T>, RecipeError> {
-    if text.len() > RECIPE_BYTES_MAX {
-        return Err(RecipeError::TooLong { bytes: text.len() });
-    }
+    check_limits(text)?;
     if text.trim().is_empty() {
         return Err(RecipeError::Empty);
     }
-    let step_texts: Vec<&str> = text.split('+').collect();
-    if step_texts.len() > STEPS_MAX {
-        return Err(RecipeError::TooManySteps { steps: step_texts.len() });
-    }
     let mut steps = Vec::new();
-    for (i, step_text) in step_texts.into_iter().enumerate() {
+    for (i, step_text) in text.split('+').enumerate() {
         if step_text.trim().is_empty() {
             return Err(RecipeError::EmptyStep { step: i + 1 });
         }
         steps.push(parse_step(step_text)?);
     }
     Ok(steps)
+}
+
+/// Checks the length of a recipe's text, and the number of its steps. Those of `hide` have a limit of their own, because a class
+/// photo needs many.
+pub(crate) fn check_limits(text: &str) -> Result<(), RecipeError> {
+    /// No box needs more, even with spaces. A longer one counts like any other step, so the whole text is bounded.
+    const BOX_BYTES_MAX: usize = 48;
+    let is_box = |step: &&str| {
+        let name = step.split(':').next().unwrap_or_default();
+        step.len() <= BOX_BYTES_MAX && name.trim().eq_ignore_ascii_case("hide")
+    };
+
+    let bytes_of_boxes: usize = text.split('+').filter(is_box).map(|step| step.len() + 1).sum();
+    let bytes = text.len().saturating_sub(bytes_of_boxes);
+    if bytes > RECIPE_BYTES_MAX {
+        return Err(RecipeError::TooLong { bytes });
+    }
+
+    let boxes = text.split('+').filter(is_box).count();
+    let steps = text.split('+').count() - boxes;
+    if steps > STEPS_MAX {
+        return Err(RecipeError::TooManySteps { steps });
+    }
+    check_box_count(boxes)
+}
+
+fn check_box_count(found: usize) -> Result<(), RecipeError> {
+    if found > HIDDEN_BOXES_MAX {
+        return Err(RecipeError::Arity { filter: "hide", expects: "at most 64 boxes in a recipe", found });
+    }
+    Ok(())
 }
 
 impl fmt::Display for Recipe {
@@ -102,8 +127,10 @@ fn background_ids(steps: &[Step]) -> impl Iterator<Item = PictureId> {
 }
 
 impl Recipe {
-    /// Fails if two steps have a picture as their background. The second would only replace the first.
+    /// Fails for too many boxes, and if two steps have a picture as their background. The second would only replace the first.
     pub(crate) fn new(steps: Vec<Step>, background: Option<Arc<Raster>>) -> Result<Recipe, RecipeError> {
+        check_box_count(steps.iter().filter(|step| matches!(step, Step::Hide(_))).count())?;
+
         match background_ids(&steps).count() {
             0 | 1 => Ok(Recipe { steps, background }),
             found => {
@@ -185,14 +212,17 @@ impl Recipe {
             return Err(FilterError::BackgroundMissing);
         }
         self.background.as_deref().map_or(Ok(()), Raster::check)?;
-        let mut plans = Vec::new();
+        let mut plans: Vec<Plan> = Vec::new();
         for step in &self.steps {
             let mut plan = Plan::new(*step, shape, bits)?;
             if let Some(picture) = &self.background {
                 plan.set_background(picture);
             }
             shape = plan.result_shape();
-            plans.push(plan);
+            let is_joined = plans.last_mut().is_some_and(|last| last.join(&plan));
+            if !is_joined {
+                plans.push(plan);
+            }
         }
         Ok(plans)
     }

@@ -6,7 +6,8 @@
 //! | item | what it is |
 //! |---|---|
 //! | [`Step`] | an enum with a variant for each filter, such as `Oil(oil::Oil)` |
-//! | [`InnerFilter`] | the same without `background`, and without `backdrop`, which holds another filter and so cannot hold a `Step` |
+//! | [`InnerStep`] | the filters that `backdrop` can hold. It is a `Step` itself, and so cannot hold one |
+//! | [`InnerFilter`] | the public part of these |
 //! | [`PreparedStep`] | the same as `Step`, with the filter's *tables*: what it computes once for a picture |
 //! | [`CATALOG`] | the names and help texts |
 //! | [`GOLDEN`], [`GOLDEN_LATE`] | the expected hashes for the self-test of the filters |
@@ -18,8 +19,8 @@ use std::fmt;
 use crate::filter::*;
 use crate::step_macro::filters;
 
-// The order is that in which the command `/filters` shows them. Those before the + can be inner filters of those behind it,
-// as in `backdrop:blur:8`.
+// `/filters` shows them in this order, after the everyday ones of `catalog.rs`. The first two groups can be the inner filter of
+// `backdrop`, as in `backdrop:blur:8`. The first group is the released enum `InnerFilter`, so it does not grow.
 filters! {
     Grayscale(grayscale::Grayscale),
     Sepia(sepia::Sepia),
@@ -56,6 +57,14 @@ filters! {
     Crop(crop::Crop),
     Resize(resize::Fit),
     +
+    Enhance(enhance::Enhance),
+    Balance(balance::Balance),
+    Exposure(exposure::Exposure),
+    Unfade(unfade::Unfade),
+    +
+    Straighten(straighten::Straighten),
+    Unskew(unskew::Unskew),
+    Hide(hide::Hide),
     Backdrop(backdrop::Backdrop),
     Background(background::Background),
 }
@@ -76,6 +85,20 @@ for_several_instruction_sets! {
 }
 
 impl Step {
+    /// Whether it moves pixels or changes the size of the picture.
+    #[doc(hidden)]
+    pub fn is_geometry(&self) -> bool {
+        matches!(
+            self,
+            Step::Flip(_)
+                | Step::Rotate(_)
+                | Step::Crop(_)
+                | Step::Resize(_)
+                | Step::Straighten(_)
+                | Step::Unskew(_)
+        )
+    }
+
     /// Reads `name[:p1[,p2…]]`. Spaces around the parts and the case of letters do not matter.
     pub(crate) fn parse(text: &str) -> Result<Step, RecipeError> {
         let (name, texts) = match text.split_once(':') {

@@ -11,22 +11,19 @@
 use painting::PersonMask;
 
 use crate::filter::*;
-use crate::step::{InnerFilter, PreparedStep, Step};
+use crate::step::{InnerStep, PreparedStep, Step};
 
 /// Value of the mask for a pixel that belongs wholly to a person.
 const MASK_MAX: u32 = 65_535;
 
 /// A filter for the background.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Backdrop(InnerFilter);
+pub struct Backdrop(InnerStep);
 
 impl Backdrop {
-    /// `None` for a step that moves pixels, for another `backdrop`, and for `background`.
+    /// `None` for a step that moves pixels, for another `backdrop`, for `background`, and for `hide`.
     pub fn new(step: Step) -> Option<Backdrop> {
-        match step {
-            Step::Flip(_) | Step::Rotate(_) | Step::Crop(_) | Step::Resize(_) => None,
-            _ => step.to_inner_filter().map(Backdrop),
-        }
+        step.to_inner_filter().filter(|_| !step.is_geometry()).map(Backdrop)
     }
 }
 

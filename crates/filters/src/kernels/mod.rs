@@ -1,5 +1,6 @@
 //! The computations on pixels that filters are made of.
 
+pub(crate) mod bicubic;
 pub(crate) mod blur_sample;
 pub(crate) mod boxes;
 pub(crate) mod clahe_tiles;
@@ -17,4 +18,5 @@ pub(crate) mod premultiply;
 pub(crate) mod resample;
 pub(crate) mod resize_sample;
 pub(crate) mod running_sum;
+pub(crate) mod thumbnail;
 pub(crate) mod tone;

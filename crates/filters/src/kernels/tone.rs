@@ -78,3 +78,53 @@ pub(crate) fn apply_gains<T: Sample>(channels: Channels, gains: &[u32], source: 
     };
     map_colors(channels, scaled, source, out);
 }
+
+/// The value of a smooth curve for each sample up to `max`. `curve` takes and gives 16 bits, and so does the table.
+///
+/// The curve is computed only for the 256 tones of an 8-bit picture, and is straight between them. So a costly curve takes little
+/// time for 16 bits too.
+pub(crate) fn sampled_curve(max: u32, curve: impl Fn(u32) -> u16) -> Vec<u16> {
+    let points: Vec<u16> = (0..=255).map(|level| curve(level * 257)).collect();
+    if max == 255 {
+        return points;
+    }
+
+    let between_points = |sample: u32| {
+        let (level, past) = (sample as usize / 257, sample % 257);
+        let below = u32::from(points[level]);
+        let above = u32::from(points[(level + 1).min(255)]);
+        ((below * (257 - past) + above * past + 128) / 257) as u16
+    };
+    (0..=max).map(between_points).collect()
+}
+
+/// [`sampled_curve`] with results that go up to `max`.
+pub(crate) fn curve_table(max: u32, curve: impl Fn(u32) -> u16) -> Vec<u16> {
+    let scaled = |value: u16| ((u32::from(value) * max + 32_767) / 65_535) as u16;
+    sampled_curve(max, curve).into_iter().map(scaled).collect()
+}
+
+/// Like [`map_colors`], for a `map` that mostly reads tables. That cannot be vectorised, so splitting the channels would only
+/// cost time.
+pub(crate) fn look_up_colors<T: Sample>(
+    channels: Channels,
+    map: impl Fn([T; 3]) -> [T; 3],
+    source: &[T],
+    out: &mut [T],
+) {
+    let count = channels.count();
+    let is_gray = count < 3;
+    if channels.has_alpha() {
+        out.copy_from_slice(source);
+    }
+
+    // `map` is called in one place only, so that the compiler inlines it.
+    for (to, from) in out.chunks_exact_mut(count).zip(source.chunks_exact(count)) {
+        let color = map(if is_gray { [from[0]; 3] } else { [from[0], from[1], from[2]] });
+        to[0] = color[0];
+        if !is_gray {
+            to[1] = color[1];
+            to[2] = color[2];
+        }
+    }
+}

@@ -15,7 +15,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use crate::decimal::Thousandths;
+use crate::decimal::signed_text;
 use crate::error::FilterError;
 use crate::raster::Shape;
 use crate::sample::Sample;
@@ -62,8 +62,7 @@ impl Angle {
 
 impl fmt::Display for Angle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sign = if self.thousandths < 0 { "-" } else { "" };
-        write!(f, "{sign}{}", Thousandths(self.thousandths.unsigned_abs()))
+        f.write_str(&signed_text(self.thousandths))
     }
 }
 
@@ -200,6 +199,7 @@ fn mix<T: Sample, const N: usize>(four: [&[T; N]; 4], mut weights: [u64; 4]) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::decimal::Thousandths;
     use crate::limits::SIDE_MAX;
     use crate::raster::Channels;
     use crate::rotate::Turn;

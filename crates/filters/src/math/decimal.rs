@@ -43,6 +43,12 @@ impl fmt::Display for Thousandths {
     }
 }
 
+/// Like [`Thousandths`], with a minus if the number is negative.
+pub(crate) fn signed_text(thousandths: i32) -> String {
+    let sign = if thousandths < 0 { "-" } else { "" };
+    format!("{sign}{}", Thousandths(thousandths.unsigned_abs()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -83,7 +83,7 @@ impl Space {
 }
 
 /// Linear light of a sample of full scale `max`: v / 12.92 up to 0.04045, ((v + 0.055) / 1.055)^2.4 beyond.
-fn linear(sample: u32, max: u32) -> u16 {
+pub(crate) fn linear(sample: u32, max: u32) -> u16 {
     let (sample, max) = (u64::from(sample), u64::from(max));
     if sample * 100_000 <= 4045 * max {
         let (numerator, denominator) = (sample * 65_535 * 100, 1292 * max);
@@ -93,7 +93,7 @@ fn linear(sample: u32, max: u32) -> u16 {
 }
 
 /// Inverts the table `linear`: for each linear light, the sample whose light is nearest.
-fn nearest_samples(linear: &[u16]) -> Vec<u16> {
+pub(crate) fn nearest_samples(linear: &[u16]) -> Vec<u16> {
     // The first sample that is as light as `light` or lighter. Both only rise, so one pass finds all.
     let mut above = 0;
     let nearest = |light: u16| {

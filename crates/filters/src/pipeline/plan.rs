@@ -53,9 +53,23 @@ impl Plan {
         }
     }
 
+    /// Takes over the work of the next step, if both are `hide`. Returns whether it did.
+    pub fn join(&mut self, next: &Plan) -> bool {
+        match (&mut self.prepared_step, &next.prepared_step) {
+            (PreparedStep::Hide(_, patches), PreparedStep::Hide(_, more)) => {
+                patches.append(more);
+                true
+            }
+            _ => false,
+        }
+    }
+
     /// An empty survey, if the step needs one of the whole picture before its first band.
     pub fn new_survey(&self) -> Option<Survey> {
-        self.prepared_step.new_survey(&self.picture)
+        match &self.prepared_step {
+            PreparedStep::Hide(_, patches) => Some(Survey::Patches(patches.emptied(), self.picture)),
+            step => step.new_survey(&self.picture),
+        }
     }
 
     /// Completes the tables from a survey that has seen every row once.
@@ -145,7 +159,8 @@ mod tests {
         "edges", "box:1", "box:9", "median:1", "median:6", "oil:1,3", "oil:5", "kuwahara:1", "kuwahara:7",
         "style:starry", "backdrop:blur:0.7", "background:none", "pixelate:4", "flip:h", "flip:v",
         "cartoon:1", "cartoon", "pencil:0.9", "pencil:9", "rotate:90", "rotate:180", "rotate:270",
-        "rotate:0", "rotate:-7.5", "rotate:123.456", "crop:0,1,1,2", "resize:7x9",
+        "rotate:0", "rotate:-7.5", "rotate:123.456", "crop:0,1,1,2", "resize:7x9", "straighten:40",
+        "unskew:0,0,1,1,1,2,0,3", "unskew:5,3,0,9,1,1,4,0",
     ];
 
     /// The steps of `STEPS`, and the recipes in each filter's `GOLDEN`.

@@ -156,6 +156,7 @@ mod tests {
         });
         own.chain([
             "crop:1,20,3,9", "resize:9", "resize:150", "rotate:2", "rotate:-30", "rotate:170", "blur:9",
+            "unskew:0,9,9,0,12,40,1,20", "unskew:0,9,9,0,12,40,0,10",
         ])
         .collect()
     }
@@ -207,7 +208,10 @@ mod tests {
     fn only_a_few_rows_are_held() {
         let shape = Shape { width: 10, height: 5000, channels: Channels::Gray };
         let one_thread = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
-        for recipe in ["sepia", "blur:2+sharpen", "crop:0,3000,5,5", "resize:2500"] {
+        for recipe in [
+            "sepia", "blur:2+sharpen", "crop:0,3000,5,5", "resize:2500", "exposure:1+balance:9,8,7",
+            "straighten:0.01",
+        ] {
             let filter = one_thread.install(|| recipe.parse::<Recipe>().unwrap().for_rows(shape, None));
             let (_, held_max) = filter_in_pieces(filter.unwrap().unwrap(), &vec![7; 50_000], 25);
             assert!(held_max <= 50 * shape.row_len(), "{recipe}: {held_max} samples");

@@ -9,10 +9,13 @@ use std::ops::Range;
 use painting::Sketch;
 
 use crate::clahe_tiles::Tiles;
+use crate::filter::Picture;
+use crate::filter::hide::Patches;
 use crate::histogram::Histogram;
 use crate::palette::Moments;
 use crate::sample::Depth;
 use crate::style::colors_on_white;
+use crate::thumbnail::Thumbnail;
 use crate::view::View;
 
 /// What was collected so far.
@@ -25,6 +28,10 @@ pub(crate) enum Survey {
     Moments(Moments),
     /// A small copy of the picture: for `style` and `background`.
     Sketch(Sketch),
+    /// A small copy that minds alpha, and the picture's largest sample: for `enhance`, `balance` and `unfade`.
+    Thumbnail(Thumbnail, u32),
+    /// Sums over the cells of boxes: for `hide`.
+    Patches(Patches, Picture),
     /// For `backdrop`: the survey of its inner filter, if that needs one, and a small copy to find a person in.
     Backdrop(Box<Option<Survey>>, Sketch),
 }
@@ -37,6 +44,8 @@ impl Survey {
             Survey::Histogram(histogram) => histogram.add(source.shape.channels, source.rows(rows)),
             Survey::Tiles(tiles) => tiles.add(source, rows),
             Survey::Moments(moments) => moments.add(source.shape.channels, source.rows(rows)),
+            Survey::Thumbnail(thumbnail, _) => thumbnail.add(source, rows),
+            Survey::Patches(patches, _) => patches.add(source, rows),
             Survey::Sketch(sketch) => add_rows(sketch, source, rows),
             Survey::Backdrop(inner_survey, sketch) => {
                 add_rows(sketch, source, rows.clone());
@@ -53,6 +62,8 @@ impl Survey {
             (Survey::Histogram(sum), Survey::Histogram(more)) => sum.merge(more),
             (Survey::Tiles(sum), Survey::Tiles(more)) => sum.merge(more),
             (Survey::Moments(sum), Survey::Moments(more)) => sum.merge(more),
+            (Survey::Thumbnail(sum, _), Survey::Thumbnail(more, _)) => sum.merge(more),
+            (Survey::Patches(sum, _), Survey::Patches(more, _)) => sum.merge(more),
             (Survey::Sketch(sum), Survey::Sketch(more)) => sum.merge(more),
             (Survey::Backdrop(inner_sum, sum), Survey::Backdrop(inner_more, more)) => {
                 sum.merge(more);

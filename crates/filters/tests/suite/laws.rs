@@ -40,7 +40,8 @@ fn steps() -> impl Strategy<Value = String> {
     prop_oneof![
         prop::sample::select(vec![
             "grayscale", "sepia", "invert", "edges", "sharpen", "rotate:90", "rotate:180", "rotate:270",
-            "crop:0,0,1,1", "flip:h", "flip:v", "equalize", "clahe:5,2", "auto"
+            "crop:0,0,1,1", "flip:h", "flip:v", "equalize", "clahe:5,2", "auto", "enhance", "balance",
+            "unfade", "unskew:1,0,1,1,0,1,0,0"
         ])
         .prop_map(str::to_owned),
         (-255..=255_i32).prop_map(|n| format!("brightness:{n}")),
@@ -52,6 +53,10 @@ fn steps() -> impl Strategy<Value = String> {
         decimals(10_000).prop_map(|gamma| format!("gamma:{gamma}")),
         (0..255_u32, 1..=255_u32, decimals(10_000))
             .prop_map(|(black, more, gamma)| format!("levels:{black},{},{gamma}", (black + more).min(255))),
+        (-30..=30_i32).prop_map(|tenths| format!("exposure:{}", f64::from(tenths) / 10.0)),
+        (-450..=450_i32).prop_map(|tenths| format!("straighten:{}", f64::from(tenths) / 10.0)),
+        (any::<u8>(), 1..=255_u8, any::<u8>()).prop_map(|(r, g, b)| format!("balance:{r},{g},{b}")),
+        (1..30_u32, 1..30_u32).prop_map(|(width, height)| format!("hide:0,0,{width},{height}")),
         (2..=64_u32).prop_map(|n| format!("posterize:{n}")),
         (0..=10_000_u32).prop_map(|n| format!("autolevels:{}.{:03}", n / 1000, n % 1000)),
         (0..=255_u32).prop_map(|t| format!("threshold:{t}")),
@@ -172,7 +177,7 @@ proptest! {
     fn neutral_parameters_change_nothing(raster in rasters()) {
         let whole = format!("crop:0,0,{},{}", raster.width, raster.height);
         let same = format!("resize:{}x{}", raster.width, raster.height);
-        for recipe in ["brightness:0", "rotate:0", "contrast:0", "gamma:1", "levels:0,255", "vignette:0", "sharpen:0", &whole, &same] {
+        for recipe in ["exposure:0", "balance:90,90,90", "brightness:0", "rotate:0", "contrast:0", "gamma:1", "levels:0,255", "vignette:0", "sharpen:0", &whole, &same] {
             prop_assert_eq!(&filtered(recipe, &raster), &raster, "{}", recipe);
         }
         for idempotent in ["posterize:5", "threshold:90", "pixelate:3"] {
@@ -196,7 +201,8 @@ proptest! {
         if raster.channels.has_alpha() {
             for step in ["grayscale", "sepia", "invert", "brightness:50", "contrast:50", "gamma:3", "levels:9,99",
                 "posterize:3", "threshold:90", "vignette:80", "equalize", "autolevels:3", "clahe:2,2", "sharpen:5", "edges", "oil:3",
-                "cartoon", "pencil", "saturation:50", "warmth:50", "shadows:50", "highlights:50", "auto"] {
+                "cartoon", "pencil", "saturation:50", "warmth:50", "shadows:50", "highlights:50", "auto",
+                "enhance", "balance", "balance:200,150,90", "exposure:1", "unfade"] {
                 prop_assert_eq!(alpha(&filtered(step, &raster)), alpha(&raster), "{}", step);
             }
         }

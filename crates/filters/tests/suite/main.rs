@@ -4,6 +4,7 @@
 
 mod adjustments;
 mod background;
+mod everyday;
 mod golden;
 mod laws;
 mod opencv;
