@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use filters::Recipe;
 
 /// Filters whose example fits no particular photo, or that only move pixels.
-const LEFT_OUT: [&str; 4] = ["crop", "flip", "resize", "rotate"];
+const LEFT_OUT: [&str; 7] = ["crop", "flip", "hide", "resize", "rotate", "straighten", "unskew"];
 
 pub(crate) struct FilterChoice {
     pub recipe: String,
@@ -23,6 +23,16 @@ pub(crate) fn filter_choices() -> &'static [FilterChoice] {
                     recipe: format!("style:{}", style.name),
                     description: style.looks,
                 }));
+            } else if filter.name == "exposure" {
+                // No value can be typed here, so both directions are offered.
+                choices.push(FilterChoice {
+                    recipe: "exposure:0.7".to_owned(),
+                    description: "makes it lighter",
+                });
+                choices.push(FilterChoice {
+                    recipe: "exposure:-0.7".to_owned(),
+                    description: "makes it darker",
+                });
             } else if !LEFT_OUT.contains(&filter.name) {
                 choices.push(FilterChoice {
                     recipe: filter.example.to_owned(),

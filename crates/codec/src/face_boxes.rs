@@ -16,8 +16,13 @@ const PROPERTIES: [&str; 3] = ["Regions", "RegionInfo", "ImageRegion"];
 impl Metadata {
     /// What is still true after a recipe was applied to the picture that has this header.
     pub fn after_recipe(&self, probe: &Probe, recipe: &Recipe) -> Cow<'_, Metadata> {
-        let moves_faces = |step: &Step| matches!(step, Step::Flip(_) | Step::Rotate(_) | Step::Crop(_));
-        if probe.orientation > 1 || recipe.steps().iter().any(moves_faces) {
+        let spoils_boxes = |step: &Step| match step {
+            Step::Resize(_) => false,
+            // A box would tell whose face is hidden.
+            Step::Hide(_) => true,
+            _ => step.is_geometry(),
+        };
+        if probe.orientation > 1 || recipe.steps().iter().any(spoils_boxes) {
             Cow::Owned(self.without_face_boxes())
         } else {
             Cow::Borrowed(self)

@@ -3,7 +3,8 @@
 use filters::{Flip, Recipe, Rotate, Step};
 
 /// Where a box of a picture with this width and height is in its version. A box is left, top, width and height, as fractions of
-/// the sides; after a crop it may lie outside. `None` after a turn by another angle than a right one.
+/// the sides; after a crop it may lie outside. `None` after a turn by another angle than a right one, after `unskew`, and if
+/// the face is hidden.
 pub fn moved(recipe: &Recipe, (width, height): (u32, u32), mut area: [f64; 4]) -> Option<[f64; 4]> {
     let mut size = [width, height].map(f64::from);
 
@@ -12,7 +13,16 @@ pub fn moved(recipe: &Recipe, (width, height): (u32, u32), mut area: [f64; 4]) -
         match step {
             Step::Flip(Flip::Horizontal) => area[0] = 1.0 - x - width,
             Step::Flip(Flip::Vertical) => area[1] = 1.0 - y - height,
-            Step::Rotate(Rotate::By(_)) => return None,
+            Step::Rotate(Rotate::By(_)) | Step::Straighten(_) | Step::Unskew(_) => return None,
+            Step::Hide(hide) => {
+                let covers = |start: u32, length: u32, centre: f64| {
+                    (f64::from(start)..f64::from(start + length)).contains(&centre)
+                };
+                let centre = [(x + width / 2.0) * size[0], (y + height / 2.0) * size[1]];
+                if covers(hide.0.x, hide.0.width, centre[0]) && covers(hide.0.y, hide.0.height, centre[1]) {
+                    return None;
+                }
+            }
             Step::Rotate(Rotate::Turn(turn)) => {
                 for _ in 0..turn.degrees() / 90 {
                     let [x, y, width, height] = area;

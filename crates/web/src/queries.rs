@@ -16,8 +16,8 @@ use super::people_at_home::PersonAtHome;
 use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
 use commands::api::{
-    Access, AlbumCards, Details, FilterList, GetImages, Members, MyStanding, Request, SelectFlags, Sort,
-    Stage, StageAct, StageState, Standing, Trash,
+    Access, AlbumCards, Details, FilterChoice, FilterList, GetImages, Members, MyStanding, Request,
+    SelectFlags, Sort, Stage, StageAct, StageState, Standing, Trash,
 };
 use commands::sharing::Browser;
 use commands::ui::json;
@@ -38,6 +38,9 @@ pub struct ImagesQuery {
     offset: usize,
     #[serde(default)]
     stacks: bool,
+    /// Only versions, as with `--filter any`.
+    #[serde(default)]
+    versions: bool,
 }
 
 pub async fn list_images(
@@ -61,6 +64,7 @@ pub async fn list_images(
         offset: query.offset,
         stacks: query.stacks,
         twins: query.stacks,
+        filter: query.versions.then_some(FilterChoice::Any),
         ..SelectFlags::default()
     };
     let album = Some(album);

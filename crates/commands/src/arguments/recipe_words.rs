@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use filters::{Draft, FilterInfo};
 
 /// Their examples fit no particular photo, so they have no default.
-const WITHOUT_DEFAULT: [&str; 2] = ["crop", "transfer"];
+const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
 
 /// Rewrites the recipes among the words of a command. `parser` gives the parser of these words, which knows the flags.
 pub(crate) fn spell_out(words: &mut Vec<OsString>, parser: impl FnOnce() -> &'static clap::Command) {

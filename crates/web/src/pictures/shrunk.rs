@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use filters::{Progress, Raster, Recipe, RecipeError, Shape, Step};
+use filters::{Crop, Progress, Raster, Recipe, RecipeError, Shape, Step};
 
 use commands::api::Result;
 use decoder::explain::ExplainedError as _;
@@ -46,7 +46,7 @@ impl ShrunkPhoto {
         let (mut shapes, mut zoom) = (vec![self.shape], 1.0);
         for (index, step) in recipe.steps().iter().enumerate() {
             shapes.push(step.shape(shapes[index]).map_err(|error| error.failure())?);
-            if matches!(step, Step::Crop(_)) {
+            if matches!(step, Step::Crop(_) | Step::Straighten(_) | Step::Unskew(_)) {
                 zoom *= f64::from(long_side(shapes[index])) / f64::from(long_side(shapes[index + 1]));
             }
         }
@@ -60,7 +60,19 @@ impl ShrunkPhoto {
             _ => needed.saturating_mul(2),
         })?;
         let mut raster = Cow::Borrowed(&*copy);
-        for (single, shape) in recipe.single_steps().zip(shapes) {
+
+        // The editor puts the boxes first. Together they take one pass over the picture.
+        let mut boxes = Vec::new();
+        for step in recipe.steps().iter().take_while(|step| matches!(step, Step::Hide(_))) {
+            boxes.extend(scale(*step, self.shape, copy.shape())?.map(|step| step.to_string()));
+        }
+        if !boxes.is_empty() {
+            raster = Cow::Owned(
+                parse(&boxes.join("+"))?.apply(&copy, on_progress).map_err(|error| error.failure())?,
+            );
+        }
+
+        for (single, shape) in recipe.single_steps().zip(shapes).skip(boxes.len()) {
             let step = single.steps()[0];
             let scaled = match scale(step, shape, raster.shape())? {
                 None => continue,
@@ -99,6 +111,11 @@ fn scale(mut step: Step, full: Shape, copy: Shape) -> Result<Option<Step>> {
     }
     let factor = (f64::from(long_side(copy)) / f64::from(long_side(full))).min(1.0);
     let scaled = |length: u32| (f64::from(length) * factor).round() as u32;
+    let scale_box = |area: &mut Crop| {
+        (area.x, area.y) = (scaled(area.x).min(copy.width - 1), scaled(area.y).min(copy.height - 1));
+        area.width = scaled(area.width).clamp(1, copy.width - area.x);
+        area.height = scaled(area.height).clamp(1, copy.height - area.y);
+    };
     // Sigmas are in thousandths of a pixel. What paints or draws keeps its least size, so that it can be told from the photo.
     let (length, least) = match &mut step {
         Step::Blur(blur) => (&mut blur.sigma, 100),
@@ -114,11 +131,14 @@ fn scale(mut step: Step, full: Shape, copy: Shape) -> Result<Option<Step>> {
         Step::Pixelate(block) if scaled(block.0) < 2 => return Ok(None),
         Step::Pixelate(block) => (&mut block.0, 2),
         Step::Crop(crop) => {
-            (crop.x, crop.y) = (scaled(crop.x).min(copy.width - 1), scaled(crop.y).min(copy.height - 1));
-            crop.width = scaled(crop.width).clamp(1, copy.width - crop.x);
-            crop.height = scaled(crop.height).clamp(1, copy.height - crop.y);
+            scale_box(crop);
             return Ok(Some(step));
         }
+        Step::Hide(hide) => {
+            scale_box(&mut hide.0);
+            return Ok(Some(step));
+        }
+        Step::Unskew(unskew) => return Ok(unskew.scaled(full, copy).map(Step::Unskew)),
         Step::Resize(_) => {
             return Ok(step
                 .shape(full)

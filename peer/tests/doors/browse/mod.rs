@@ -88,9 +88,10 @@ fn a_photo_is_found_filtered_and_looked_at_from_the_prompt() {
     types_and_sees(&mut alice, "/nowhere\r", "Nothing found");
     types_and_sees(&mut alice, "/harbour\r", "1 of 1");
 
-    types_and_sees(&mut alice, "\rfj", "gives the brown tone");
+    types_and_sees(&mut alice, "\rf", "improves a dark");
+    types_and_sees(&mut alice, "jjj", "makes it darker");
     types_and_sees(&mut alice, "\r", "v shows 1 more");
-    types_and_sees(&mut alice, "i", "(sepia)");
+    types_and_sees(&mut alice, "i", "(exposure:-0.7)");
     types_and_sees(&mut alice, "iv", "versions of 2.bmp");
     sees(&mut alice, "1 of 2");
 

@@ -95,6 +95,8 @@ pub fn seeds() -> Vec<Seed> {
         let example = match info.name {
             "resize" => "resize:33",
             "crop" => "crop:1,1,3,2",
+            "hide" => "hide:0,0,3,2",
+            "unskew" => "unskew:0,0,2,1,2,2,0,2",
             "transfer" => "transfer:60,-2,5,20,3,5",
             _ => info.example,
         };

@@ -2,13 +2,16 @@
 
 use std::ops::ControlFlow;
 
-use filters::limits::{RECIPE_BYTES_MAX, STEPS_MAX};
+use filters::limits::{HIDDEN_BOXES_MAX, RECIPE_BYTES_MAX, STEPS_MAX};
 use filters::{Channels, Draft, Palette, Raster, Recipe, Rotate, Samples, Step, catalog};
 
 use crate::{Seed, seed};
 
 /// Longest side that a recipe may ask for, in pixels.
 const SIDE_MAX: u32 = 64;
+
+/// Longest text of a step `hide` that does not count towards the recipe's length, with its `+`.
+const BOX_BYTES_MAX: usize = 49;
 
 pub fn run(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else {
@@ -27,7 +30,9 @@ pub fn run(data: &[u8]) {
             return;
         }
     };
-    assert!(text.len() <= RECIPE_BYTES_MAX && recipe.steps().len() <= STEPS_MAX);
+    let boxes = recipe.steps().iter().filter(|step| matches!(step, Step::Hide(_))).count();
+    assert!(boxes <= HIDDEN_BOXES_MAX && recipe.steps().len() - boxes <= STEPS_MAX);
+    assert!(text.len() <= RECIPE_BYTES_MAX + boxes * BOX_BYTES_MAX);
     let canonical = recipe.to_string();
     assert!(style_count > 0 || canonical.len() <= text.len(), "longer than it was written");
     let again: Recipe = canonical.parse().expect("its own text is read");
