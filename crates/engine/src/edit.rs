@@ -18,7 +18,6 @@ use rand::Rng as _;
 use crate::Engine;
 use crate::changes::EditedBy;
 use crate::event::Token;
-use crate::limits;
 
 /// Why an edit was not made. Nothing changed.
 #[derive(Debug, thiserror::Error)]
@@ -78,15 +77,9 @@ impl Engine {
         self.write_ops(now, album, |album, author| album.author(author, draft.clone()))
     }
 
-    /// Adds a chat line. The same command removes the user's own lines beyond the newest [`limits::CHAT_KEPT`].
+    /// Adds a chat line.
     pub fn say(&mut self, now: u64, album: AlbumId, text: String, at_ms: u64) -> Result<Token, EditError> {
-        let user = self.me.as_ref().ok_or(EditError::NoUser)?.author.user();
-        let replica = self.albums.get(&album).ok_or(EditError::NoAlbum)?;
-        let own_lines: Vec<FactId> =
-            replica.album.chat().filter(|line| line.user == user).map(|line| line.id).collect();
-        let excess = (own_lines.len() + 1).saturating_sub(limits::CHAT_KEPT);
-        let removes = own_lines.into_iter().take(excess).collect();
-        self.edit(now, album, vec![Fact::Chat { text, at: at_ms }], removes)
+        self.edit(now, album, vec![Fact::Chat { text, at: at_ms }], Vec::new())
     }
 
     /// Takes a command back, or brings images back from the trash, as one command.

@@ -159,7 +159,7 @@ pub const STAGE_DEVICES_MAX: usize = 100;
 pub const HEARD_MAX: usize = 1024;
 /// Most peers whose messages and bytes are counted one by one. All others share one count.
 pub const TRAFFIC_PEERS_MAX: usize = 256;
-/// Most chat lines of one member that stay in an album.
+/// How many of their user's chat lines earlier releases leave in an album. This one removes none.
 pub const CHAT_KEPT: usize = 500;
 /// Most bytes of a chat line.
 pub const CHAT_BYTES_MAX: usize = crdt::limits::CHAT_BYTES_MAX;

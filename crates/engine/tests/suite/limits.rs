@@ -112,10 +112,10 @@ fn chat_lines_of_one_member() {
     for number in 0..=CHAT_KEPT {
         alice.engine.say(0, alice.album, number.to_string(), 0).unwrap();
         let lines = alice.engine.album(&alice.album).unwrap().chat().count();
-        assert_eq!(lines, (number + 1).min(CHAT_KEPT));
+        assert_eq!(lines, number + 1);
     }
     let first = alice.engine.album(&alice.album).unwrap().chat().next().unwrap().text.to_owned();
-    assert_eq!(first, "1", "the oldest went");
+    assert_eq!(first, "0", "the oldest stays");
     assert!(alice.engine.say(0, alice.album, "x".repeat(CHAT_BYTES_MAX), 0).is_ok());
     assert!(alice.engine.say(0, alice.album, "x".repeat(CHAT_BYTES_MAX + 1), 0).is_err());
     alice.drain();
