@@ -73,6 +73,12 @@ impl TreeFolder {
         self.0.ancestors().skip(1).take(2).try_for_each(disk::sync_folder)
     }
 
+    /// Whether the tree was copied or moved to another disk, so that it will count as lost when it is opened.
+    #[doc(hidden)]
+    pub fn is_copy(&self) -> bool {
+        super::ledger::is_copy(&self.0).unwrap_or(false)
+    }
+
     pub(super) fn make_folders(&self) -> io::Result<()> {
         [FILES, CHUNKS, TEMPORARY]
             .iter()

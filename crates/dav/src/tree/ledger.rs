@@ -51,6 +51,18 @@ fn open_file(folder: &Path) -> io::Result<File> {
     private::file().read(true).create(true).truncate(false).open(folder.join("ledger"))
 }
 
+/// Whether the ledger was written as another file. Only its beginning is read.
+pub(super) fn is_copy(folder: &Path) -> io::Result<bool> {
+    let file = File::open(folder.join("ledger"))?;
+    let mut reader = BufReader::new(&file);
+
+    // The identity is the first item of the array behind the checksum.
+    reader.skip_until(b'[')?;
+    let written_as: Identity =
+        serde::Deserialize::deserialize(&mut serde_json::Deserializer::from_reader(reader))?;
+    Ok(written_as != identity(&file)?)
+}
+
 impl Ledger {
     pub fn create(folder: &Path, state: &State) -> io::Result<Ledger> {
         let mut ledger = Ledger { folder: folder.to_owned(), file: None, len: 0, change_count: 0 };

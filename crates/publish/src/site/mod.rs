@@ -96,6 +96,12 @@ struct Part {
 }
 
 impl Ledger {
+    /// Whether these bytes are the last root that it knows of.
+    #[doc(hidden)]
+    pub fn knows_root(&self, root: &[u8]) -> bool {
+        self.root == digest(root)
+    }
+
     fn files(&self) -> impl Iterator<Item = &Sealed> {
         self.made
             .values()

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use super::checksums::{self, Checksums};
 use super::copy::{Break, Copied, Flaw, OnProgress, copy_blobs, copy_file};
 use super::{
-    BackupError, DATABASE, PEOPLE_FOLDER, StateName, blob_size, error_at, find_mark, lock, names_in,
-    state_prefix, top_of,
+    BackupError, DATABASE, PEOPLE_FOLDER, StateName, blob_path, blob_size, error_at, find_mark, lock,
+    names_in, state_prefix, top_of,
 };
 use crate::files::{remove_if_there, unhex};
 use crate::{Hash, Home, sync_user_dir};
@@ -94,6 +94,29 @@ impl Backup {
             let _ = platform::scratch::remove_file(&temp);
         }
         state
+    }
+
+    /// Copies a file that was added by its content durably to `dest` in a home, unless it is damaged.
+    #[doc(hidden)]
+    pub fn restore_by_content(
+        &self,
+        hash: &Hash,
+        home: &Home,
+        dest: &Path,
+    ) -> Result<FileState, BackupError> {
+        let failed = error_at(dest, blob_size(&self.top, hash).unwrap_or(0));
+        let temp = platform::disk::temp_file(&home.tmp()).map_err(&failed)?.into_temp_path();
+
+        match copy_file(&self.top.join(blob_path(hash)), &temp) {
+            Ok(found) if found == *hash => {}
+            Err(Break::Write(error)) => return Err(failed(error)),
+            // If the disk was pulled out, the file only seems damaged.
+            _ => return names_in(&self.state_folder()).map(|_| FileState::Damaged),
+        }
+
+        platform::disk::rename(&temp, dest).map_err(&failed)?;
+        dest.parent().map_or(Ok(()), sync_user_dir).map_err(failed)?;
+        Ok(FileState::Good)
     }
 
     /// Replaces an SQLite database, which nobody may have open. The home's own is also copied if it is damaged.

@@ -108,14 +108,36 @@ impl NewBackup {
 
     /// Adds the home's database. A damaged one is refused, so that it does not replace a good one.
     pub fn add_home_database(&mut self) -> Result<(), BackupError> {
+        self.add_checked_database(&self.home.database())
+    }
+
+    /// The same without some small values, which never reach the backup's disk. `is_left_out` gets the space and the key of each.
+    #[doc(hidden)]
+    pub fn add_home_database_without(
+        &mut self,
+        is_left_out: &dyn Fn(&str, &[u8]) -> bool,
+    ) -> Result<(), BackupError> {
         let database = self.home.database();
-        self.add_database(DATABASE, &database)?;
+        let failed =
+            |error: rusqlite::Error| BackupError::Database { path: database.clone(), why: error.to_string() };
+
+        let draft =
+            disk::temp_file(&self.home.tmp()).map_err(error_at(self.home.path(), 0))?.into_temp_path();
+        snapshot::write(&database, &draft).map_err(|(_, error)| failed(error))?;
+        snapshot::delete_values(&draft, is_left_out).map_err(failed)?;
+
+        // Copying the draft leaves its free pages behind.
+        self.add_checked_database(&draft)
+    }
+
+    fn add_checked_database(&mut self, from: &Path) -> Result<(), BackupError> {
+        self.add_database(DATABASE, from)?;
         let why = match snapshot::verify(&self.new_state().join(DATABASE)) {
             Ok(report) if report.is_clean() => return Ok(()),
             Ok(_) => "it is damaged".to_owned(),
             Err(error) => error.to_string(),
         };
-        Err(BackupError::Database { path: database, why })
+        Err(BackupError::Database { path: self.home.database(), why })
     }
 
     /// The albums that the earlier state has, and the database that was just added has not.
@@ -207,6 +229,84 @@ impl NewBackup {
         blobs: &[(Hash, u64)],
         progress: OnProgress<'_>,
     ) -> Result<Copied, BackupError> {
+        let home = self.home.path().to_owned();
+        self.add_blobs_of(&home, blobs, progress)
+    }
+
+    /// Copies those of these blobs that another home has and the backup lacks.
+    #[doc(hidden)]
+    pub fn add_blobs_of_sibling(
+        &mut self,
+        home: &Path,
+        hashes: &[Hash],
+        progress: OnProgress<'_>,
+    ) -> Result<Copied, BackupError> {
+        let lacking = hashes.iter().filter(|hash| blob_size(&self.path, hash).is_none());
+        let blobs: Vec<(Hash, u64)> =
+            lacking.filter_map(|hash| Some((*hash, blob_size(home, hash)?))).collect();
+        if blobs.is_empty() {
+            return Ok(Copied::default());
+        }
+        self.add_blobs_of(home, &blobs, progress)
+    }
+
+    /// Where the backup has a blob, if it has it. What is read there is not checked.
+    #[doc(hidden)]
+    pub fn path_of_blob(&self, hash: &Hash) -> PathBuf {
+        self.path.join(blob_path(hash))
+    }
+
+    /// Copies any file among the blobs, without making it a blob of the restored home. Returns its hash, or why it cannot be
+    /// taken; `None` if it was stopped.
+    #[doc(hidden)]
+    pub fn add_by_content(
+        &self,
+        from: &Path,
+        progress: OnProgress<'_>,
+    ) -> Result<Option<io::Result<Hash>>, BackupError> {
+        let size = fs::metadata(from).map_or(0, |about| about.len());
+        let failed = error_at(&self.path, size);
+        let mut copy = disk::temp_file(&self.path.join("tmp")).map_err(&failed)?;
+
+        let mut done = 0;
+        let copied = read_hashed(from, &mut |piece| {
+            copy.write_all(piece).map_err(Break::Write)?;
+            done += piece.len() as u64;
+            if progress(done, size) { Ok(()) } else { Err(Break::Stopped) }
+        });
+        let hash = match copied {
+            Ok(hash) => hash,
+            Err(Break::Stopped) => return Ok(None),
+            Err(Break::Write(error)) if error.kind() != io::ErrorKind::FileTooLarge => {
+                return Err(failed(error));
+            }
+            Err(Break::Read(error) | Break::Write(error)) => return Ok(Some(Err(error))),
+        };
+
+        let path = self.path_of_blob(&hash);
+        let keep = || {
+            disk::sync(copy.as_file())?;
+            path.parent().map_or(Ok(()), make_folder)?;
+            disk::persist(copy, &path)?;
+            path.ancestors().skip(1).take(2).try_for_each(sync_user_dir)
+        };
+        keep().map_err(failed)?;
+        Ok(Some(Ok(hash)))
+    }
+
+    /// A file of the earlier state, unchecked.
+    #[doc(hidden)]
+    pub fn read_earlier(&self, name: &str) -> Option<Vec<u8>> {
+        let state = StateName::newest(&names_in(&self.states).ok()?)?;
+        fs::read(self.states.join(state.text()).join(name)).ok()
+    }
+
+    fn add_blobs_of(
+        &mut self,
+        home: &Path,
+        blobs: &[(Hash, u64)],
+        progress: OnProgress<'_>,
+    ) -> Result<Copied, BackupError> {
         let is_new = |(hash, size): &(Hash, u64)| blob_size(&self.path, hash) != Some(*size);
         let new: Vec<(Hash, u64)> = blobs.iter().copied().filter(is_new).collect();
         let new_bytes: u64 = new.iter().map(|(_, size)| size).sum();
@@ -216,7 +316,7 @@ impl NewBackup {
                 needed: new_bytes - space.free_bytes,
             });
         }
-        let copied = copy_blobs((self.home.path(), &self.path), &new, 0, progress)?;
+        let copied = copy_blobs((home, &self.path), &new, 0, progress)?;
         for (hash, _) in blobs {
             self.keep_blob(hash);
         }

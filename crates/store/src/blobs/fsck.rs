@@ -28,7 +28,7 @@ impl Blobs {
                 Ok(())
             });
             match read {
-                Ok(_) => {}
+                Ok(_) => self.share_with_siblings(&hash),
                 // It was removed since it was listed.
                 Err(BlobError::Missing { .. }) => continue,
                 Err(BlobError::Corrupt { .. }) => {

@@ -40,7 +40,8 @@ impl Siblings {
     }
 
     /// The siblings' files of a blob.
-    fn files_of(&self, hash: &Hash) -> Vec<PathBuf> {
+    #[doc(hidden)]
+    pub fn files_of(&self, hash: &Hash) -> Vec<PathBuf> {
         let files = (self.list)().into_iter().map(|home| home.join(backup::blob_path(hash)));
         files.filter(|file| file.is_file()).collect()
     }
@@ -142,6 +143,29 @@ impl Blobs {
     pub fn with_siblings(mut self, siblings: Siblings) -> Blobs {
         self.paths.siblings = Some(Arc::new(siblings));
         self
+    }
+
+    /// Replaces a blob by a link to a sibling's equal file, as is needed after the homes were copied to another disk. If that
+    /// fails, the home keeps its own copy.
+    #[doc(hidden)]
+    pub fn share_with_siblings(&self, hash: &Hash) {
+        let Some(siblings) = &self.paths.siblings else { return };
+
+        // All homes choose the file with the lowest id, so they end at the same one in whichever order they do this.
+        let with_id = |file: PathBuf| Some((disk::file_id(&file).ok()?, file));
+        let Some((id, file)) = siblings.files_of(hash).into_iter().filter_map(with_id).min() else {
+            return;
+        };
+        let is_better = || disk::file_id(&self.paths.blob(hash)).is_ok_and(|own_id| id < own_id);
+
+        // It is asked twice, since the blob may be deleted while the sibling's file is read.
+        if is_better()
+            && let Some(link) = self.paths.verified_link(&file, hash)
+            && is_better()
+            && let Err(error) = self.paths.rename_to_blob(&link, hash)
+        {
+            tracing::info!("a file is not shared with another home: {error}");
+        }
     }
 
     /// Stores those of these blobs durably that a sibling has and this home lacks. Returns how many they are.

@@ -23,3 +23,18 @@ pub(crate) fn albums(path: &Path) -> rusqlite::Result<Vec<Hash>> {
     let mut query = db.prepare("SELECT album FROM albums")?;
     query.query_map([], |row| row.get(0))?.collect()
 }
+
+/// Deletes small values from such a copy. `is_left_out` gets the space and the key of each. Their bytes stay in its free pages.
+pub(crate) fn delete_values(path: &Path, is_left_out: &dyn Fn(&str, &[u8]) -> bool) -> rusqlite::Result<()> {
+    let mut db = crate::open_database(path, rusqlite::OpenFlags::default())?;
+    let transaction = db.transaction()?;
+
+    let keys: Vec<(String, Vec<u8>)> = transaction
+        .prepare("SELECT space, key FROM kv")?
+        .query_map([], |row| Ok((row.get(0)?, row.get(1)?)))?
+        .collect::<rusqlite::Result<_>>()?;
+    for (space, key) in keys.iter().filter(|(space, key)| is_left_out(space, key)) {
+        transaction.execute("DELETE FROM kv WHERE space = ?1 AND key = ?2", (space, key))?;
+    }
+    transaction.commit()
+}
