@@ -135,6 +135,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
     let version_audit = tokio::spawn(version_audit::run(handle.clone()));
+    let household = tokio::spawn(crate::household::run(handle.clone()));
     let file_check = tokio::spawn(crate::file_check::run(handle.clone()));
     let find = tokio::spawn(crate::find::run(handle.clone()));
     let overruled = tokio::spawn(crate::overruled::run(handle.clone()));
@@ -161,7 +162,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         needed_tasks: [central, beating],
         input_tasks: [
             serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
-            albums, find, overruled, previews, vaults,
+            albums, find, overruled, previews, vaults, household,
         ],
         stop_mapping,
         mapping_task,
@@ -211,7 +212,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 15],
+    input_tasks: [JoinHandle<()>; 16],
     /// Tells `mapping_task` to give the router's port back, and to end.
     stop_mapping: CancellationToken,
     mapping_task: JoinHandle<()>,

@@ -7,11 +7,13 @@ use crdt::id::{AlbumId, BlobHash};
 use messages::{Code, Failure, Progress};
 use serde::{Deserialize, Serialize};
 use store::backup::{BackupError, Flaw, NewBackup};
-use store::{Hash, Home};
+use store::{Blobs, Hash, Home};
 
+use super::giving_back::{give_back, missed_files};
+use super::other_files::OtherFiles;
 use super::{ACCOUNT, HISTORY, SETTINGS, central_files, explain, people};
 use crate::blobs::{blocking, discard_if_damaged};
-use crate::household::{CoveredPerson, FIRST_PASSWORD};
+use crate::household::{CoveredPerson, FIRST_PASSWORD, Household, other_homes};
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 use crate::{CentralChoice, ProgressSender};
 
@@ -28,7 +30,7 @@ pub struct BackupReport {
     pub already: u64,
     /// How many images only the backup has, from a time when this machine had them.
     pub kept: u64,
-    /// The images whose originals are not in the backup.
+    /// The images whose originals are not in the backup, and other files of the home that it cannot take. Those have no hash.
     pub lacking: Vec<LackingImage>,
     /// With `--verify`: how many files were damaged in the backup.
     pub damaged: u64,
@@ -65,6 +67,8 @@ struct NamedImage {
     album: String,
     name: String,
     hash: Hash,
+    /// Whether the first home of the household has the album too, and counts the image.
+    is_counted_elsewhere: bool,
 }
 
 /// The files that the albums name.
@@ -73,6 +77,37 @@ struct Named {
     images: Vec<NamedImage>,
     /// Previews, and what is in the trash. Nobody is told if they are lacking.
     others: Vec<Hash>,
+    /// Those that the home should get back if the backup has them.
+    missed: BTreeSet<Hash>,
+}
+
+/// Whom a backup is for.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// Whoever administers this computer.
+    Keeping,
+    /// A person who leaves the household. The secrets of its vaults and of its central server stay behind.
+    MovingOut,
+}
+
+/// A backup that is under way. Its methods block.
+struct Run {
+    backup: NewBackup,
+    report: BackupReport,
+    other_files: OtherFiles,
+    home: Home,
+    verify: bool,
+    progress_sender: ProgressSender,
+    /// Why some of the home's blobs were not copied.
+    flaws: BTreeMap<Hash, Flaw>,
+}
+
+fn progress_of(doing: &'static str, sender: &ProgressSender) -> impl FnMut(u64, u64) -> bool {
+    move |done, total| {
+        let _ = sender.try_send(Progress::new(doing, done, total, "bytes"));
+        !sender.is_closed()
+    }
 }
 
 /// Backs the home up into `dir`. `settings` is the file with the settings. With `verify`, what the backup has is read again.
@@ -82,6 +117,19 @@ pub async fn make(
     verify: bool,
     progress_sender: &ProgressSender,
 ) -> Result<BackupReport, Failure> {
+    let made = Box::pin(make_for(Purpose::Keeping, handle, (dir, settings), verify, progress_sender));
+    made.await.map(|(report, _)| report)
+}
+
+/// As [`make`]. Also returns the names of the images whose originals the home had lost, and has got back from the backup.
+#[doc(hidden)]
+pub async fn make_for(
+    purpose: Purpose,
+    handle: &Handle,
+    (dir, settings): (PathBuf, PathBuf),
+    verify: bool,
+    progress_sender: &ProgressSender,
+) -> Result<(BackupReport, Vec<String>), Failure> {
     let read_home = |node: &mut Node| {
         let device = node.account.as_ref().map(|account| account.certificate.device.hex());
         (node.home.clone(), device, node.config.central.clone())
@@ -91,34 +139,68 @@ pub async fn make(
         Failure::new(Code::Auth, "this home has no account, so there is nothing to back up", "check --home")
     })?;
     let _ = progress_sender.try_send(Progress::new("copying the database", 0, 0, "nothing"));
+
+    let vaults = handle.vaults.clone();
+    let progress_sender = progress_sender.clone();
     let begin = move || {
         refuse_inside(&dir, &home)?;
-        let (backup, report) =
-            begin(&home, &dir, &device[..DEVICE_DIGITS], &settings, &central).map_err(explain)?;
-        let left_out = backup.albums_left_out().map_err(explain)?;
-        Ok::<_, Failure>((backup, report, left_out))
-    };
-    let (backup, report, left_out) = blocking(begin).await?;
+        let is_part = people::as_part(&home, &dir).is_some();
+        let mut run =
+            Run::begin(home, &dir, &device[..DEVICE_DIGITS], verify, progress_sender).map_err(explain)?;
 
-    let dir = report.dir.clone();
+        let added = match purpose {
+            Purpose::Keeping => run.backup.add_home_database(),
+            Purpose::MovingOut => run.backup.add_home_database_without(&vaults.values_of_household()),
+        };
+        added.and_then(|()| run.add_small_files(&settings)).map_err(explain)?;
+
+        // For a person's part, the first home's state has the central.
+        if let CentralChoice::Embedded { dir } = &central
+            && purpose == Purpose::Keeping
+            && !is_part
+        {
+            run.report.has_central = Some(central_files::add(&mut run.backup, dir).map_err(explain)?);
+        }
+
+        let left_out = run.backup.albums_left_out().map_err(explain)?;
+        Ok::<_, Failure>((Box::new(run), left_out))
+    };
+    let (mut run, left_out) = blocking(begin).await?;
+
+    let dir = run.report.dir.clone();
     handle.read_snapshot(move |node| refuse_lost_albums(node, &left_out, &dir)).await??;
 
     // Listed after the database was copied, so that no image of that copy is overlooked.
+    handle.vaults.loaded().await?;
     let named = handle.read_snapshot(named_files).await?;
-    let (blobs, progress_sender) = (handle.blobs.clone(), progress_sender.clone());
-    let finish = move || {
+    let blobs = handle.blobs.clone();
+    let copy = move || {
         let here = blobs.list().map_err(|error| {
             Failure::new(Code::Damaged, format!("cannot list the stored files: {error}"), "check the disk")
         })?;
-        finish(backup, report, (&here, named), verify, &progress_sender).map_err(explain)
+        run.report.stopped = !run.copy_files(&here, &named).map_err(explain)?;
+        Ok::<_, Failure>((run, named))
     };
-    let (report, damaged_here) = blocking(finish).await?;
-    for hash in damaged_here {
-        // In a task of its own, since the command may be dropped between setting a file aside and telling the engine.
-        let handle = handle.clone();
-        let _ = tokio::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await }).await;
+    let (run, mut named) = blocking(copy).await?;
+
+    for (hash, flaw) in run.flaws.clone() {
+        if flaw == Flaw::Damaged {
+            // In a task of its own, since the command may be dropped between setting a file aside and telling the engine.
+            let handle = handle.clone();
+            let _ = tokio::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await }).await;
+            named.missed.insert(hash);
+        }
     }
-    Ok(report)
+    if run.report.stopped {
+        return Ok((run.report, Vec::new()));
+    }
+
+    let handle = handle.clone();
+    let finish = move || {
+        let returned = run.give_files_back(&handle, &named.missed);
+        run.finish(&handle.blobs, named, &returned).map_err(explain)
+    };
+    blocking(finish).await
 }
 
 /// An album leaves a home only by a quit. If the backup has another one that the home lacks, then the home has lost its database, or
@@ -146,49 +228,21 @@ fn refuse_inside(dir: &Path, home: &Home) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Copies all but the blobs.
-fn begin(
-    home: &Home,
-    dir: &Path,
-    device: &str,
-    settings: &Path,
-    central: &CentralChoice,
-) -> Result<(NewBackup, BackupReport), BackupError> {
-    let part = people::as_part(home, dir);
-    let mut backup = match &part {
-        Some((top, name)) => NewBackup::begin_person(home, top, name, device)?,
-        None => NewBackup::begin(home, dir, device)?,
-    };
-    backup.add_home_database()?;
-    let account = home.path().join(ACCOUNT);
-    if !backup.add_file(ACCOUNT, &account)? {
-        return Err(BackupError::Io { path: account, source: std::io::ErrorKind::NotFound.into() });
-    }
-    backup.add_file(HISTORY, &home.path().join(HISTORY))?;
-    let has_settings = backup.add_file(SETTINGS, settings)?;
-
-    people::add_list(&mut backup, home)?;
-    backup.add_file(FIRST_PASSWORD, &home.path().join(FIRST_PASSWORD))?;
-
-    let has_central = match central {
-        // The first home's state has it.
-        CentralChoice::Embedded { .. } if part.is_some() => None,
-        CentralChoice::Embedded { dir } => Some(central_files::add(&mut backup, dir)?),
-        CentralChoice::Address(_) => None,
-    };
-    let (dir, private) = (dir.display().to_string(), backup.is_private());
-    Ok((backup, BackupReport { dir, has_settings, has_central, private, ..BackupReport::default() }))
-}
-
 fn named_files(node: &Snapshot) -> Named {
-    let mut named = Named::default();
+    let first_account = crate::account::Account::read_confirmed(Household::of(node.home.path()).first_home());
+    let first_user =
+        first_account.map(|account| account.certificate.user()).filter(|user| Some(*user) != node.user());
+
+    let mut named = Named { missed: missed_files(node), ..Named::default() };
     for album in node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id())) {
+        let is_counted_elsewhere = first_user.is_some_and(|user| album.may(&user, crdt::fact::Role::Viewer));
         for view in album.images() {
             named.others.extend(view.image.preview.map(|preview| preview.hash.0));
             named.images.push(NamedImage {
                 album: album.name().to_owned(),
                 hash: view.image.hash.0,
                 name: view.name,
+                is_counted_elsewhere,
             });
         }
         named.others.extend(album.late_previews().map(|preview| preview.hash.0));
@@ -201,52 +255,148 @@ fn named_files(node: &Snapshot) -> Named {
     named
 }
 
-/// Copies the blobs that are `here`, and ends the backup. Also returns the blobs that are damaged in the home.
-fn finish(
-    mut backup: NewBackup,
-    mut report: BackupReport,
-    (here, Named { images, others }): (&[(Hash, u64)], Named),
-    verify: bool,
-    progress_sender: &ProgressSender,
-) -> Result<(BackupReport, Vec<Hash>), BackupError> {
-    let progress = |doing: &'static str| {
-        move |done, total| {
-            let _ = progress_sender.try_send(Progress::new(doing, done, total, "bytes"));
-            !progress_sender.is_closed()
-        }
-    };
-    let hashes_here: BTreeSet<Hash> = here.iter().map(|(hash, _)| *hash).collect();
-    if verify {
-        let named = images.iter().map(|image| image.hash).chain(others.iter().copied());
-        let hashes: Vec<Hash> = hashes_here.union(&named.collect()).copied().collect();
-        match backup.verify_blobs(&hashes, &mut progress("verifying"))? {
-            Some(damaged) => report.damaged = damaged,
-            None => return Ok((BackupReport { stopped: true, ..report }, Vec::new())),
-        }
-    }
-    let copied = backup.add_blobs(here, &mut progress("copying"))?;
-    (report.copied, report.copied_bytes, report.already) = (copied.files, copied.bytes, copied.already);
-    let flaws: BTreeMap<Hash, Flaw> = copied.flawed.into_iter().collect();
-    let damaged_here =
-        flaws.iter().filter(|(_, flaw)| **flaw == Flaw::Damaged).map(|(hash, _)| *hash).collect();
-    if copied.stopped {
-        return Ok((BackupReport { stopped: true, ..report }, damaged_here));
-    }
-    for hash in &others {
-        backup.keep_blob(hash);
-    }
-    for NamedImage { album, name, hash } in images {
-        if backup.keep_blob(&hash) {
-            report.kept += u64::from(!hashes_here.contains(&hash));
-            continue;
-        }
-        let why = match flaws.get(&hash) {
-            None | Some(Flaw::Gone) => "not on this machine".to_owned(),
-            Some(Flaw::Damaged) => "damaged on this machine".to_owned(),
-            Some(Flaw::Other(why)) => why.clone(),
+/// For each file that was to be given back, whether that has worked.
+type Returned = BTreeMap<Hash, Result<(), String>>;
+
+impl Run {
+    /// Claims the folder, and copies what has to come before the database.
+    fn begin(
+        home: Home,
+        dir: &Path,
+        device: &str,
+        verify: bool,
+        progress_sender: ProgressSender,
+    ) -> Result<Run, BackupError> {
+        let mut backup = match people::as_part(&home, dir) {
+            Some((top, name)) => NewBackup::begin_person(&home, top, &name, device)?,
+            None => NewBackup::begin(&home, dir, device)?,
         };
-        report.lacking.push(LackingImage { album, name, hash: store::hex(&hash), why });
+
+        let mut other_files = OtherFiles::new(&backup, &home, verify);
+        other_files.add_gallery(&mut backup, &mut progress_of("copying", &progress_sender))?;
+
+        let report = BackupReport {
+            dir: dir.display().to_string(),
+            private: backup.is_private(),
+            ..BackupReport::default()
+        };
+        Ok(Run { backup, report, other_files, home, verify, progress_sender, flaws: BTreeMap::new() })
     }
-    backup.finish(clock_ms() / 1000)?;
-    Ok((report, damaged_here))
+
+    fn add_small_files(&mut self, settings: &Path) -> Result<(), BackupError> {
+        let account = self.home.path().join(ACCOUNT);
+        if !self.backup.add_file(ACCOUNT, &account)? {
+            return Err(BackupError::Io { path: account, source: std::io::ErrorKind::NotFound.into() });
+        }
+
+        for name in [HISTORY, FIRST_PASSWORD] {
+            self.backup.add_file(name, &self.home.path().join(name))?;
+        }
+        self.report.has_settings = self.backup.add_file(SETTINGS, settings)?;
+        people::add_list(&mut self.backup, &self.home)
+    }
+
+    /// Copies the blobs that are `here`, and all other files. Returns false if it was stopped.
+    fn copy_files(&mut self, here: &[(Hash, u64)], named: &Named) -> Result<bool, BackupError> {
+        let hashes_here: BTreeSet<Hash> = here.iter().map(|(hash, _)| *hash).collect();
+        let hashes_named: BTreeSet<Hash> =
+            named.images.iter().map(|image| image.hash).chain(named.others.iter().copied()).collect();
+
+        if self.verify {
+            let hashes: Vec<Hash> = hashes_here.union(&hashes_named).copied().collect();
+            match self.backup.verify_blobs(&hashes, &mut progress_of("verifying", &self.progress_sender))? {
+                Some(damaged) => self.report.damaged = damaged,
+                None => return Ok(false),
+            }
+        }
+
+        let progress = &mut progress_of("copying", &self.progress_sender);
+        let copied = self.backup.add_blobs(here, progress)?;
+        self.report.copied = copied.files;
+        self.report.copied_bytes = copied.bytes;
+        self.report.already = copied.already;
+        self.flaws = copied.flawed.into_iter().collect();
+        if copied.stopped {
+            return Ok(false);
+        }
+
+        // What another home of the household has is on this computer too.
+        let absent: Vec<Hash> =
+            hashes_named.difference(&hashes_here).chain(self.flaws.keys()).copied().collect();
+        for home in other_homes(self.home.path()) {
+            let copied = self.backup.add_blobs_of_sibling(&home, &absent, progress)?;
+            self.report.copied += copied.files;
+            self.report.copied_bytes += copied.bytes;
+            if copied.stopped {
+                return Ok(false);
+            }
+        }
+
+        self.other_files.add_rest(&mut self.backup, progress)?;
+        Ok(!self.other_files.is_stopped)
+    }
+
+    fn give_files_back(&self, handle: &Handle, missed: &BTreeSet<Hash>) -> Returned {
+        let mut returned = Returned::new();
+
+        for hash in missed.iter().take_while(|_| !self.progress_sender.is_closed()) {
+            let path = self.backup.path_of_blob(hash);
+            if handle.blobs.has(hash) || !path.is_file() {
+                continue;
+            }
+
+            let _ = self.progress_sender.try_send(Progress::new("copying lost files back", 0, 0, "nothing"));
+            let result = give_back(&handle.blobs, &path, hash);
+            if result.is_ok() {
+                let blobs = vec![BlobHash(*hash)];
+                handle.enqueue(move |node| node.feed(engine::Event::BlobsHere { blobs }));
+            }
+            returned.insert(*hash, result);
+        }
+        returned
+    }
+
+    /// Ends the backup. Also returns the names of the images that were given back.
+    fn finish(
+        self,
+        blobs: &Blobs,
+        named: Named,
+        returned: &Returned,
+    ) -> Result<(BackupReport, Vec<String>), BackupError> {
+        let Run { mut backup, mut report, other_files, flaws, home, .. } = self;
+        for hash in &named.others {
+            backup.keep_blob(hash);
+        }
+
+        let siblings = crate::household::siblings_of(home.path());
+        let mut kept = BTreeSet::new();
+        let mut given_back = Vec::new();
+        for NamedImage { album, name, hash, is_counted_elsewhere } in named.images {
+            let is_in_backup = backup.keep_blob(&hash);
+
+            let why = match (returned.get(&hash), flaws.get(&hash)) {
+                (Some(Ok(())), _) => {
+                    given_back.push(name);
+                    continue;
+                }
+                (Some(Err(why)), _) => why.clone(),
+                _ if is_in_backup => {
+                    if !is_counted_elsewhere && !blobs.has(&hash) && siblings.files_of(&hash).is_empty() {
+                        kept.insert(hash);
+                    }
+                    continue;
+                }
+                (None, None | Some(Flaw::Gone)) => "not on this machine".to_owned(),
+                (None, Some(Flaw::Damaged)) => "damaged on this machine".to_owned(),
+                (None, Some(Flaw::Other(why))) => why.clone(),
+            };
+            report.lacking.push(LackingImage { album, name, hash: store::hex(&hash), why });
+        }
+
+        report.kept = kept.len() as u64;
+        report.damaged += other_files.damaged;
+        report.lacking.extend(other_files.not_taken);
+        backup.finish(clock_ms() / 1000)?;
+        Ok((report, given_back))
+    }
 }

@@ -2,7 +2,10 @@
 //! empty home from one. `store::backup` has the format; this module says what belongs in it.
 
 mod central_files;
+mod contents;
+mod giving_back;
 mod make;
+mod other_files;
 mod people;
 mod restore;
 
@@ -11,7 +14,8 @@ use std::io::ErrorKind;
 use messages::{Code, Failure};
 use store::backup::BackupError;
 
-pub use make::{BackupReport, LackingImage, make};
+pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
+pub use other_files::RESTORED_RECORD;
 pub(crate) use restore::refuse_unfinished_restore;
 pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};
 

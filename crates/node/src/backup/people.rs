@@ -33,7 +33,11 @@ pub(super) fn add_list(backup: &mut NewBackup, home: &Home) -> Result<(), Backup
     }
 
     let household = Household::of(home.path());
-    let people = household.people().map_err(|source| BackupError::Io { path: household.folder(), source })?;
+    let mut people =
+        household.people().map_err(|source| BackupError::Io { path: household.folder(), source })?;
+
+    // A restore then brings what an earlier backup has of them, or names them.
+    people.extend(household.missing_people());
     if people.is_empty() {
         return Ok(());
     }

@@ -18,7 +18,7 @@ use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress};
 use store::{Blobs, Db, Home, PrivateError};
 
 use super::central_files::{self, Outcome};
-use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, people};
+use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, other_files, people};
 use crate::account::Account;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, siblings_of};
 use crate::run::rfc3339;
@@ -143,6 +143,12 @@ fn restore_images(
     report: &mut RestoreReport,
     progress: OnProgress<'_>,
 ) -> Result<(), Failure> {
+    // These come first, as no other member has them.
+    if !other_files::restore(backup, home, &mut report.damaged, progress).map_err(explain)? {
+        report.stopped = true;
+        return Ok(());
+    }
+
     let copied = backup.restore_blobs(home, progress).map_err(explain)?;
     report.files = copied.files + copied.already;
     report.stopped = copied.stopped;

@@ -53,6 +53,12 @@ struct Place {
     rest_ms: u64,
 }
 
+/// The write after which the check begins a new round. A home that was copied needs one: its files may be damaged, and those
+/// that a household shared have become separate copies.
+pub(crate) fn start_over() -> store::Write {
+    store::Write::Delete { space: SPACE, key: PLACE_KEY.to_vec() }
+}
+
 /// Works until the node ends.
 pub(crate) async fn run(handle: Handle) {
     let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
@@ -160,6 +166,7 @@ impl Round {
             self.left.pop_front();
             match is_good {
                 Ok(Some(false)) => return Some((BlobHash(hash), None)),
+                Ok(Some(true)) => self.blobs.share_with_siblings(&hash),
                 // A file may have been freed since it was listed.
                 Ok(_) | Err(BlobError::Missing { .. }) => {}
                 Err(error) => return Some((BlobHash(hash), Some(error))),

@@ -3,14 +3,19 @@
 
 mod layout;
 mod measuring;
+mod moving_out;
+mod roster;
 mod sharing_files;
+mod tending;
 
 use serde::{Deserialize, Serialize};
 
 pub use layout::{FIRST_PASSWORD, Household, PersonsHome};
 #[doc(hidden)]
 pub use measuring::{StoredFile, files_in};
-pub(crate) use sharing_files::siblings_of;
+pub use moving_out::{note_moving_out, open_to_family};
+pub(crate) use sharing_files::{other_homes, siblings_of};
+pub(crate) use tending::run;
 
 /// Whether a command that covers the whole household, such as `backup`, has worked in one person's home.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

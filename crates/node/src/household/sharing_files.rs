@@ -7,18 +7,19 @@ use store::Siblings;
 use super::Household;
 
 pub(crate) fn siblings_of(home: &Path) -> Siblings {
-    let household = Household::of(home);
-    let folder = household.folder();
     let own_home = home.to_owned();
+    Siblings::new(Household::of(home).folder(), move || other_homes(&own_home))
+}
 
-    let list = move || {
-        // If the folder cannot be read, this home only keeps copies of its own.
-        let people = household.people().unwrap_or_default();
+/// All homes of the household but this one.
+pub(crate) fn other_homes(own_home: &Path) -> Vec<PathBuf> {
+    let household = Household::of(own_home);
 
-        let mut homes: Vec<PathBuf> = vec![household.first_home().to_owned()];
-        homes.extend(people.into_iter().map(|person| person.path));
-        homes.retain(|home| *home != own_home);
-        homes
-    };
-    Siblings::new(folder, list)
+    // If the folder cannot be read, this home only keeps copies of its own.
+    let people = household.people().unwrap_or_default();
+
+    let mut homes: Vec<PathBuf> = vec![household.first_home().to_owned()];
+    homes.extend(people.into_iter().map(|person| person.path));
+    homes.retain(|home| home != own_home);
+    homes
 }

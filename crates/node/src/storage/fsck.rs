@@ -61,7 +61,8 @@ pub fn check(
     }
     let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
     let mut report = check_database(&home)?;
-    let images = Blobs::open(&home).fsck(progress).map_err(images_failure)?;
+    let blobs = Blobs::open(&home).with_siblings(crate::household::siblings_of(home.path()));
+    let images = blobs.fsck(progress).map_err(images_failure)?;
     report.images = images.checked;
     report.image_bytes = images.bytes;
     report.bad_images = images.bad.iter().map(store::hex).collect();
@@ -101,6 +102,9 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
                 let slice = blobs.check_slice(&hash, &mut place)?;
                 done += slice.bytes;
                 let _ = progress_sender.try_send(Progress::new("checking", done, total_bytes, "bytes"));
+                if slice.is_good == Some(true) {
+                    blobs.share_with_siblings(&hash);
+                }
                 if slice.is_good.is_some() {
                     return Ok(slice.is_good);
                 }

@@ -26,6 +26,7 @@ pub(crate) fn load_incarnation(db: &Db) -> Result<Incarnation, Failure> {
     let writes = vec![
         Write::Put { space: "node", key: b"incarnation".to_vec(), value: bytes.to_vec() },
         Write::Put { space: "node", key: b"place".to_vec(), value: file_identity },
+        crate::file_check::start_over(),
     ];
     db.commit_wait(writes).map_err(|error| error.failure())?;
     Ok(Incarnation(bytes))

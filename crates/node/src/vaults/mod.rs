@@ -4,6 +4,7 @@
 //! when the `schedule` says so: `log` reads and writes the log, `copies` keeps it twice, `sending` uploads, `guests` lets people
 //! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
 //! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
+//! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
 
 mod checking;
 mod copies;
@@ -12,15 +13,19 @@ mod fetching;
 mod files;
 mod guests;
 mod health;
+mod household_keys;
+mod household_turn;
 mod library;
 mod log;
 mod opening;
 mod own_photos;
+mod passing;
 mod rescuing;
 mod schedule;
 mod searching;
 mod sending;
 mod settings;
+mod spare_key;
 mod status;
 mod stock;
 mod storage;
@@ -41,10 +46,12 @@ use tokio_util::task::AbortOnDropHandle;
 pub use files::patiently;
 pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of};
 pub use health::VaultHealth;
+pub use household_keys::update_spare_keys_if_due;
 pub use library::Library;
 pub use opening::Site;
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
+pub use spare_key::SpareKey;
 pub use status::{VaultReader, VaultState, VaultStatus};
 pub use visiting::Vault;
 
@@ -76,6 +83,9 @@ struct Shared {
     root: Option<KeyPair>,
     /// Held while choices are stored, so that older ones cannot overtake newer ones.
     storing: Arc<tokio::sync::Mutex<()>>,
+    /// By library: the last update of the household's keys, locked during an update, and why it has failed.
+    key_updates: Arc<tokio::sync::Mutex<BTreeMap<VaultId, household_keys::LastUpdate>>>,
+    key_failures: BTreeMap<VaultId, Failure>,
     has_ended: bool,
 }
 
@@ -117,6 +127,21 @@ impl Vaults {
     /// The places that take all albums.
     pub fn libraries(&self) -> Vec<Library> {
         lock(&self.0).libraries.values().cloned().collect()
+    }
+
+    /// Tells by space and key which values of the database may have a secret of the household. Those are all that name a place,
+    /// except for the vaults of single albums that are in use outside the libraries.
+    pub(crate) fn values_of_household(&self) -> impl Fn(&str, &[u8]) -> bool + use<> {
+        let libraries = self.libraries();
+        let is_own = |vault: &Arc<Vault>| {
+            libraries.iter().all(|library| !library.place.address.contains(&vault.place().address))
+        };
+        let own_keys: Vec<Vec<u8>> =
+            self.all().into_iter().filter(is_own).map(|vault| key_bytes((vault.album, vault.id))).collect();
+
+        move |space: &str, key: &[u8]| {
+            space == library::SPACE || (space == CHOICES && own_keys.iter().all(|own| own != key))
+        }
     }
 
     /// Lends the account's main key. It opens the log files that were written before this computer joined the account.

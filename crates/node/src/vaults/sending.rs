@@ -2,8 +2,9 @@
 
 use rand::rngs::OsRng;
 use store::Blobs;
-use vault::{Pack, Piece};
+use vault::{AlbumFile, Pack, Piece};
 
+use super::passing::Passage;
 use super::visiting::{Work, move_packs};
 use super::{Result, Vault};
 use crate::blobs::{blocking, discard_if_damaged};
@@ -30,19 +31,38 @@ pub(super) fn read_piece(blobs: &Blobs, piece: &Piece, to: &mut Vec<u8>) -> Opti
 impl Vault {
     /// Sends for one round; with `fills_gaps` also what others are about to send. Returns whether there was anything.
     pub(super) async fn send_packs(&self, fills_gaps: bool) -> Result<bool> {
+        let Some(_turn) = self.wait_for_household().await? else {
+            return Box::pin(self.send_round(fills_gaps)).await;
+        };
+
+        // The log tells what the home before has sent, and has to tell the next one what this one has.
+        Box::pin(self.read_log()).await?;
+        self.take_stock().await?;
+        let sent = Box::pin(self.send_round(fills_gaps)).await;
+        Box::pin(self.write_log()).await?;
+        sent
+    }
+
+    async fn send_round(&self, fills_gaps: bool) -> Result<bool> {
+        Box::pin(self.handle.vaults.loaded_for(self.album)).await?;
+        let sources = self.sources();
         let (device, survey, now) = (self.me().await?.author.certificate.device, self.survey(), clock_ms());
         let (lacking, unsendable) = {
             let state = self.state();
             (state.lacking.clone(), state.progress.unsendable.clone())
         };
         let rate = self.handle.with(|node| node.rate_limits.upload).await?;
-        let here = self.handle.read_snapshot(move |node| {
-            let here = lacking.iter().filter(|file| node.engine.is_here(&file.blob));
-            Vec::from_iter(here.filter(|file| !unsendable.contains(&file.blob)).copied())
+        let own_survey = survey.clone();
+        let split = self.handle.read_snapshot(move |node| {
+            let due =
+                lacking.iter().copied().filter(|file| fills_gaps || own_survey.is_due(file, device, now));
+            due.partition::<Vec<AlbumFile>, _>(|file| node.engine.is_here(&file.blob))
         });
-        let (mut files, blobs) = (here.await?, self.handle.blobs.clone());
-        let packs: Vec<Vec<Piece>> = blocking(move || {
-            files.retain(|file| fills_gaps || survey.is_due(file, device, now));
+        let (mut files, absent) = split.await?;
+
+        let blobs = self.handle.blobs.clone();
+        let (packs, passages): (Vec<Vec<Piece>>, Vec<Passage>) = blocking(move || {
+            files.retain(|file| !unsendable.contains(&file.blob));
             let kinds = files.chunk_by(|one, next| one.is_preview == next.is_preview).flat_map(|files| {
                 // An album may state any size.
                 Pack::fill(
@@ -51,17 +71,21 @@ impl Vault {
                         .flat_map(|it| survey.lacking(it.blob, blobs.size(&it.blob.0).unwrap_or(it.size))),
                 )
             });
-            kinds.collect()
+            (kinds.collect(), sources.plan(&absent, &survey))
         })
         .await;
-        self.state().progress.to_send_bytes = packs.iter().flatten().map(|piece| piece.bytes() as u64).sum();
-        self.stay_awake(!packs.is_empty());
+
+        let own_bytes = packs.iter().flatten().map(|piece| piece.bytes() as u64);
+        self.state().progress.to_send_bytes = own_bytes.chain(passages.iter().map(Passage::bytes)).sum();
+
         let jobs: Vec<_> = packs
             .into_iter()
+            .map(|pieces| Box::pin(self.send_pack(pieces)) as Work<'_, u64>)
+            .chain(passages.into_iter().map(|passage| Box::pin(self.pass_pack(passage)) as Work<'_, u64>))
             .take(ROUND_PACKS)
-            .map(|it| Box::pin(self.send_pack(it)) as Work<'_, u64>)
             .collect();
         let has_any = !jobs.is_empty();
+        self.stay_awake(has_any);
         move_packs(jobs, rate, &self.storage.sending).await.map(|()| has_any)
     }
 

@@ -205,6 +205,7 @@ impl Vault {
     }
 
     fn status(&self, engine: &Engine, album: &Album) -> VaultStatus {
+        let sources = self.sources();
         let (choices, guard) = (self.handle.vaults.choices((self.album, self.id)), self.state());
         let State { settings, catalog, survey, files, lacking, progress, .. } = &*guard;
         let me = engine.me().map(|me| &me.author.certificate);
@@ -232,7 +233,12 @@ impl Vault {
             survey.lacks_ops(album)
                 || guard.op_count != album.op_count()
                 || lacking.iter().any(|file| {
-                    is_due(file) && engine.is_here(&file.blob) && !progress.unsendable.contains(&file.blob)
+                    let can_be_read = if engine.is_here(&file.blob) {
+                        !progress.unsendable.contains(&file.blob)
+                    } else {
+                        sources.have(file.blob)
+                    };
+                    can_be_read && is_due(file)
                 })
         };
         let state = match me {

@@ -8,6 +8,7 @@ use crdt::id::BlobHash;
 use crdt::{Album, FactId};
 use vault::{AlbumFile, Survey};
 
+use super::passing::SourcesMark;
 use super::{Result, Vault};
 use crate::blobs::blocking;
 use crate::run::Snapshot;
@@ -16,8 +17,8 @@ use crate::run::Snapshot;
 #[derive(Default)]
 pub(super) struct LastStock {
     basis: Option<Basis>,
-    /// A mark of the blobs that were here, and how many of them the vault lacked.
-    sendable: Option<((usize, u64), usize)>,
+    /// A mark of the blobs that were here and in other vaults, and how many of them the vault lacked.
+    sendable: Option<((usize, u64, SourcesMark), usize)>,
 }
 
 /// All that decides which files belong into a vault. Chat, stars and tags do not.
@@ -98,19 +99,27 @@ impl Vault {
         self.offer().await
     }
 
-    /// How many of the files that the vault lacks are here.
+    /// How many of the files that the vault lacks are here, or can be passed on from another vault.
     pub(super) async fn count_sendable(&self) -> Result<usize> {
         let mut last = self.last_stock.lock().await;
         let lacking = self.state().lacking.clone();
         if lacking.is_empty() {
             return Ok(0);
         }
-        let mark = self.handle.with(|node| (node.engine.blob_count(), node.engine.intake().settled)).await?;
-        if let Some((_, count)) = last.sendable.filter(|(known, _)| *known == mark) {
-            return Ok(count);
+
+        let sources = self.sources();
+        let of_sources = sources.mark();
+        let mark = self
+            .handle
+            .with(move |node| (node.engine.blob_count(), node.engine.intake().settled, of_sources))
+            .await?;
+        if let Some((_, count)) = last.sendable.as_ref().filter(|(known, _)| *known == mark) {
+            return Ok(*count);
         }
-        let count =
-            move |node: &Snapshot| lacking.iter().filter(|file| node.engine.is_here(&file.blob)).count();
+
+        let count = move |node: &Snapshot| {
+            lacking.iter().filter(|file| node.engine.is_here(&file.blob) || sources.have(file.blob)).count()
+        };
         Ok(last.sendable.insert((mark, self.handle.read_snapshot(count).await?)).1)
     }
 }

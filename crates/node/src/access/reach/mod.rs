@@ -2,7 +2,7 @@
 //!
 //! At first a node listens on loopback, so only programs on this machine reach it. Three things open it to other machines:
 //!
-//! * The user invites somebody. The node notes that in its database, and stays open after every restart.
+//! * The user invites somebody, or somebody moves out of the household. The node notes that in its database, and stays open after every restart.
 //! * The node uses a central (the server at which members find each other) on another machine.
 //! * A member is out of reach, and the router is willing to map a port (`discovery/internet/open_port.rs`). That is noted too.
 //!
@@ -32,7 +32,7 @@ pub use guests::{GuestAccess, Network, open_to_guests, open_without_central};
 pub use open_ports::list_open_ports;
 
 /// The database key that exists once an invitation has opened this node to the local network.
-const HAS_INVITED_KEY: &[u8] = b"lan";
+pub(crate) const HAS_INVITED_KEY: &[u8] = b"lan";
 
 impl Node {
     /// The IP address on which this node may listen for the local network: `0.0.0.0`, except in tests. `None` if `lan = false`,

@@ -1,0 +1,39 @@
+//! Copies files from a backup into the home that has lost them.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::path::Path;
+
+use crdt::id::BlobHash;
+use store::{Blobs, Hash};
+
+use crate::run::Snapshot;
+
+/// The files that this home waits for, and the originals that no place has. One that was freed and is safe elsewhere stays away.
+pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
+    let mut missed = BTreeSet::new();
+
+    for album in node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id())) {
+        missed.extend(node.engine.wanted_blobs(album.id()).into_iter().map(|file| file.0));
+
+        let custody = crate::custody::Custody::of(node, album);
+        let is_missed = |file: &BlobHash| !node.engine.is_here(file) && !custody.verdict(file).exists();
+        let in_trash = album.gone().into_iter().map(|gone| gone.image.hash);
+        let originals = album.entry_refs().map(|entry| entry.file()).chain(in_trash);
+        missed.extend(originals.filter(is_missed).map(|file| file.0));
+    }
+    missed
+}
+
+/// Stores the backup's file at `path` in the home, durably. The error says why it was not, for people. Blocks.
+pub(super) fn give_back(blobs: &Blobs, path: &Path, hash: &Hash) -> Result<(), String> {
+    let failed = |error: &dyn std::fmt::Display| format!("cannot be copied back from the backup: {error}");
+
+    let mut file = File::open(path).map_err(|error| failed(&error))?;
+    let size = file.metadata().map_err(|error| failed(&error))?.len();
+    let staged = blobs.stage(&mut file, path, size).map_err(|error| failed(&error))?;
+    if staged.blob().hash != *hash {
+        return Err("damaged in the backup".to_owned());
+    }
+    blobs.store_staged(staged).map(drop).map_err(|error| failed(&error))
+}
