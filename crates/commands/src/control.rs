@@ -97,11 +97,12 @@ impl Control {
     ) -> Result<T> {
         let flags = self.added_flags.meant_for(&mut request);
         let has_flags = !flags.is_empty();
+        let may_be_left_out = flags.may_be_left_out();
 
         if has_flags || self.reads_keys {
             match Box::pin(self.exchange(request.clone().with_flags(flags), stop, &mut progress)).await {
-                // An older node has no keys to add, so it is asked without the envelope. A flag is never left out.
-                Err(failure) if was_not_understood(&failure) && !has_flags => {}
+                // An older node has no keys to add, so it is asked without the envelope. A flag that matters to it is never left out.
+                Err(failure) if was_not_understood(&failure) && may_be_left_out => {}
                 Err(failure) if was_not_understood(&failure) => {
                     let message = "the calotype that runs here does not understand this request: it is too old for one of the flags";
                     return Err(Failure { message: message.to_owned(), ..failure });

@@ -58,7 +58,7 @@ pub async fn add(
 
     let path = household.folder().join(&name);
     let renamed = disk::rename(&unfinished, &path).and_then(|()| disk::sync_folder(&household.folder()));
-    renamed.map_err(|error| file_failure(&path, &error))?;
+    renamed.and_then(|()| household.note_present()).map_err(|error| file_failure(&path, &error))?;
     drop(lock);
 
     run_blocking(move || announce_change(household.first_home())).await??;

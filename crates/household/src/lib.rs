@@ -59,6 +59,12 @@ pub fn find(settings: &Settings, typed_name: &str) -> Result<PersonsHome> {
         return Ok(person.clone());
     }
 
+    for person in Household::of(&settings.home.value).missing_people() {
+        if names::are_alike(&person.name, typed_name) {
+            person.require_present()?;
+        }
+    }
+
     let known_names: Vec<String> = people.into_iter().map(|person| person.name).collect();
     let message = format!("nobody called \"{}\" was added to this household", names::shown(typed_name));
     let hint = commands::did_you_mean(typed_name, &known_names, "`calotype household` lists who was");

@@ -34,6 +34,16 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
         people.push(describe(settings, &household, home, &first_health).await);
     }
 
+    for home in household.missing_people() {
+        let failure = home.require_present().err();
+        people.push(HouseholdPerson {
+            name: home.name,
+            home: home.path.display().to_string(),
+            warnings: failure.into_iter().flat_map(|failure| [failure.message, failure.hint]).collect(),
+            ..HouseholdPerson::default()
+        });
+    }
+
     let mut folders = vec![household.first_home().to_owned()];
     folders.extend(homes.into_iter().map(|home| home.path));
     run_blocking(move || with_sizes(people, &folders, &household.folder())).await

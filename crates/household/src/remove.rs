@@ -176,8 +176,8 @@ impl Removal {
         let settings = self.person.path.join("config.toml");
         let request = Backup { dir: folder.to_owned(), settings, verify: false };
 
-        // It may lack originals, but only those that this home lacks too.
-        match self.node.control.ask(request.into(), progress).await? {
+        // It may lack originals, but only those that come from other computers anyway.
+        match self.node.control.ask(request.for_moving_out(), progress).await?.without_keys() {
             Reply::BackedUp(BackupReport { stopped: false, .. }) => Ok(()),
             _ => {
                 Err(Failure::new(Code::Partial, "the backup was not finished", "give the same command again"))
@@ -242,6 +242,7 @@ fn delete_home(
         permit.remove_folder(&hidden)?;
     }
     disk::rename(&person.path, &hidden)?;
+    household.note_left(&person.name)?;
     disk::sync_folder(&household.folder())?;
     permit.remove_folder(&hidden)?;
     Ok(count)

@@ -16,6 +16,7 @@ pub(crate) mod logout;
 pub(crate) mod new_device;
 pub(crate) mod recover;
 pub(crate) mod recovering;
+mod recovering_people;
 pub(crate) mod recovery_words;
 pub(crate) mod register;
 pub(crate) mod returning;

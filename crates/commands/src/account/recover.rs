@@ -10,8 +10,10 @@ use node::recovery;
 
 use crate::account::CENTRAL_WAIT;
 use crate::account::change_password::{ChangePassword, RootKeySource};
+use crate::account::confirm_words::note_confirmed;
 use crate::account::new_device::adopt_account;
 use crate::account::recovering::FoundVaults;
+use crate::account::recovering_people::{first_home_around, join_household};
 use crate::account::returning::search_albums;
 use crate::arguments::context::RecoveryWordsSource;
 use crate::prelude::*;
@@ -25,6 +27,7 @@ use crate::vaults::PlaceFlags;
 /// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
 ///
 /// With --vault all albums come back that have a vault in that place or in its folders. No member or central server is needed.
+/// So do the people of your household, except those who have confirmed their own words.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype recover alice
@@ -95,7 +98,9 @@ impl Command for Recover {
             blocking(move || Account::create_for_root(&user, &root, &password.0)).await
         };
         if let Some(place) = vault {
-            let mut found = Box::pin(FoundVaults::search(*place, &root, progress_sender)).await?;
+            let home = node.with(|node| node.home.path().to_owned()).await?;
+            let is_person = first_home_around(&home, &user).is_some();
+            let mut found = Box::pin(FoundVaults::search(*place, &root, is_person, progress_sender)).await?;
             if !anew {
                 Box::pin(found.require_name(&user, &root)).await?;
             }
@@ -114,6 +119,13 @@ impl Command for Recover {
                 }
                 node::sign_in(node).await?;
             }
+
+            // With the first password the owner's `recover` has sent this, and the person has not typed their words.
+            let first_password = tokio::fs::read_to_string(home.join(node::household::FIRST_PASSWORD)).await;
+            if !first_password.is_ok_and(|first| first == password.0) {
+                note_confirmed(node).await?;
+            }
+            join_household(node, user.clone()).await?;
             return Box::pin(found.bring_here(node, root.clone(), progress_sender)).await;
         }
         let account = make_account.await?;
@@ -123,6 +135,8 @@ impl Command for Recover {
             None => tell.await?,
         }
         let mut reply = adopt_account(node, account).await?;
+        note_confirmed(node).await?;
+        join_household(node, user.clone()).await?;
         if let Reply::Recovered(account) = &mut reply {
             search_albums(node, account, progress_sender).await?;
         }

@@ -3,7 +3,7 @@
 use crdt::keys::KeyPair;
 use futures_util::StreamExt;
 use messages::Progress;
-use node::vaults::{Library, Place, Search, Site, patiently};
+use node::vaults::{Library, Place, Search, Site, SpareKey, patiently};
 
 use crate::account::new_device::RecoveredAccount;
 use crate::prelude::*;
@@ -41,16 +41,27 @@ pub struct MissingPhotos {
 
 /// The vaults that some recovery words open in a place. Finding them changes nothing.
 pub(crate) struct FoundVaults {
+    place: Place,
+    /// The household of the words' owner.
+    people: Vec<SpareKey>,
     sites: Vec<Site>,
     libraries: Vec<(Place, vault::LibraryMarker)>,
     pub report: VaultRecovery,
 }
 
 impl FoundVaults {
-    /// Errors: `unreachable` if the place has no vault; `auth` if the words open none.
-    pub async fn search(place: Place, root: &KeyPair, progress_sender: &ProgressSender) -> Result<Self> {
+    /// Errors: `unreachable` if the place has no vault; `auth` if the words open none. In a household, one may have no album yet.
+    pub async fn search(
+        place: Place,
+        root: &KeyPair,
+        is_person: bool,
+        progress_sender: &ProgressSender,
+    ) -> Result<Self> {
         let _ = progress_sender.try_send(Progress::new("looking for vaults", 0, 0, "nothing"));
         let Search { vaults, libraries, mut failures } = Box::pin(Search::of(&place)).await?;
+
+        let people = Box::pin(find_people(&libraries, root, &mut failures)).await;
+        let places: Vec<Place> = vaults.iter().map(|(place, _)| place.clone()).collect();
 
         let open = |(place, _): (Place, _)| {
             let root = root.clone();
@@ -61,19 +72,21 @@ impl FoundVaults {
 
         let mut sites = Vec::new();
         let mut report = VaultRecovery::default();
-        for result in opened {
+        for (result, place) in opened.into_iter().zip(places) {
             match result {
                 Ok(Some(site)) => sites.push(site),
-                Ok(None) => report.unopened += 1,
+                Ok(None) => report.unopened += u64::from(!Box::pin(opens_for_any(&people, &place)).await),
                 Err(failure) => failures.push(failure),
             }
         }
 
-        if sites.is_empty() {
+        let me = crdt::keys::user_id(&root.public());
+        let is_known_person = is_person && libraries.iter().any(|(_, marker)| marker.is_used_by(&me));
+        if sites.is_empty() && people.is_empty() && !is_known_person {
             return Err(nothing_found(&place, report.unopened, failures));
         }
         report.problems = failures.into_iter().map(|failure| failure.message).collect();
-        Ok(FoundVaults { sites, libraries, report })
+        Ok(FoundVaults { place, people, sites, libraries, report })
     }
 
     /// Fails if the albums know the owner of these words only by other names. A typing error would make a second account.
@@ -102,7 +115,7 @@ impl FoundVaults {
         root: KeyPair,
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let FoundVaults { sites, mut libraries, mut report } = self;
+        let FoundVaults { place, people, sites, mut libraries, mut report } = self;
 
         // A library of somebody else's must not get this user's later albums.
         let me = crdt::keys::user_id(&root.public());
@@ -160,6 +173,10 @@ impl FoundVaults {
         }
         report.missing.sort_by(|one, other| one.album.cmp(&other.album));
 
+        let bring_people =
+            super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
+        let keys = Box::pin(bring_people).await?;
+
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
         if node.with(move |node| node::disk_room::no_room_for(node, room)).await?.is_some() {
@@ -178,9 +195,50 @@ impl FoundVaults {
 
         match shortfall {
             Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
-            None => Ok(reply),
+            None => Ok(reply.with_keys(keys)),
         }
     }
+}
+
+/// The people of the household that these libraries know of, by name.
+async fn find_people(
+    libraries: &[(Place, vault::LibraryMarker)],
+    root: &KeyPair,
+    failures: &mut Vec<Failure>,
+) -> Vec<SpareKey> {
+    let mut people = Vec::new();
+    for (place, _) in libraries {
+        match patiently(|| SpareKey::all_at(place, root)).await {
+            Ok(keys) => {
+                if keys.iter().any(Option::is_none) {
+                    let message = "the key of a person of the household cannot be read in the vault";
+                    failures.push(Failure::new(
+                        Code::Damaged,
+                        message,
+                        "their own words or a backup bring them back",
+                    ));
+                }
+                people.extend(keys.into_iter().flatten());
+            }
+            Err(failure) => failures.push(failure),
+        }
+    }
+
+    // If one library has a person's key and another has not, the key counts.
+    people.sort_by_key(|key| (key.name.clone(), key.root().is_none()));
+    people.dedup_by_key(|key| key.user);
+    people
+}
+
+async fn opens_for_any(people: &[SpareKey], place: &Place) -> bool {
+    for key in people {
+        if let Some(root) = key.root()
+            && matches!(Site::read_by(place.clone(), &root).await, Ok(Some(_)))
+        {
+            return true;
+        }
+    }
+    false
 }
 
 fn nothing_found(place: &Place, unopened: u64, failures: Vec<Failure>) -> Failure {

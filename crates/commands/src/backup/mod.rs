@@ -1,6 +1,8 @@
 //! `backup`: copies calotype's data folder (the home) into a folder, while calotype runs. `restore.rs` has the way back, and
 //! `node::backup` does the work.
 
+pub(crate) mod first_start;
+pub(crate) mod moving_out;
 mod restore;
 
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
@@ -9,6 +11,7 @@ pub use restore::RestoreBackup;
 use std::ffi::OsString;
 
 use crate::common::covering;
+use crate::extension::{AddedFlags, AddedKeys};
 use crate::prelude::*;
 
 /// Most lacking images that are named for one album and reason; `--json` has all.
@@ -18,6 +21,7 @@ const NAMES_SHOWN: usize = 10;
 ///
 /// calotype may be running meanwhile. The folder must be new, empty, or an earlier backup of this home; then only new images
 /// are copied, and none is deleted. Images whose originals neither this machine nor the backup has are named (exit code 7).
+/// Originals that this machine has lost are copied back from it.
 /// The homes of your household are in it too. The backup holds your secret keys: keep it private.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -59,7 +63,14 @@ impl Command for Backup {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { dir, settings, verify } = self;
         let people = covering::people_of(node).await?;
-        let mut report = node::backup::make(node, (dir.clone(), settings), verify, progress_sender).await?;
+        let made = node::backup::make_for(
+            node::backup::Purpose::Keeping,
+            node,
+            (dir.clone(), settings),
+            verify,
+            progress_sender,
+        );
+        let (mut report, mut given_back) = Box::pin(made).await?;
 
         for person in people {
             if report.stopped {
@@ -70,9 +81,11 @@ impl Command for Backup {
             let settings = person.path.join("config.toml");
             let request =
                 Backup { dir: store::backup::folder_of_person(&dir, &person.name), settings, verify };
-            let reply = covering::ask(&person, request.into(), progress_sender).await;
+            let request = Request::from(request).with_flags(AddedFlags::default());
+            let reply = covering::ask(&person, request, progress_sender).await;
+            given_back.extend(reply.iter().flat_map(|reply| reply.added_keys().given_back));
 
-            let failure = match reply.and_then(BackupReport::try_from) {
+            let failure = match reply.map(Reply::without_keys).and_then(BackupReport::try_from) {
                 Ok(part) => {
                     add_part(&mut report, &person.name, part);
                     None
@@ -83,7 +96,10 @@ impl Command for Backup {
                 report.household.push(covering::outcome(person, failure));
             }
         }
-        Ok(Reply::BackedUp(report))
+
+        given_back.sort();
+        given_back.dedup();
+        Ok(Reply::BackedUp(report).with_keys(AddedKeys { given_back, ..AddedKeys::default() }))
     }
 }
 
@@ -153,6 +169,13 @@ impl Show for BackupReport {
     fn shortfall(&self) -> Option<Failure> {
         if let Some(failure) = covering::shortfall(&self.household, "the backup has nothing new of") {
             return Some(failure);
+        }
+
+        if self.lacking.iter().any(|file| file.hash.is_empty()) {
+            let lacking = human::count(self.lacking.len() as u64, "file", "files");
+            let hint =
+                "all else is in it; make those of the home ordinary, readable files, or move them out of it";
+            return Some(Failure::new(Code::Partial, format!("the backup lacks {lacking}"), hint));
         }
 
         (!self.lacking.is_empty()).then(|| {

@@ -85,6 +85,10 @@ impl Show for RestoreReport {
             out += &line;
             notes += "each of their phones needs a new code: calotype household code NAME\n";
         }
+        if self.user.is_some() {
+            notes +=
+                "published links go on; phones, browsers, TVs and guest links have to be connected anew\n";
+        }
         if let Some(folder) = &self.other_central {
             notes += &format!(
                 "the built-in central server was not restored, as {} holds another one that is in use\n",

@@ -17,10 +17,14 @@ pub(crate) fn covered_homes(home: &std::path::Path) -> Result<Vec<PersonsHome>> 
     }
 
     let household = Household::of(home);
-    household.people().map_err(|error| {
+    let mut people = household.people().map_err(|error| {
         let message = format!("cannot read {}: {error}", household.folder().display());
         Failure::new(Code::Denied, message, "check that the folder is yours")
-    })
+    })?;
+
+    // Asking these fails, so that each command names them.
+    people.extend(household.missing_people());
+    Ok(people)
 }
 
 /// [`covered_homes`] of this node.
@@ -35,6 +39,7 @@ pub(crate) async fn ask(
     request: Request,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
+    person.require_present()?;
     let Some(control) = Control::attach(&person.path).await else {
         return Err(Failure::new(Code::Unreachable, "the home is not running", HINT));
     };

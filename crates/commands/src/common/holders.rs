@@ -10,7 +10,7 @@ const HOLDERS_SHOWN: usize = 4;
 
 /// What to do about a lost image.
 pub(crate) const LOST_HINT: &str =
-    "look for the file on a memory card or in a backup; /addImage FILE puts it back";
+    "`calotype backup DIR` gets it from a backup; from a memory card, /addImage FILE puts it back";
 
 /// [`LOST_HINT`] in a reply that is about several albums. Such a reply's line has not named the album.
 pub(crate) fn lost_hint_in(album: &str) -> String {

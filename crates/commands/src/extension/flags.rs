@@ -22,6 +22,22 @@ pub struct AddedFlags {
     /// `export --shown`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shown: bool,
+    /// Of `backup`, when `household remove --to` sends it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) moving_out: bool,
+    /// Of `remove-vault`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) only_copies: Option<OnlyCopies>,
+}
+
+/// What `remove-vault` does about originals that only the vault has. Without this it refuses.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum OnlyCopies {
+    /// It goes on, as `--yes` was given.
+    GiveUp,
+    /// It refuses, and changes nothing even if there are none.
+    CheckOnly,
 }
 
 impl AddedFlags {
@@ -41,12 +57,19 @@ impl AddedFlags {
         let edit = editing::read_edit_kind(command, matches);
         let shown = editing::read_shown(command, matches);
 
-        Ok(Self { rating, edit, shown })
+        let says_yes = matches!(matches.try_get_one::<bool>("yes"), Ok(Some(true)));
+        let only_copies =
+            (says_yes && matches!(command, "remove-vault" | "removeVault")).then_some(OnlyCopies::GiveUp);
+
+        Ok(Self { rating, edit, shown, moving_out: false, only_copies })
     }
 
     /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
     pub(crate) fn meant_for(&self, request: &mut Request) -> Self {
         let mut flags = Self::default();
+        if matches!(request, Request::RemoveVault(_)) {
+            flags.only_copies = self.only_copies;
+        }
 
         if request.selection().is_some_and(|(_, select)| rating::is_awaited(select.min_rating)) {
             flags.rating = self.rating;
@@ -59,6 +82,11 @@ impl AddedFlags {
         }
 
         flags
+    }
+
+    /// Whether a node that knows none of them does what they ask anyway.
+    pub(crate) fn may_be_left_out(&self) -> bool {
+        self.is_empty() || *self == Self { only_copies: Some(OnlyCopies::GiveUp), ..Self::default() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -44,6 +44,15 @@ pub struct AddedKeys {
     /// Of the same: the files that were refused last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refused_answers: Vec<RefusedAnswer>,
+    /// Of `backup`: the images whose originals this computer had lost, and has got back from the backup.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub given_back: Vec<String>,
+    /// Of `recover --vault`: the people of the household who are back too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recovered_people: Vec<String>,
+    /// Of `recover --vault`: the people who need their own words, each with the command that brings them back.
+    #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub people_to_recover: std::collections::BTreeMap<String, String>,
     /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
@@ -82,6 +91,19 @@ impl AddedKeys {
 
         page.out.extend(self.set_aside_by.iter().map(KeptByAdder::line));
         page.out.extend(self.refused_answers.iter().rev().take(REFUSALS_SHOWN).map(RefusedAnswer::line));
+        if !self.given_back.is_empty() {
+            let names = terminal::human::list_names(&self.given_back, 10);
+            page.out += &format!("copied back from the backup, as this computer had lost them: {names}\n");
+        }
+
+        if !self.recovered_people.is_empty() {
+            page.out += &format!("also back: {}\n", terminal::human::list_names(&self.recovered_people, 10));
+            page.notes += "each of their phones needs a new code: calotype household code NAME\n";
+        }
+        for (name, command) in &self.people_to_recover {
+            let command = terminal::clean::clean_uncut(command);
+            page.notes += &format!("only their own words bring {} back: {command}\n", terminal::clean(name));
+        }
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));

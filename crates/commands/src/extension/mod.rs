@@ -20,6 +20,7 @@ pub(crate) mod links;
 pub(crate) mod rating;
 pub(crate) mod safety;
 
+pub(crate) use flags::OnlyCopies;
 pub use flags::{AddedFlags, ExtendedRequest};
 pub(crate) use keys::nobody_note;
 pub use keys::{AddedKeys, ExtendedReply};

@@ -7,8 +7,8 @@ use super::connections::{ConnectionEntry, entries};
 use crate::albums::create_album::CreateAlbum;
 use crate::entrances::shared_album::{require_right, shared_album};
 use crate::entrances::{
-    Audience, ConnectionKind, DavConnection, Holder, Record, THIS_MACHINE, URL_COLUMNS, change_record,
-    checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
+    Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
+    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
 };
 use crate::prelude::*;
 
@@ -126,8 +126,32 @@ fn albums_of_phones(record: &Record) -> Vec<String> {
     albums
 }
 
+/// Ends the warning about the connection whose place a new one takes: the lost one with its label, or the only lost one if
+/// their labels do not tell them apart.
+fn replace_lost(record: &mut Record, new: &DavConnection) {
+    let is_lost = |old: &&mut DavConnection| old.ended == Some(Ending::LedgerLost) && old.kind == new.kind;
+    let lost: Vec<&mut DavConnection> = record.connections.iter_mut().filter(is_lost).collect();
+
+    let is_only_one = lost.len() == 1;
+    let is_same = |old: &&mut DavConnection| {
+        old.label == new.label || (is_only_one && (old.label.is_none() || new.label.is_none()))
+    };
+    if let Some(old) = lost.into_iter().find(is_same) {
+        old.end(Ending::ByUser);
+    }
+}
+
 /// The open connection that `--renew` names.
 fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Result<&'a mut DavConnection> {
+    if record
+        .connections
+        .iter()
+        .any(|old| old.id.eq_ignore_ascii_case(id) && old.ended == Some(Ending::LedgerLost))
+    {
+        let why = "that connection cannot be renewed, as the list of its files was lost or copied";
+        return Err(Failure::new(Code::NotFound, why, "/connect phone makes a new one"));
+    }
+
     let mut open = record.connections.iter_mut().filter(|connection| connection.ended.is_none());
     open.find(|connection| connection.id.eq_ignore_ascii_case(id) && connection.kind == kind).ok_or_else(
         || {
@@ -255,6 +279,7 @@ impl Command for Connect {
                 ended: None,
             };
             folder.tree(&connection.id).create().map_err(|error| folder.failure(&error))?;
+            replace_lost(record, &connection);
             record.connections.push(connection.clone());
             Ok(connection)
         })

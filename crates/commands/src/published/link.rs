@@ -264,7 +264,8 @@ impl LinkFiles {
     pub async fn remove(&self, _turn: &Turn) -> Result<()> {
         self.with(|files| {
             let _lock = files.folder.lock()?;
-            for kind in intake::FILE_KINDS.into_iter().chain(["ledger", "status", "link", "chosen", "lock"]) {
+            let own_kinds = [super::restored::KIND, "ledger", "status", "link", "chosen", "lock"];
+            for kind in intake::FILE_KINDS.into_iter().chain(own_kinds) {
                 let _ = platform::scratch::remove_file(files.folder.path(&files.name(kind)));
             }
             Ok(())

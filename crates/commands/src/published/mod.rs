@@ -15,6 +15,7 @@ pub(crate) mod list_published;
 mod making;
 mod probe;
 pub(crate) mod publish;
+pub(crate) mod restored;
 mod selection;
 mod selection_text;
 mod space;

@@ -55,7 +55,9 @@ pub(super) async fn update(
             Care::Everything => site.doubt(),
             Care::Resend => site.accept_loss(),
         }
-        if let Some(wanted) = Wanted::read(node, &link, progress_sender).await? {
+        if let Some(wanted) = Wanted::read(node, &link, progress_sender).await?
+            && Box::pin(super::restored::goes_on(node, files, &link, care != Care::Changes)).await?
+        {
             // A link that has to end is deleted even then, since people rely on that.
             node.require_online()?;
 

@@ -12,7 +12,7 @@ impl Command for Extended {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // Each field is named, so that a new flag does not compile until it is obeyed here.
-        let AddedFlags { rating, edit, shown } = self.flags;
+        let AddedFlags { rating, edit, shown, moving_out, only_copies } = self.flags;
         let mut request = *self.request;
 
         if let Some(kind) = edit {
@@ -22,6 +22,15 @@ impl Command for Extended {
         }
         if shown {
             request = ExportShown::instead_of(request).ok_or_else(|| not_taken("--shown"))?.into();
+        }
+
+        if moving_out {
+            let Request::Backup(backup) = request else { return Err(not_taken("--to")) };
+            return Box::pin(crate::backup::moving_out::back_up(backup, node, progress_sender)).await;
+        }
+        if only_copies.is_some() {
+            let Request::RemoveVault(remove) = request else { return Err(not_taken("--yes")) };
+            return Box::pin(remove.run_with(only_copies, node, progress_sender)).await;
         }
 
         if let Some(rating) = rating {

@@ -24,6 +24,7 @@ pub fn start(
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
     Box::pin(async move {
         let running = node::start_with::<Request>(config, start_choices).await?;
+        crate::backup::first_start::notice_new_place(running.handle()).await;
         crate::published::keeper::start(running.handle().clone()).await;
         Ok(running)
     })

@@ -316,7 +316,8 @@ impl Show for AddedLibrary {
         let mut notes = String::new();
         if let Some(line) = covering::covered_line(&self.household) {
             out += &line;
-            notes += "only each person's own 24 words bring their albums back from it\n";
+            notes += "their own albums take room on top of that\n\
+                      your 24 words bring each of them back too, until they have confirmed their own\n";
         }
         if self.new_secret {
             out += "all of them use the new secret\n";

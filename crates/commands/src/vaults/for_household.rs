@@ -2,11 +2,13 @@
 //! own albums there with its own keys.
 
 use node::household::{CoveredPerson, PersonsHome};
+use node::jobs::{Job, JobHealth, JobKind};
 use node::vaults::Library;
 
 use super::add_library::AddLibrary;
 use super::remove_vault::{ONLY_THERE, RemoveVault};
 use crate::common::covering;
+use crate::extension::{AddedFlags, OnlyCopies};
 use crate::prelude::*;
 
 /// Gives a new person's home the vaults for all albums that this one has. `household add` sends it to the first home.
@@ -25,7 +27,7 @@ impl Command for PassOnVaults {
 
         let mut first_failure = None;
         for library in node.vaults.libraries() {
-            if let Err(failure) = pass_on_if_there(&library, &person, progress_sender).await {
+            if let Err(failure) = pass_on_if_there(node, &library, &person, progress_sender).await {
                 first_failure.get_or_insert(failure);
             }
         }
@@ -35,6 +37,7 @@ impl Command for PassOnVaults {
 
 /// Adding a place makes its folder. For a stick that is not plugged in, that would be a folder on this disk.
 async fn pass_on_if_there(
+    node: &Handle,
     library: &Library,
     person: &PersonsHome,
     progress_sender: &ProgressSender,
@@ -43,10 +46,18 @@ async fn pass_on_if_there(
         let message = format!("the vault {} is not at {}", library.name, library.place.address);
         return Err(Failure::new(Code::NotFound, message, "plug it in"));
     }
-    pass_on(library, person, progress_sender).await
+    pass_on(node, library, person, progress_sender).await
 }
 
-async fn pass_on(library: &Library, person: &PersonsHome, progress_sender: &ProgressSender) -> Result<()> {
+async fn pass_on(
+    node: &Handle,
+    library: &Library,
+    person: &PersonsHome,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    // The key comes first, so that no photo is there which nobody could get back.
+    Box::pin(library.keep_spare_key(node, &person.path)).await?;
+
     let request = AddLibrary {
         place: library.place.clone(),
         name: Some(library.name.clone()),
@@ -64,7 +75,7 @@ pub(super) async fn add_for_people(
 ) -> Result<Vec<CoveredPerson>> {
     let mut covered = Vec::new();
     for person in covering::people_of(node).await? {
-        let failure = pass_on(library, &person, progress_sender).await.err();
+        let failure = pass_on(node, library, &person, progress_sender).await.err();
         covered.push(covering::outcome(person, failure));
     }
     Ok(covered)
@@ -76,14 +87,16 @@ pub(super) async fn add_for_people(
 pub(super) async fn remove_for_people(
     node: &Handle,
     library: &Library,
+    only_copies: OnlyCopies,
     progress_sender: &ProgressSender,
 ) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for person in covering::people_of(node).await? {
         let name = library.place.address.to_string();
         let request = RemoveVault { album: None, name, delete: false, all_albums: true };
+        let flags = AddedFlags { only_copies: Some(only_copies), ..AddedFlags::default() };
 
-        match covering::ask(&person, request.into(), progress_sender).await {
+        match covering::ask(&person, Request::from(request).with_flags(flags), progress_sender).await {
             Ok(Reply::Done(message)) => names.push(match message.done.rsplit_once(ONLY_THERE) {
                 Some((_, originals)) => format!("{} (of whom it has{originals})", person.name),
                 None => person.name,
@@ -97,4 +110,22 @@ pub(super) async fn remove_for_people(
         }
     }
     Ok(names)
+}
+
+/// Gives the update of the people's keys this long. It goes on afterwards, as long as the node runs.
+pub(crate) async fn wait_for_keys(node: &Handle, wait: Duration) {
+    let node = node.clone();
+    let update = tokio::spawn(async move { Box::pin(node::vaults::update_spare_keys_if_due(&node)).await });
+    let _ = tokio::time::timeout(wait, update).await;
+}
+
+/// A failing job for each library in which the people's keys are not up to date.
+pub(crate) fn reports_of_keys(node: &Handle) -> Vec<(Job, JobHealth)> {
+    let report = |library: Library| {
+        let failure = library.spare_key_failure(node)?;
+        let message = format!("your words may not bring the household back: {}", failure.message);
+        let job = Job { name: library.name, ..Job::new(JobKind::Vault, &library.id.hex()) };
+        Some((job, JobHealth::failed(Failure::new(Code::Denied, message, failure.hint))))
+    };
+    node.vaults.libraries().into_iter().filter_map(report).collect()
 }

@@ -6,6 +6,7 @@ use super::NamedVault;
 use super::add_library::vaults_in;
 use super::add_vault::facts_of;
 use super::for_household;
+use crate::extension::OnlyCopies;
 use crate::prelude::*;
 
 /// In the reply this comes before the number of originals that only the vault may have.
@@ -14,6 +15,7 @@ pub(super) const ONLY_THERE: &str = "; it has";
 /// Stop using a vault
 ///
 /// If you are a curator, it ends for all members; otherwise for this machine. Its files stay, and /addVault takes it up again.
+/// While it has the only copy of an original, this needs --yes.
 /// --delete asks whether you are sure. It is refused while the vault has an original that this machine has not, or a log file
 /// that this machine cannot read.
 #[derive(Debug, Args)]
@@ -77,6 +79,21 @@ impl Command for RemoveVault {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        Box::pin(self.run_with(None, node, progress_sender)).await
+    }
+}
+
+impl RemoveVault {
+    pub(crate) async fn run_with(
+        self,
+        only_copies: Option<OnlyCopies>,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if node.with(|node| node.is_revoked()).await? {
+            return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
+        }
+
         let Self { album, name, delete, all_albums } = self;
         let library = if all_albums { Some(super::library_named(node, &name)?) } else { None };
         let name = library.as_ref().map_or(name, |library| library.name.clone());
@@ -95,9 +112,22 @@ impl Command for RemoveVault {
             }
         }
 
+        if only_copies != Some(OnlyCopies::GiveUp) {
+            require_other_copies(node, &vaults).await?;
+            if let Some(library) = &library {
+                for_household::remove_for_people(node, library, OnlyCopies::CheckOnly, progress_sender)
+                    .await?;
+            }
+        }
+        if only_copies == Some(OnlyCopies::CheckOnly) {
+            return reply_done("it can be removed");
+        }
+
         // The other homes stop first, or they would write anew into the vault of a shared album while it is deleted.
         let people = match &library {
-            Some(library) => for_household::remove_for_people(node, library, progress_sender).await?,
+            Some(library) => {
+                for_household::remove_for_people(node, library, OnlyCopies::GiveUp, progress_sender).await?
+            }
             None => Vec::new(),
         };
 
@@ -147,6 +177,47 @@ impl Command for RemoveVault {
         };
         reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}"))
     }
+}
+
+/// Fails if an original would have no place left without these vaults.
+async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()> {
+    node.vaults.loaded().await?;
+
+    let ids: BTreeSet<_> = vaults.iter().map(|vault| vault.id).collect();
+    let mut originals = Vec::new();
+    for vault in vaults {
+        if let Ok(used) = &vault.used {
+            originals.push((vault.album, used.originals_in_it().await?));
+        }
+    }
+
+    let find_names = move |node: &Snapshot| {
+        let mut names = Vec::new();
+        for (album, files) in originals {
+            let Some(album) = node.engine.album(&album) else { continue };
+            let custody = node::custody::Custody::of(node, album);
+
+            for file in files {
+                let rest =
+                    custody.verdict_of(&file, |place| place.vault_id().is_none_or(|id| !ids.contains(&id)));
+                if !rest.exists() {
+                    let name = album.images_of_blob(&file).pop().map(|view| view.name);
+                    names.push(name.unwrap_or_else(|| "one in the trash".to_owned()));
+                }
+            }
+        }
+        names.sort();
+        names
+    };
+    let names = node.read_snapshot(find_names).await?;
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    let count = human::count(names.len() as u64, "original", "originals");
+    let message = format!("the vault has the only copy of {count}: {}", human::list_names(&names, 5));
+    let hint = "add another vault first, which gets them from this one; --yes removes it anyway";
+    Err(Failure::new(Code::Denied, message, hint))
 }
 
 /// With `names_album` a failure says which album it is about.

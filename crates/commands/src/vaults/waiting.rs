@@ -54,6 +54,8 @@ pub(crate) async fn exchange(
     }
 
     let mut all = exchange_all(node, albums, until, progress_sender).await?;
+    super::for_household::wait_for_keys(node, FIRST_LOOK_WAIT).await;
+
     let mut vaults = all.remove(&album).unwrap_or_default();
     for (other_album, statuses) in all {
         let unsent =

@@ -100,7 +100,13 @@ impl Condition {
 
         if connection.ended == Some(Ending::LedgerLost) {
             let message = "ended, as the list of its files was lost or copied; connect it anew";
-            warn(Topic::Connection, Code::Damaged, message.to_owned(), "", None);
+            warn(
+                Topic::Connection,
+                Code::Damaged,
+                message.to_owned(),
+                "that happens when a home is moved or restored; /connect phone connects it again",
+                None,
+            );
         }
         if is_live && self.is_album_closed {
             let message =
@@ -130,7 +136,7 @@ impl Condition {
         let kept_pictures = summary.kept_pictures.min(self.file_count);
         if kept_pictures > 0 {
             let pictures = human::count(kept_pictures, "picture", "pictures");
-            let message = format!("{pictures} that the album refused: in no album, and in no backup");
+            let message = format!("{pictures} that the album refused: in no album, and in no vault");
             warn(Topic::KeptPictures, Code::Partial, message, "", None);
         }
         if is_live_phone(connection) && summary.without_place >= WITHOUT_PLACE_MAX {

@@ -169,6 +169,9 @@ pub(in crate::published) async fn take_in(
 
 async fn visit(node: &Handle, files: &LinkFiles, link: &Link, doubts: bool) -> Result<Option<Visited>> {
     node.require_online()?;
+    if !Box::pin(crate::published::restored::takes_answers(node, files, link)).await? {
+        return Ok(None);
+    }
 
     let recipient = AlbumOfLink::new(node, files, link).await?;
     let ledger = read_ledger(files).await?;

@@ -34,6 +34,7 @@ pub struct JobStatus {
 /// Asks the features that store the state of their jobs themselves, and drops the jobs that have ended. It asks no storage.
 pub(crate) async fn refresh(node: &Handle) -> Result<()> {
     node.vaults.loaded().await?;
+    crate::vaults::for_household::wait_for_keys(node, Duration::from_millis(200)).await;
     keeper::report_all(node).await?;
     crate::phones::connections::report_all(node).await?;
 
@@ -41,7 +42,8 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
         let is_here =
             |album: AlbumId| node.engine.album(&album).is_some() && !node::albums::has_quit(node, &album);
         let vaults = node.handle.vaults.all().into_iter().filter(|vault| is_here(vault.album()));
-        let reports = vaults.map(|vault| report_of_vault(&vault, &node.engine)).collect();
+        let mut reports: Vec<_> = vaults.map(|vault| report_of_vault(&vault, &node.engine)).collect();
+        reports.extend(crate::vaults::for_household::reports_of_keys(&node.handle));
 
         let jobs = node.handle.jobs();
         jobs.replace(JobKind::Vault, reports);

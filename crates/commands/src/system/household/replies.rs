@@ -196,6 +196,8 @@ impl Show for RemovedPerson {
         if let Some(backup) = &self.backup {
             let backup = shorten(backup, ADDRESS_COLUMNS);
             notes += &format!("the account and the photos are in {backup}, for `calotype restore-backup`\n");
+            notes += "the household's vaults stay behind: on the new computer, `calotype add-vault` makes another\n\
+                      to go on syncing with it, this computer accepts members from the network, as after an invitation\n";
         }
         if self.set_aside > 0 {
             notes += &format!(
