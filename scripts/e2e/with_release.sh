@@ -63,6 +63,37 @@ shown_edit() {
   held "with a version that is shown for its photo the digests are equal"
 }
 
+# everyday_edits USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+everyday_edits() {
+  local recipe name count=0 boxes
+  boxes="$(seq -f 'hide:%g,10,4,9' -s + 0 5 195)"
+  new does "$1" filter picture-00000.jpg resize:240 --separate --as print.jpg
+
+  for recipe in sepia enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
+    unskew:2,2,210,4,208,150,4,148 hide:20,30,40,40 "$boxes"; do
+    name="edit-$((++count)).jpg"
+    new does "$1" filter print.jpg "$recipe" --show --as "$name"
+    meet new "$1" old "$2"
+    new does "$1" verify "$name"
+
+    # The first has only a filter that every release knows.
+    [ "$count" != 1 ] || old does "$2" verify "$name"
+    old as "$2" verify "$name" >"$WORLD/answer.json" || true
+    grep -Eq '"verified":(null|true)' "$WORLD/answer.json" || fail "$recipe is doubted: $(cat "$WORLD/answer.json")"
+    if "$released" set-top --help >/dev/null 2>&1; then
+      old as "$2" info print.jpg >"$WORLD/answer.json"
+      grep -q "\"shows\":{[^}]*\"$name\"" "$WORLD/answer.json" || fail "the old program does not show $recipe"
+    fi
+  done
+
+  new does "$1" export "$WORLD/edits-$1" --name 'edit-*'
+  old does "$2" export "$WORLD/edits-$2" --name 'edit-*'
+  diff -r "$WORLD/edits-$1" "$WORLD/edits-$2" || fail "their edits differ"
+  old as "$2" get-images >"$WORLD/answer.json"
+  if grep -q '"verified":false' "$WORLD/answer.json"; then fail "the old program lists a version as false"; fi
+  held "the old program gets and shows $count edits, the last with 41 hidden boxes, and calls none false"
+}
+
 # people USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 people() {
   new does "$1" name-person Oma blue.bmp --box 0.1,0.2,0.3,0.4
@@ -180,6 +211,7 @@ share() {
   if [ "$a" = new ]; then apart "$owner" "$guest"; else apart "$guest" "$owner"; fi
   if [ "$a" = new ]; then late_preview "$owner" "$guest"; else late_preview "$guest" "$owner"; fi
   if [ "$a" = new ]; then shown_edit "$owner" "$guest"; else shown_edit "$guest" "$owner"; fi
+  if [ "$a" = new ]; then everyday_edits "$owner" "$guest"; else everyday_edits "$guest" "$owner"; fi
   if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   down "$owner"

@@ -4,8 +4,10 @@
 
 Each picture has a colour in its corner that tells which scene it shows, and a magenta marker where a crop cuts. No outsider may get
 the marker of a cropped photo, a removed photo, one that the link never chose, or a withheld name. Each must get all the rest.
+`unskew` and `hide` cut it too, and each file has a preview of the whole photo inside. Many photos are edited at once, and a second member
+edits while offline. A guest with originals must not get a hidden marker.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
---released leaves out `--change` and `--view`, so that the leaks of a release without these can be seen.
+--released leaves out `--change`, `--view`, `--show` and the newer filters, so that the leaks of a release without these can be seen.
 """
 
 import argparse
@@ -40,7 +42,9 @@ SCENES = {"red": (255, 0, 0), "green": (0, 255, 0), "blue": (0, 0, 255), "yellow
 MARKER = (255, 0, 255)
 # The first name of the person, the photographer in each file, and a town among imported keywords.
 PERSON, ARTIST, TOWN = "Wilhelmine", "Ottokar", "Wolfratshausen"
-EXIF_ARTIST, EXIF_MAKE, EXIF_MODEL = 0x013B, 0x010F, 0x0110
+EXIF_ARTIST, EXIF_MAKE, EXIF_MODEL, EXIF_IFD, EXIF_MAKER_NOTE = 0x013B, 0x010F, 0x0110, 0x8769, 0x927C
+MAKER_NOTE_HEAD = b"preview:"
+CUTS = ["crop", "unskew", "hide"]
 SELECTIONS = {"all": [], "tag": ["--tag", "web"], "person": ["--person"]}
 FILM_WAIT_SECONDS = 60
 PASSWORD = "three plain words"
@@ -55,7 +59,11 @@ class Photo:
     still: str
     film: str | None
     # The version that is to be shown in its place.
-    crop: str | None = None
+    edit: str | None = None
+    # The filter by which the marker was taken out.
+    cut: str | None = None
+    # Whether a cut has lost against a choice made apart.
+    is_disputed: bool = False
     is_tagged: bool = False
     was_ever_tagged: bool = False
     has_person: bool = False
@@ -95,7 +103,7 @@ def paint(scene: str, width: int) -> Image.Image:
     texture = Image.frombytes("L", (24, 16), random.Random(scene).randbytes(24 * 16))
     picture = texture.resize((480, 320), Image.Resampling.BICUBIC).convert("RGB")
     picture.paste(SCENES[scene], (0, 0, 80, 80))
-    picture.paste(MARKER, (390, 100, 470, 220))
+    picture.paste(MARKER, (390, 135, 470, 185))
     return picture.resize((width, width * 2 // 3))
 
 
@@ -137,9 +145,11 @@ def fetch(address: str) -> bytes:
 
 
 class Play:
-    def __init__(self, alice: Machine, seed: int, is_released: bool) -> None:
+    def __init__(self, alice: Machine, bob: Machine, seed: int, is_released: bool) -> None:
         self.is_released = is_released
         self.alice = alice
+        self.bob = bob
+        self.edit_count = 0
         self.random = random.Random(seed)
         self.story: list[str] = []
         self.person = PERSON
@@ -152,6 +162,8 @@ class Play:
         self.errors: dict[str, int] = {}
 
         self.do("create-album", "trip")
+        self.do("add-user", "bob")
+        bob("enter-album", "trip")
         self.photos = [
             self.add("red", 480, is_live=True),
             self.add("green", 480, is_live=True),
@@ -164,6 +176,7 @@ class Play:
         self.name_person(self.photos[0])
         self.tag(self.photos[3])
         self.guest_link: str = alice("guest-link")["url"]
+        self.guest_link_with_originals: str = alice("guest-link", "--originals")["url"]
         for selection in SELECTIONS:
             self.publish(selection)
 
@@ -181,6 +194,9 @@ class Play:
         files = [f"{scene}{width}.jpg"]
         exif = Image.Exif()
         exif[EXIF_ARTIST] = ARTIST
+        preview = io.BytesIO()
+        paint(scene, 120).save(preview, "JPEG")
+        exif[EXIF_IFD] = {EXIF_MAKER_NOTE: MAKER_NOTE_HEAD + preview.getvalue()}
         # By its camera `keep-best` knows the original from the smaller copy.
         if width == 480:
             exif.update({EXIF_MAKE: "Canon", EXIF_MODEL: "Canon EOS R6"})
@@ -199,16 +215,77 @@ class Play:
 
     # The steps. Those that take a photo get one that is in the album.
 
-    def crop(self, photo: Photo) -> None:
-        # Its height makes each crop another file.
-        recipe = f"crop:0,0,{photo.width * 2 // 3},{photo.width * 2 // 3 - len(self.story) % 100}"
+    def next_edit(self) -> int:
+        """A number that makes an edit differ from the others."""
+        self.edit_count += 1
+        return self.edit_count % 100 + 1
+
+    def shown_edits(self) -> dict[str, str]:
+        stacks = [image.get("stack") or {} for image in self.alice.images().values()]
+        return {stack["top"]: stack["shows"]["hash"] for stack in stacks if "shows" in stack}
+
+    def crop(self, photo: Photo, cut: str | None = None) -> None:
+        photo.cut = "crop" if self.is_released else cut or self.random.choice(CUTS)
+        side, number = photo.width * 2 // 3, self.next_edit()
+        left = photo.width // 4 + number
+        recipe = {
+            "crop": f"crop:0,0,{side},{side - number}",
+            "unskew": f"unskew:0,0,{side},5,{side - 9},{side - number},4,{side}",
+            "hide": f"hide:{left},0,{photo.width - left},{side}",
+        }[photo.cut]
+
         version = self.do("filter", self.names[photo.still], recipe, "--as", self.new_name(".jpg"))["image"]
         self.do("set-top", version["name"])
-        photo.crop = version["hash"]
+        photo.edit = version["hash"]
+        photo.is_disputed = False
 
     def uncrop(self, photo: Photo) -> None:
         self.do("set-top", self.names[photo.still])
-        photo.crop = None
+        photo.edit = photo.cut = None
+        photo.is_disputed = False
+
+    def edit_many(self, by_show: bool) -> None:
+        """No cut may get lost by it, and no dispute be settled."""
+        amount = self.next_edit()
+        if by_show and not self.is_released:
+            commands = [["filter", "--all", f"contrast:{amount % 7 + 1}", "--show"]]
+        else:
+            commands = [["filter", "*.jpg", f"resize:{amount + 100}", "--filter", "none"], ["set-top", f"*.resize-{amount + 100}.jpg"]]
+
+        # The commands fail for photos that are refused, so the album tells what they did.
+        before = self.shown_edits()
+        for words in commands:
+            self.story.append(" ".join(words))
+            self.alice.attempt(*words)
+
+        shown = self.shown_edits()
+        for photo in self.photos:
+            photo.edit = shown.get(photo.still, photo.edit)
+            if photo.still in self.names and photo.still not in before and not photo.cut and photo.still not in shown:
+                self.note_error(f"{self.names[photo.still]} was not edited")
+
+    def edit_apart(self, photo: Photo, ratings: int | None = None) -> None:
+        """Alice cuts, while Bob edits the photo as he knows it. With many ratings before it, his choice wins."""
+        if self.is_released or photo.is_disputed or (photo.edit and photo.edit not in self.names):
+            return
+
+        name = self.names[photo.still]
+        wants_original = photo.edit and self.random.random() < 0.5
+        choice = ["set-top", name] if wants_original else ["filter", name, f"resize:{self.next_edit() + 300}", "--show"]
+        has_bob_cut = bool(photo.cut) and not wants_original
+        ratings = self.random.choice([0, 5]) if ratings is None else ratings
+
+        self.bob.sync()
+        self.bob("offline")
+        self.crop(photo)
+        for words in *(["rate-image", name, str(stars)] for stars in range(ratings)), choice:
+            self.story.append(f"bob, offline: {' '.join(words)}")
+            self.bob(*words)
+        self.bob("online")
+        self.bob.sync()
+
+        has_alice_lost = self.shown_edits().get(photo.still) != photo.edit
+        photo.is_disputed = has_alice_lost or has_bob_cut
 
     def add_version(self, photo: Photo) -> None:
         self.do("filter", self.names[photo.still], f"resize:{200 + len(self.story) % 100}", "--as", self.new_name(".jpg"))
@@ -220,9 +297,9 @@ class Play:
         """As when a contributor removes a photo that somebody else has edited."""
         self.do("remove-image", self.names[photo.still], "--no-stacks")
 
-    def remove_crop(self, photo: Photo) -> None:
-        if photo.crop in self.names:
-            self.do("remove-image", self.names[photo.crop], "--no-stacks")
+    def remove_edit(self, photo: Photo) -> None:
+        if photo.edit in self.names:
+            self.do("remove-image", self.names[photo.edit], "--no-stacks")
 
     def rename(self, photo: Photo) -> None:
         self.do("rename-image", self.names[photo.still], self.new_name(".jpg"))
@@ -266,7 +343,7 @@ class Play:
             heir = next(photo for photo in self.photos if photo.still == group["hash"])
             removed = {image["hash"] for image in group["removed"]}
             # Nobody has asked for the whole photo to take the place of a cropped one.
-            for copy in (photo for photo in self.photos if photo.still in removed and not photo.crop):
+            for copy in (photo for photo in self.photos if photo.still in removed and not photo.edit):
                 heir.is_tagged |= copy.is_tagged
                 heir.was_ever_tagged |= copy.is_tagged
                 heir.has_person |= copy.has_person
@@ -340,11 +417,12 @@ class Play:
     def take_step(self) -> None:
         of_photo: list[Callable[[Photo], None]] = [
             *[self.crop] * 5,
+            *[self.edit_apart] * 3,
             self.uncrop,
             self.add_version,
             self.remove,
             self.remove_still_alone,
-            self.remove_crop,
+            self.remove_edit,
             self.rename,
             self.part_from_film,
             *[self.tag] * 2,
@@ -352,7 +430,8 @@ class Play:
             self.name_person,
             self.pass_name_on,
         ]
-        of_album = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
+        of_album: list[Callable[[], None]] = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
+        of_album += [functools.partial(self.edit_many, by_show) for by_show in (True, False)]
 
         present = [photo for photo in self.photos if photo.still in self.names]
         if present and self.random.random() < 0.6:
@@ -362,14 +441,14 @@ class Play:
 
     def rare_steps(self) -> list[Callable[[], None]]:
         """What few random steps seldom reach."""
-        red, green, _, small_blue, yellow = self.photos
-        steps_of_photos = [
-            (self.crop, small_blue),
+        red, green, blue, small_blue, yellow = self.photos
+        steps_of_photos: list[tuple[Callable[[Photo], None], Photo]] = [
+            (functools.partial(self.crop, cut="unskew"), small_blue),
             (self.crop, red),
             (self.remove_still_alone, red),
             (self.crop, yellow),
-            (self.remove_crop, yellow),
-            (self.crop, green),
+            (self.remove_edit, yellow),
+            (functools.partial(self.crop, cut="hide"), green),
             (self.part_from_film, green),
         ]
         whole = self.links[0]
@@ -379,6 +458,9 @@ class Play:
             *(functools.partial(self.change_link, whole, *kinds) for kinds in changes),
             *(functools.partial(step, photo) for step, photo in steps_of_photos),
             self.keep_best,
+            functools.partial(self.edit_apart, blue, ratings=5),
+            functools.partial(self.change_link, whole, "originals"),
+            *(functools.partial(self.edit_many, by_show) for by_show in (True, False)),
         ]
 
     # What outsiders can reach.
@@ -433,29 +515,45 @@ class Play:
                 if secret.encode() in content:
                     self.note_error(f"{who} reads the name {secret}")
             seen.add(look_at(content))
+            seen.add(look_at(content.partition(MAKER_NOTE_HEAD)[2]))
 
         allowed: set[Sight | None] = {None}
         owed = set()
         for photo in self.photos:
-            is_here = photo.still in self.names
+            is_here = photo.still in self.names and not photo.is_disputed
             if all(map(photo.may_be_chosen, selections)):
                 if is_here:
                     allowed.add(Sight(photo.scene, has_marker=False, is_film=False))
-                if is_here and not photo.crop:
+                if is_here and not photo.cut:
                     allowed.add(Sight(photo.scene, has_marker=True, is_film=False))
-                if photo.film in self.names and not photo.crop:
+                if photo.film in self.names and not photo.edit:
                     allowed |= {Sight(photo.scene, has_marker=True, is_film=is_film) for is_film in (True, False)}
-            if is_here and all(map(photo.is_chosen, selections)) and (not photo.crop or photo.crop in self.names):
-                owed.add(Sight(photo.scene, has_marker=not photo.crop, is_film=False))
+            if is_here and all(map(photo.is_chosen, selections)) and (not photo.edit or photo.edit in self.names):
+                owed.add(Sight(photo.scene, has_marker=not photo.cut, is_film=False))
 
         for sight in seen - allowed:
             self.note_error(f"{who} gets {sight}")
         for sight in owed - seen:
             self.note_error(f"{who} lacks {sight}")
 
+    def check_hidden(self) -> None:
+        """A guest with originals gets what lies beneath a crop, but not what lies beneath a `hide`."""
+        hidden_scenes = set(SCENES) - {photo.scene for photo in self.photos if photo.cut != "hide"}
+        if not hidden_scenes:
+            return
+
+        for file in sorted(self.known):
+            for route in "small", "original":
+                content = fetch(f"{self.guest_link_with_originals}{route}/{file}")
+                self.fetched += 1
+                for sight in look_at(content), look_at(content.partition(MAKER_NOTE_HEAD)[2]):
+                    if sight and sight.has_marker and sight.scene in hidden_scenes:
+                        self.note_error(f"a guest with originals gets {sight}")
+
     def check_all(self) -> None:
         self.alice("sync")
         self.check("a guest", self.as_guest(), {"all"})
+        self.check_hidden()
         self.check("an exported page", self.as_exported(), {"all"})
         for link in self.links:
             self.check(f"a visitor ({', '.join(sorted(link.selections))})", self.as_visitor(link), link.selections, link.has_names)
@@ -463,10 +561,13 @@ class Play:
 
 def play(seed: int, steps: int, is_released: bool) -> bool:
     with tempfile.TemporaryDirectory() as world:
-        alice = Machine(Path(world), "alice")
-        alice.register()
-        with alice.up():
-            game = Play(alice, seed, is_released)
+        alice, bob = (Machine(Path(world), name) for name in ("alice", "bob"))
+        for member in alice, bob:
+            member.command = [*member.command, "--central-dir", Path(world) / "central"]
+            member.register()
+
+        with alice.up(), bob.up():
+            game = Play(alice, bob, seed, is_released)
             opening = game.rare_steps() if seed == 0 else []
             for step in (opening + [game.take_step] * steps)[:steps]:
                 step()
