@@ -1,4 +1,5 @@
 // The timeline of an album: what it shows, choosing photos, and what can be done with them.
+import { readFileSync } from "node:fs";
 import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 import { isScreenFull, measureScreen, withoutShortDays } from "./harness/screen.js";
 
@@ -180,6 +181,11 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(2);
   // The news may come before the answer, and until that Undo is the cover's.
   await expect(page.getByText("Made 2 versions")).toBeVisible();
+
+  // The archive has the two edits under the names of their photos, once in front of each and once in its directory.
+  const [edits] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+  const archive = readFileSync(await edits.path(), "latin1");
+  expect(archive.match(/[cf](\.sepia)?\.jpg/g).sort()).toEqual(["c.jpg", "c.jpg", "f.jpg", "f.jpg"]);
   await undo();
   await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(0);
 });

@@ -14,6 +14,7 @@ use crdt::note::{Field, Note, NoteView};
 
 use super::time_text;
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
+use crate::extension::editing::MembersLink;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
 
@@ -112,10 +113,11 @@ impl Publication {
     }
 
     /// Names the links that other members serve, with programs that may be older.
-    pub(crate) fn names_of_others(node: &Snapshot, album: &Album) -> Vec<String> {
+    pub(crate) fn names_of_others(node: &Snapshot, album: &Album) -> Vec<MembersLink> {
         let me = node.user().map(|me| node.name_of(&me));
         let links = Self::all_of(album, |user| node.name_of(user));
-        links.iter().filter(|link| Some(&link.by) != me.as_ref()).map(Self::short_text).collect()
+        let of_others = links.into_iter().filter(|link| Some(&link.by) != me.as_ref());
+        of_others.map(|link| MembersLink { link: link.short_text(), by: link.by }).collect()
     }
 
     pub(crate) fn text(&self) -> String {

@@ -61,10 +61,17 @@ pub(crate) struct EditKeys {
     pub kept_edits: Vec<String>,
     /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub links_of_others: Option<Vec<String>>,
+    pub links_of_others: Option<Vec<MembersLink>>,
     /// Of `filter --separate`: the links that may show the new photos.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub public_links: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct MembersLink {
+    pub by: String,
+    /// As in `bob's link at example.org`.
+    pub link: String,
 }
 
 impl EditKeys {
@@ -91,10 +98,12 @@ impl EditKeys {
         }
         if let Some(links) = &self.links_of_others {
             warnings.push("members can still open the original, with all that is hidden".to_owned());
+
+            let links: Vec<String> = links.iter().map(|served| served.link.clone()).collect();
             if !links.is_empty() {
                 warnings.push(format!(
                     "these links may give it out too, if an older calotype serves them: {}",
-                    list(links)
+                    list(&links)
                 ));
             }
         }

@@ -5,7 +5,6 @@ use node::stacks::{self, Stacks};
 
 use super::writing::write_notes;
 use crate::entrances::announcements::Publication;
-use crate::extension::AddedKeys;
 use crate::extension::editing::EditKeys;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
@@ -96,8 +95,8 @@ impl Command for SetTop {
         })
         .await?;
 
-        let keys = AddedKeys { of_edits: Box::new(keys.await.unwrap_or_default()), ..reply.added_keys() };
-        Ok(reply.without_keys().with_keys(keys))
+        let of_edits = keys.await.unwrap_or_default();
+        Ok(reply.change_keys(|keys| *keys.of_edits = of_edits))
     }
 }
 

@@ -3,7 +3,7 @@
 import { ApiError } from "./api.js";
 import { button, fill, h, icon } from "./dom.js";
 import { isEnglish, t } from "./language.js";
-import { sentence } from "./text.js";
+import { listed, sentence } from "./text.js";
 import { progressSlot, raiseTray, toastSlot } from "./tray.js";
 
 /** @typedef {import("./api.js").Api} Api */
@@ -122,6 +122,10 @@ export async function undo(entry = undoable.at(-1)) {
 
 /** An edit may have left somebody out on purpose. @type {(text: string, answer: object) => string} */
 function withAudience(text, answer) {
+  if ("links_of_others" in answer && Array.isArray(answer.links_of_others) && answer.links_of_others.length) {
+    const names = listed([...new Set(answer.links_of_others.map((link) => link.by))]);
+    text += ` · ${t("The links of {names} may still give out what is hidden, if an older calotype serves them.", { names })}`;
+  }
   if (!("replacement_seen_by" in answer)) return text;
   return `${text} · ${t("The album is public: the picture that replaces the edit goes out too.")}`;
 }

@@ -31,7 +31,7 @@ async function saveOriginals({ api, me, images }, { signal, onProgress }) {
     const report = (/** @type {number} */ share) => onProgress?.({ done: index + share, total: images.length });
     const address = api.url(`original/${hash}`);
     if (me.published) saveBlob(await sources.blob(address, { signal, onProgress: ({ done, total }) => report(done / total) }), name);
-    else download(address);
+    else download(`${address}?finished`);
     report(1);
   }
 }

@@ -47,8 +47,8 @@ export function actionsFor(targets) {
       }));
   /** @type {[unknown, string, string, string, () => Promise<unknown>][]} */
   const all = [
-    [true, "download", t("Download"), "download", () => download(targets, !isOne)],
-    [isOne && images[0].beneath, "download-stack", t("Download all its files"), "stack", () => download(targets, true)],
+    [true, "download", t("Download"), "download", () => download(targets, false)],
+    [images.some((image) => image.beneath), "download-stack", isOne ? t("Download all its files") : t("Download all their files"), "stack", () => download(targets, true)],
     [mayChange || me.cards, "link", t("Share…"), "link", () => share(targets)],
     [mayChange, "person", t("Name a person"), "person", async () => (await import("../people/ask.js")).nameInAll(targets)],
     [mayChange, "tag", t("Tag"), "tag", () => tag(targets)],
@@ -89,11 +89,12 @@ function save(address) {
   Object.assign(document.createElement("a"), { href: address, download: "" }).click();
 }
 
-/** Each album gives a download of its own. @param {Targets} targets @param {boolean} stacks Whether what lies beneath them comes too. */
+/** Each album gives a download of its own. @param {Targets} targets @param {boolean} stacks All their files as stored, in place of one finished file for each. */
 async function download(targets, stacks) {
   const missing = [];
   for (const { api, images } of byOwnAlbum(targets)) {
-    const answer = await api.post("api/download", { images: idsOf(stacks ? images : images.map(asShown)), stacks }).catch(showError);
+    const wish = { images: idsOf(stacks ? images : images.map(asShown)), stacks, finished: !stacks };
+    const answer = await withProgress(t("Working…"), ({ signal }) => api.post("api/download", wish, { signal })).catch(showError);
     if (!answer) return;
     save(api.url(answer.path));
     missing.push(...answer.missing);
@@ -145,7 +146,7 @@ async function filter({ api, images }) {
   const image = { width: null, height: null, turn: 0, ...stills[0] };
   const recipe = await chooseRecipe({ api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
   if (!recipe) return;
-  const work = withProgress(t("Working…"), (options) => api.run("filter", { recipe, show: true }, stills, options));
+  const work = withProgress(t("Working…"), (options) => api.run("filter", { recipe, on_shown: true }, stills, options));
   return change(api, work, ({ done, already: { length } }) =>
     [done && tn(done, "Made {n} version", "Made {n} versions"), length && tn(length, "{n} version was there already", "{n} versions were there already")]
       .filter(Boolean)

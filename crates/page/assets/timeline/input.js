@@ -17,7 +17,7 @@ import { showError } from "../core/feedback.js";
 const HOLD_TIME = 450; // ms that a finger rests on a photo to choose it
 const CIRCLE_REACH = 44; // pixels from a tile's corner in which a click hits its circle
 /** For each key the actions, of which the first that is offered is done. @type {Record<string, string[]>} */
-const ACTION_KEYS = { d: ["download-stack", "download"], f: ["filter"], Delete: ["remove"], Backspace: ["remove"] };
+const ACTION_KEYS = { d: ["download"], f: ["filter"], Delete: ["remove"], Backspace: ["remove"] };
 
 /** @param {Parts} parts */
 export function listenToPointer({ grid, choice, open }) {

@@ -41,22 +41,22 @@ fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
     add_two(&world, &home);
 
     for (line, of_a, of_b) in [
-        ("filter a crop:1,1,5,4 --show", "crop:1,1,5,4", ""),
-        ("filter --all invert --show", "crop:1,1,5,4+invert", "invert"),
-        ("filter *.bmp invert --show", "crop:1,1,5,4+invert", "invert"),
-        ("undo", "crop:1,1,5,4", ""),
-        ("filter a.bmp sepia+flip:h --show", "crop:1,1,5,4+sepia+flip:h", ""),
-        ("filter --all like:a.bmp --show", "crop:1,1,5,4+sepia+flip:h", "sepia"),
-        ("filter --all grayscale", "crop:1,1,5,4+sepia+flip:h", "sepia"),
-        ("set-top --filter grayscale --rating none", "crop:1,1,5,4+sepia+flip:h", "grayscale"),
-        ("set-top *.bmp", "crop:1,1,5,4+sepia+flip:h", ""),
+        ("filter a crop:1,0,3,2 --show", "crop:1,0,3,2", ""),
+        ("filter --all invert --show", "crop:1,0,3,2+invert", "invert"),
+        ("filter *.bmp invert --show", "crop:1,0,3,2+invert", "invert"),
+        ("undo", "crop:1,0,3,2", ""),
+        ("filter a.bmp sepia+flip:h --show", "crop:1,0,3,2+sepia+flip:h", ""),
+        ("filter --all like:a.bmp --show", "crop:1,0,3,2+sepia+flip:h", "sepia"),
+        ("filter --all grayscale", "crop:1,0,3,2+sepia+flip:h", "sepia"),
+        ("set-top --filter grayscale --rating none", "crop:1,0,3,2+sepia+flip:h", "grayscale"),
+        ("set-top *.bmp", "crop:1,0,3,2+sepia+flip:h", ""),
     ] {
         run(&home, line);
         assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], [of_a, of_b], "{line}");
     }
 
     refuses(&home, "filter a.bmp like:b.bmp", "shows no edit");
-    refuses(&home, "filter b.bmp like:a.crop-1-1-5-4.webp", "only crops");
+    refuses(&home, "filter b.bmp like:a.crop-1-0-3-2.webp", "only crops");
     refuses(&home, "filter a.bmp like", "takes the name of a photo");
     refuses(&home, "filter a.grayscale.webp invert --show", "leaves out of a.bmp");
     assert_eq!(run(&home, "set-top --filter grayscale")["kept_edits"], json!(["a.bmp"]));
@@ -71,7 +71,7 @@ fn steps_past_the_limit_of_a_recipe_go_on_from_the_shown_version() {
     let home = album(&world);
     add_two(&world, &home);
 
-    let full = run(&home, &format!("filter a.bmp crop:1,1,5,4{} --show", "+invert".repeat(15)));
+    let full = run(&home, &format!("filter a.bmp crop:1,0,3,2{} --show", "+invert".repeat(15)));
     let next = run(&home, "filter a.bmp sepia --show");
     assert_eq!(next["image"]["version_of"], full["image"]["hash"]);
     assert_eq!(run(&home, "set-top a*.bmp")["kept_edits"], json!(["a.bmp"]));
@@ -82,11 +82,11 @@ fn a_separate_photo_is_in_no_stack_even_if_its_version_exists() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_two(&world, &home);
-    run(&home, "filter a.bmp crop:0,0,3,4 --show");
+    run(&home, "filter a.bmp crop:0,0,3,2 --show");
 
-    run(&home, "filter a.bmp crop:0,0,3,4 --separate --as left.webp");
-    run(&home, "filter a.bmp crop:3,0,3,3 --separate --as right.webp");
-    assert_eq!(run(&home, "filter a.bmp crop:3,0,3,3 --separate")["new"], false);
+    run(&home, "filter a.bmp crop:0,0,3,2 --separate --as left.webp");
+    run(&home, "filter a.bmp crop:3,0,1,2 --separate --as right.webp");
+    assert_eq!(run(&home, "filter a.bmp crop:3,0,1,2 --separate")["new"], false);
     assert_eq!(
         names_in(&run(&home, "get-images --stacks")["images"]),
         ["a.bmp", "b.bmp", "left.webp", "right.webp"]
@@ -107,7 +107,7 @@ fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
     assert_eq!(files(&world, "out"), ["DSC_1.JPG", "IMG_1.JPG", "single.png"]);
     assert_eq!(run(&home, "export out --shown")["already"], 3);
 
-    run(&home, "filter single.bmp crop:1,1,5,4 --show --as crop.webp");
+    run(&home, "filter single.bmp crop:1,0,3,2 --show --as crop.webp");
     refuses(&home, "export out --shown", "another content");
     run(&home, "remove-image crop.webp");
     refuses(&home, "export other --shown", "not written: single.bmp");
@@ -120,11 +120,11 @@ fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
     let _peers = world.trip(&both);
     let [alice, bob] = both.map(|name| world.home(name));
     add_two(&world, &alice);
-    run(&alice, "filter b.bmp crop:1,1,5,4 --show");
+    run(&alice, "filter b.bmp crop:1,0,3,2 --show");
     world.sync(&both);
 
     run(&bob, "offline");
-    run(&alice, "filter a.bmp crop:1,1,5,4 --show --as crop.webp");
+    run(&alice, "filter a.bmp crop:1,0,3,2 --show --as crop.webp");
     run(&alice, "filter b.bmp sepia --show");
     for stars in 1..=5 {
         run(&bob, &format!("rate-image a.bmp {stars}"));
@@ -151,6 +151,6 @@ fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
     assert_eq!(names_in(&view()["photos"]), ["a.bmp", "b.bmp"]);
 
     world.sync(&both);
-    let hidden = run(&bob, "filter a.bmp hide:0,0,4,4 --show");
-    assert!(hidden["links_of_others"][0].as_str().unwrap().starts_with("alice's link"), "{hidden}");
+    let hidden = run(&bob, "filter a.bmp hide:0,0,3,2 --show");
+    assert!(hidden["links_of_others"][0]["link"].as_str().unwrap().starts_with("alice's link"), "{hidden}");
 }

@@ -28,6 +28,7 @@ impl Command for GalleryEdit {
         let request = EditPhotos { album: Some(id.hex()), which, recipe, new_name: None, kind };
         let edited = Box::pin(request.edit(node, attention, progress_sender)).await?;
 
-        report.finish(node, id, edited.report.into_result(), edited.command).await
+        let reply = report.finish(node, id, edited.report.into_result(), edited.command).await?;
+        Ok(reply.change_keys(|keys| *keys.of_edits = edited.keys))
     }
 }

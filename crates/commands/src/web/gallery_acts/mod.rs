@@ -31,6 +31,7 @@ use crate::history::undo::{Undo, effects_of};
 use crate::images::add_image::{AddImage, FoundBy};
 use crate::images::rate_image::{Stars, rate_images};
 use crate::images::remove_image::remove_images;
+use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
 use crate::purge::restore::RestoreImages;
 use crate::selection::image_choice::{ImageChoice, view_of_removed};
@@ -129,6 +130,7 @@ impl Command for GalleryAct {
         let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
         let album = Some(id.hex());
         let mut report = ChangeReport::default();
+        let mut links_of_others = None;
         let (result, command) = match self.deed {
             GalleryChange::Undo { commands, by_visitor } => {
                 return report.undo(node, progress_sender, id, commands, by_visitor).await;
@@ -167,10 +169,17 @@ impl Command for GalleryAct {
                 let select = report.find_images(node, id, images, Section::Album).await?.select;
                 let filter = FilterMany { album, recipe, select, lab: None, together: false };
                 let (filtered, command) = filter.add_versions(node, progress_sender, show).await?;
+                if show && command.is_some() && has_hide(&filtered.recipe) {
+                    let find_links = move |node: &Snapshot| {
+                        album_here(node, id).map(|album| Publication::names_of_others(node, album))
+                    };
+                    links_of_others = Some(node.read_snapshot(find_links).await??);
+                }
                 (filtered.into_result(), command)
             }
         };
-        report.finish(node, id, result, command).await
+        let reply = report.finish(node, id, result, command).await?;
+        Ok(reply.change_keys(|keys| keys.of_edits.links_of_others = links_of_others))
     }
 }
 
