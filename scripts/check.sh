@@ -205,7 +205,7 @@ check_networks() {
 
   step "networks, side by side"
   # The longest first.
-  side_by_side 3 scripts/net/{friends,stay_in_touch,silent_dht,narrow_lines,lost_machine,odd_networks,told_relay,relayed}.sh
+  side_by_side 3 scripts/net/{friends,stay_in_touch,silent_dht,narrow_lines,lost_machine,moving_out,odd_networks,told_relay,relayed}.sh
 }
 
 wants() { [[ " $parts " == *" $1 "* ]]; }

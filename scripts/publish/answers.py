@@ -286,6 +286,15 @@ class Story:
         ledger.write_bytes(whole)
         assert self.take_in()[waiting] == "arrived" and not self.status()["error"]
 
+    def restored(self) -> None:
+        """a home that is restored from a backup takes in what was sent while there was none"""
+        self.alice("backup", self.world / "stick")
+        shutil.rmtree(self.alice.folder / "home")
+        waiting = self.oma.send_words("lake.jpg", text="after the fire")
+
+        self.alice("restore-backup", self.world / "stick")
+        assert self.take_in()[waiting] == "arrived" and self.comments()[-1][1] == "after the fire"
+
     def end(self) -> None:
         """ending takes in what waits, and leaves no piece and no key"""
         self.oma.send_words("lake.jpg", text="at the last moment")
@@ -304,7 +313,7 @@ def play(kind: str) -> None:
         world = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         story = Story(world, KINDS[kind](world, stack))
         changes = story.changed, story.switched, story.new_password
-        for step in story.begin, story.amid_bad_input, story.in_charge, story.killed, *changes, story.flooded, story.reported, story.end:
+        for step in story.begin, story.amid_bad_input, story.in_charge, story.killed, *changes, story.flooded, story.reported, story.restored, story.end:
             step()
             print(f"  ok: {step.__doc__}", flush=True)
     print(f"{kind}: all held in {time.monotonic() - begun:.0f} s")

@@ -122,7 +122,7 @@ fn a_backup_under_edits_has_all_that_was_acknowledged_before() {
 }
 
 #[test]
-fn a_backup_keeps_what_was_freed_names_what_it_lacks_and_restores_nothing_deleted() {
+fn a_backup_gives_back_what_was_lost_names_what_it_lacks_and_restores_nothing_deleted() {
     let world = World::new();
     let (alice, home) = (alone(&world), world.path("alice"));
     add(&world, &alice, 5);
@@ -146,7 +146,10 @@ fn a_backup_keeps_what_was_freed_names_what_it_lacks_and_restores_nothing_delete
         lacking,
         [json!(["3.bmp", "not on this machine"]), json!(["4.bmp", "damaged on this machine"])]
     );
-    assert_eq!(told["kept"], 1);
+    assert_eq!(told["given_back"], json!(["1.bmp", "2.bmp"]));
+    for seed in [1, 2, 5] {
+        assert_eq!(fs::read(blob(&home, &bmp(seed))).unwrap(), bmp(seed));
+    }
     let run = world.home("new").run(&["restore-backup", "stick"], "");
     assert!(run.code == 0 && run.err.contains("trip (not in the backup): 3.bmp and 4.bmp\n"), "{run:?}");
     let restored = [1, 2, 3, 4, 5, 6].map(|seed| fs::read(blob(&world.path("new"), &bmp(seed))).ok());

@@ -60,7 +60,7 @@ function libraryResult({ name, kind, place, albums, bytes: size, previews_only: 
   const body = [
     h("p", null, contents),
     h("p", null, t("Later albums go there too. No other member is told of it.")),
-    household && h("p", null, t("The albums of your household go there too. Only each person's own recovery words bring theirs back.")),
+    household && h("p", null, t("The albums of your household go there too. Your recovery words bring each person back too, until they have confirmed their own.")),
     uncoveredNotes(household),
     placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring all albums back when all computers are lost:"), kind, place),
   ];

@@ -214,7 +214,7 @@ fn the_senders_folder_outlasts_freeing_and_a_restored_backup() {
     std::fs::remove_dir_all(world.path("alice")).unwrap();
     alice.ok(&["restore-backup", "stick"]);
     let _up = alice.up(&[]);
-    assert_eq!(alice.json(&["connections"])["connections"], serde_json::json!([]));
+    assert_eq!(alice.json(&["connections"])["connections"][0]["is_ended"], true);
     assert!(nextcloudcmd(&world, &phone).is_err());
     assert_eq!(content(&world.path("sender")), before);
 }
