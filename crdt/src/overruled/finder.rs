@@ -9,8 +9,8 @@ use crate::album::Album;
 use crate::fact::Fact;
 use crate::graph::{FactPosition, OpNumber};
 use crate::id::BlobHash;
-use crate::note::people::NO;
-use crate::note::table::note_keys;
+use crate::note::people::{FORGOTTEN, NO};
+use crate::note::table::{THE_ALBUM, note_keys};
 use crate::note::{Field, NoteStanding, RIVALS_MAX};
 use crate::packed::Class;
 use crate::purge::source_of;
@@ -40,6 +40,11 @@ impl<'a> Finder<'a> {
         }
         if !album.graph.node(fact.op).valid {
             return self.is_missed(fact).then(|| self.describe(fact, album.file_of(fact), Cause::Held, None));
+        }
+
+        // It gets no file, since a forgotten name must not show at a photo.
+        if let Some(ending) = self.end_of_person(fact) {
+            return Some(self.describe(fact, None, Cause::Lost, Some(ending.op)));
         }
 
         let needed_files = self.needed_files(fact)?;
@@ -88,6 +93,28 @@ impl<'a> Finder<'a> {
             }
             _ => true,
         }
+    }
+
+    /// For a note about a person: the note, made apart, by which they were forgotten, or merged into somebody whose name counts.
+    fn end_of_person(&self, fact: FactPosition) -> Option<FactPosition> {
+        let (album, graph) = (self.album, &self.album.graph);
+        let keys = graph.packed(fact).note_keys()?;
+        let made_apart = |field| {
+            let other = album
+                .slot(THE_ALBUM, field, keys.key)
+                .next()
+                .filter(|other| graph.are_apart(other.op, fact.op))?;
+            Some((other, note_keys(graph, other).value?))
+        };
+        let forgetting = || made_apart(Field::Listed).filter(|(_, value)| *value == FORGOTTEN);
+
+        let (ending, _) = match (keys.field, keys.value) {
+            (Field::Person, Some(NO)) | (Field::Listed, Some(FORGOTTEN)) => None,
+            (Field::Person | Field::Same, _) => forgetting(),
+            (Field::Alias | Field::Listed, Some(_)) => forgetting().or_else(|| made_apart(Field::Same)),
+            _ => None,
+        }?;
+        (album.slot_of(fact).next() == Some(fact)).then_some(ending)
     }
 
     /// The files that must be in the album for a fact to show. `None` if it cannot be overruled, or somebody has knowingly ended it.

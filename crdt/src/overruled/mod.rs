@@ -81,7 +81,7 @@ impl Album {
         facts.sort_unstable_by_key(|fact| self.graph.order(*fact));
 
         let mut finder = Finder::new(self);
-        facts.into_iter().filter_map(|fact| finder.examine(fact)).collect()
+        facts.into_iter().filter_map(|fact| finder.examine(fact)).filter(|work| work.file.is_some()).collect()
     }
 
     /// The values of a slot that lost against one made apart, and that nobody has replaced since. Imported ones are among them.
