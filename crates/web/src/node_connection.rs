@@ -63,8 +63,8 @@ impl NodeConnection {
     }
 
     /// The same connection, for a caller that passes the reply on to the page with its added keys.
-    pub(crate) fn reading_keys(self) -> Self {
-        NodeConnection { reads_keys: true, ..self }
+    pub(crate) fn reading_keys(&self) -> Self {
+        NodeConnection { reads_keys: true, ..self.for_sender(self.sender) }
     }
 
     pub fn settings(&self) -> &Settings {
@@ -110,9 +110,9 @@ impl NodeConnection {
 
     /// A page gets the added keys only of the commands that are listed, since others may tell more than a phone is to know.
     fn control_for(&self, request: &Request) -> Control {
-        const WITH_KEYS: [&str; 9] = [
+        const WITH_KEYS: [&str; 11] = [
             "remove", "move-image", "keep-best", "purge", "undo", "answers", "published", "web-space",
-            "test-place",
+            "test-place", "info", "log",
         ];
 
         let command = match request {

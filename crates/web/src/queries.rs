@@ -198,7 +198,7 @@ pub async fn list_trash(
         return refuse_query("offset is a number");
     };
     let trash = Trash { album: Some(album), limit: Some(PAGE_IMAGES_DEFAULT), offset };
-    json_response(gallery.node.ask(trash.into()).await)
+    json_response(gallery.node.reading_keys().ask(trash.into()).await)
 }
 
 pub async fn list_filters() -> Answer {

@@ -4,6 +4,7 @@
 use crdt::Draft;
 use crdt::note::{Field, Note};
 
+use crate::common::apart;
 use crate::prelude::*;
 
 /// Width to which a description is cut in the list of albums, in columns.
@@ -74,9 +75,18 @@ pub struct ChangedAlbum {
     pub about: AboutAlbum,
 }
 
-/// The edit that sets a field of the album from `present` to `value`; empty if they are equal.
-pub(super) fn set_note(field: Field, present: Option<&str>, value: Option<String>) -> Draft {
-    let note = (present != value.as_deref()).then(|| Note::of_album(field, value, clock_ms()));
+/// The edit that sets a field of the album from `present` to `value`. It may be empty if they are equal.
+pub(super) fn set_note(
+    node: &Snapshot,
+    album: &Album,
+    field: Field,
+    present: Option<&str>,
+    value: Option<String>,
+) -> Draft {
+    let note = Some(Note::of_album(field, value, clock_ms())).filter(|note| {
+        present != note.value.as_deref()
+            || apart::is_worth_repeating(album, note, apart::has_other_computer(node))
+    });
     Draft { facts: note.into_iter().map(Fact::from).collect(), removes: Vec::new() }
 }
 
@@ -142,6 +152,7 @@ impl Show for ChangedAlbum {
         let (album, AboutAlbum { description, cover, .. }) = (clean(&self.album), &self.about);
         let out = match (self.changed, description, cover) {
             _ if self.id.is_none() => return format!("nothing changed: {album} is so already\n").into(),
+            (AlbumPart::Name, ..) if self.was == self.album => format!("kept the name {album}"),
             (AlbumPart::Name, ..) => format!("renamed {} to {album}", clean(&self.was)),
             (AlbumPart::Description, Some(text), _) => {
                 format!("described {album}: {}", shorten(&text.replace(['\n', '\t'], " "), SUMMARY_COLUMNS))

@@ -34,7 +34,9 @@ impl Command for DeleteAlbum {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let plan = |_: &Node, _: &Album| Ok(set_note(Field::Deleted, None, Some(YES.to_owned())));
+        let plan = |node: &Node, album: &Album| {
+            Ok(set_note(node, album, Field::Deleted, None, Some(YES.to_owned())))
+        };
         change_album(node, self.album, AlbumPart::Deleted, plan).await
     }
 }

@@ -41,7 +41,9 @@ impl Command for DescribeAlbum {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let text = self.text.map(|text| note::words(&text)).transpose().map_err(text_failure)?;
-        let plan = |_: &Node, album: &Album| Ok(set_note(Field::Description, album.description(), text));
+        let plan = |node: &Node, album: &Album| {
+            Ok(set_note(node, album, Field::Description, album.description(), text))
+        };
         change_album(node, self.album, AlbumPart::Description, plan).await
     }
 }

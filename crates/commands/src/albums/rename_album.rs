@@ -37,10 +37,11 @@ impl Command for RenameAlbum {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = check::album_name(&self.name)?;
         let plan = move |node: &Node, album: &Album| {
-            if album.name() == name {
+            if album.name() != name {
+                refuse_own_name(node, &name)?;
+            } else if album.setting_ids().len() <= 1 && !crate::common::apart::has_other_computer(node) {
                 return Ok(crdt::Draft::default());
             }
-            refuse_own_name(node, &name)?;
             Ok(crdt::Draft {
                 facts: vec![Fact::Album { name, at: clock_ms() }],
                 removes: album.setting_ids(),

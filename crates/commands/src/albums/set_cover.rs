@@ -39,10 +39,16 @@ impl Command for SetCover {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, name } = self;
-        let plan = |_: &Node, album: &Album| {
+        let plan = |node: &Node, album: &Album| {
             let view = name.map(|name| image_named(album, &name)).transpose()?;
             let present = album.cover().map(|file| file.hex());
-            Ok(set_note(Field::Cover, present.as_deref(), view.map(|view| view.image.hash.hex())))
+            Ok(set_note(
+                node,
+                album,
+                Field::Cover,
+                present.as_deref(),
+                view.map(|view| view.image.hash.hex()),
+            ))
         };
         change_album(node, album, AlbumPart::Cover, plan).await
     }

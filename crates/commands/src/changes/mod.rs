@@ -5,6 +5,7 @@ pub(crate) mod effects;
 pub(crate) mod history_reader;
 pub(crate) mod link_notes;
 pub(crate) mod notes;
+pub(crate) mod overruled;
 pub(crate) mod purged;
 pub(crate) mod summaries;
 pub(crate) mod without_copy;

@@ -13,8 +13,10 @@ use crdt::fact::Image;
 use node::stacks::Reach;
 
 use crate::changes::effects::RemovedEntry;
+use crate::common::apart;
 use crate::common::transfers;
 use crate::entrances::announcements::{Publication, audience_line};
+use crate::images::add_image::again;
 use crate::images::adding::stored_files;
 use crate::images::remove_image::{Removal, left_note, require_right_to_remove};
 use crate::outsiders::cuts::Edits;
@@ -60,7 +62,7 @@ pub struct CopiedImages {
     pub to_id: String,
     /// Whether they were removed from `album`.
     pub moved: bool,
-    /// Id of the command in `to`, hex; `null` if that album had all of it.
+    /// Id of the command in `to`, hex; `null` if nothing had to be written.
     pub id: Option<String>,
     /// The images that are new in `to`.
     pub copied: Vec<RemovedEntry>,
@@ -84,6 +86,7 @@ struct Plan {
     left: Vec<String>,
     /// The names of those that are not copied, because their files will never come.
     out_of_reach: Vec<String>,
+    is_move: bool,
 }
 
 impl Plan {
@@ -134,7 +137,7 @@ impl Plan {
             out_of_reach.extend(views.extract_if(.., has_no_place).map(|view| view.name));
         }
 
-        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach })
+        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, is_move })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -163,11 +166,20 @@ impl Plan {
             if is_new { &mut copied } else { &mut already }
                 .push(RemovedEntry { name: view.name.clone(), hash: file.hex() });
         }
+        let new_images =
+            facts.iter().filter_map(|fact| if let Fact::Image(image) = fact { Some(image) } else { None });
+        let new_files = stored_files(new_images);
+
         let mut draft = crdt::Draft { facts, removes: Vec::new() };
+        if self.is_move || apart::others_can_edit(node, to) {
+            self.renew_known_entries(node, to, &mut draft);
+        }
         draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
         for (file, is_new) in files {
-            words::Words { node, from, to, file, is_new, now }.add_to(&mut draft);
+            words::Words { node, from, to, file, is_new, is_move: self.is_move, now }.add_to(&mut draft);
         }
+        crdt::overruled::mark_as_typed(&mut draft.facts);
+
         let seen_by = if copied.is_empty() { Vec::new() } else { Publication::following(node, to) };
         let (album, to) = (from.name().to_owned(), to.name().to_owned());
         let report = CopiedImages {
@@ -181,11 +193,23 @@ impl Plan {
             left: self.left.clone(),
             seen_by,
         };
-        let images = draft
-            .facts
-            .iter()
-            .filter_map(|fact| if let Fact::Image(image) = fact { Some(image) } else { None });
-        Ok(((report, stored_files(images)), self.to, Wish::Draft(draft)))
+        Ok(((report, new_files), self.to, Wish::Draft(draft)))
+    }
+
+    /// Gives each image that the other album has already a new entry, under the name that it has there. Somebody may be removing
+    /// the old one, and a moved photo would then be in neither album.
+    fn renew_known_entries(&self, node: &Snapshot, to: &Album, draft: &mut crdt::Draft) {
+        let mut renewed_files = BTreeSet::new();
+        for view in self.views.iter().filter(|view| renewed_files.insert(view.image.hash)) {
+            let entries = to.images_of_blob(&view.image.hash).into_iter();
+            let Some(entry) = entries.min_by_key(|entry| entry.image.name != view.image.name) else {
+                continue;
+            };
+
+            let renewal = again::draft(node, to, &entry);
+            draft.facts.extend(renewal.facts);
+            draft.removes.extend(renewal.removes);
+        }
     }
 
     /// The removal of those of the images that are still in their album.

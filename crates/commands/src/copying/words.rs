@@ -16,6 +16,7 @@ pub(super) struct Words<'a> {
     /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
     /// are filled.
     pub(super) is_new: bool,
+    pub(super) is_move: bool,
     pub(super) now: u64,
 }
 
@@ -42,7 +43,13 @@ impl Words<'_> {
                 let value = self.from.noted(&self.file, field);
                 let value =
                     if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
-                let is_written = self.replaces(value.as_deref(), self.to.noted(&self.file, field));
+                let present = self.to.noted(&self.file, field);
+
+                // A newer value must not stay behind in the trash because an earlier copy has brought the older one.
+                let is_outdated = self.is_move
+                    && present != value.as_deref()
+                    && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
+                let is_written = is_outdated || self.replaces(value.as_deref(), present);
                 is_written.then(|| Note::of_file(self.file, field, value, self.now))
             },
         )

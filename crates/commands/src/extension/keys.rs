@@ -7,6 +7,8 @@ use terminal::Paint;
 use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
 use super::links::{SendingResult, StillShown, WaitingPhotos};
 use super::{ImageSafety, PersonsReport, SafetyCaution};
+use crate::changes::overruled::OverruledWork;
+use crate::changes::overruled::later_work::TouchedWork;
 use crate::command::Show;
 use crate::printing::json_line;
 use crate::printing::page::Page;
@@ -53,6 +55,18 @@ pub struct AddedKeys {
     /// Of `recover --vault`: the people who need their own words, each with the command that brings them back.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub people_to_recover: std::collections::BTreeMap<String, String>,
+    /// Of `info`, `log`, `trash`, `held` and the question of `purge`: changes that do not show because of something done apart.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub overruled: Vec<OverruledWork>,
+    /// Of `status`: how many of those are this user's, by album.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_shown: Vec<node::overruled::NotShown>,
+    /// Of `undo`: the later work that it has touched.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub later_work: Vec<TouchedWork>,
+    /// Of `undo`: whether the album shows the same values as before.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shows_the_same: bool,
     /// Of `add-image`: the name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,

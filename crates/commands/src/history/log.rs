@@ -7,7 +7,9 @@ use crdt::history;
 use crate::changes::arrivals::{fill_arrival_times, time_text};
 use crate::changes::effects::{LogEntry, effects_text};
 use crate::changes::history_reader::{HistoryReader, find_past_image};
+use crate::changes::overruled::OverruledWork;
 use crate::changes::summaries::{self, Summary};
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::select::{parse_count, users_named};
 
@@ -68,19 +70,20 @@ impl Command for Log {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let ReadHistory { album: id, mut history, new_summaries } =
+        let ReadHistory { album: id, mut history, overruled, new_summaries } =
             node.read_snapshot(move |node| self.read_history(node)).await??;
         summaries::store(node, id, new_summaries).await?;
         let entries_without_time = history.entries.iter_mut().filter(|entry| entry.at.is_none());
         let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
         fill_arrival_times(node, id, arrival_times).await?;
-        Ok(Reply::Log(history))
+        Ok(Reply::Log(history).with_overruled(overruled))
     }
 }
 
 struct ReadHistory {
     album: AlbumId,
     history: History,
+    overruled: Vec<OverruledWork>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
 }
@@ -107,28 +110,42 @@ impl Log {
         };
         let limit = self.limit.unwrap_or(usize::MAX);
         let mut commands_left = album.history().filter(is_wanted).skip(self.offset);
-        let commands = commands_left.by_ref().take(limit);
-        let mut entries: Vec<LogEntry> = commands.map(|command| reader.entry(&command)).collect();
+        let mut commands: Vec<_> = commands_left.by_ref().take(limit).collect();
+        let mut entries: Vec<LogEntry> = commands.iter().map(|command| reader.entry(command)).collect();
         reader.fill_rated_names(&mut entries);
+
+        // A command that is on hold has its own mark.
+        commands.retain(|command| command.held.is_none());
+        let mut found = album.overruled_in(&commands);
+        found.retain(|work| files.is_none_or(|[file]| work.file == Some(file)));
+        let overruled = OverruledWork::first_of_each(node, album, &found, |work| work.command);
+
         let history = History {
             album: album.name().to_owned(),
             entries,
             offset: self.offset as u64,
             more: commands_left.next().is_some(),
         };
-        Ok(ReadHistory { album: album.id(), history, new_summaries: reader.take_new_summaries() })
+        Ok(ReadHistory { album: album.id(), history, overruled, new_summaries: reader.take_new_summaries() })
     }
 }
 
 impl Show for History {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+        let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let row = |entry: &LogEntry| {
+            let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
             let without_effect = entry.undone_by.is_some() || entry.held.is_some();
             let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
             vec![
                 left(human::short_id(&entry.id)).paint(|t| paint.dim(t)),
                 left(time).paint(|t| paint.dim(t)),
-                left(entry_text(entry)).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
+                left(entry_text(entry) + &mark)
+                    .paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
             ]
         };
         let notes = match (self.entries.len() as u64, self.more) {

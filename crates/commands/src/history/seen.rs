@@ -6,6 +6,7 @@
 //! not change it. If a prompt is killed, the number is that of the last typed line; so something may be reported twice,
 //! but nothing is left out.
 
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// Notes that a person at a prompt has seen the album as it is now, and asks what others did since the last time.
@@ -44,9 +45,12 @@ impl Command for Seen {
             let seen_op_count = node.seen_op_counts.get(&id).copied();
             let changes = changes_since(node, album, seen_op_count.unwrap_or(op_count));
             node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
-            Ok(Reply::Away(changes))
+            Ok::<_, Failure>((id, changes))
         };
-        node.read_snapshot(mark_seen).await?
+        let (id, changes) = node.read_snapshot(mark_seen).await??;
+
+        let not_shown = Box::pin(node::overruled::for_next_prompt(node, id)).await?;
+        Ok(Reply::Away(changes).change_keys(|keys| keys.not_shown.extend(not_shown)))
     }
 }
 
@@ -77,7 +81,14 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
             _ => {}
         }
     }
-    let removed_images = album.images_removed_after(seen_op_count);
+
+    // An image stays if somebody has added it apart from the removal.
+    let still_shows = |image: crdt::fact::Image| {
+        album.images_of_blob(&image.hash).iter().any(|view| view.image.name == image.name)
+    };
+    let removed_images = album
+        .images_removed_after(seen_op_count)
+        .filter(|(_, id)| !album.entry_now(id).is_some_and(still_shows));
     for (user, _) in removed_images.filter(|(user, _)| Some(*user) != me) {
         changes.removed += 1;
         removers.insert(user);
@@ -95,6 +106,12 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
 }
 
 impl Show for MissedChanges {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.page(paint, columns);
+        page.out.extend(keys.not_shown.iter().map(|work| work.text("/") + "\n"));
+        page
+    }
+
     /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`; empty if nothing happened.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let authors_text = |names: &[String]| match names {

@@ -12,9 +12,11 @@ use crdt::{FactId, Revision};
 
 use crate::changes::effects::{Effect, LogEntry, effects_text};
 use crate::changes::history_reader::HistoryReader;
+use crate::changes::overruled::later_work::TouchedWork;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::LOST_HINT;
 use crate::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
+use crate::extension::AddedKeys;
 use crate::history::last_change::first_by_person;
 use crate::prelude::*;
 use crate::purge::call_back::require_right_and_time;
@@ -88,7 +90,34 @@ impl Command for Undo {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        crate::history::undo_move::undo_with_other_half(node, self).await.map(Reply::Undone)
+        let report = crate::history::undo_move::undo_with_other_half(node, self).await?;
+        node.read_snapshot(move |node| with_outcome(node, report)).await
+    }
+}
+
+/// The reply, with what the undo means for later work in each of its albums.
+fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
+    let find = |half: &UndoReport| {
+        let id = CommandId::from_hex(&half.id)?;
+        let album = node.engine.albums().find(|album| album.author_of(&id).is_some())?;
+        Some((album, album.history().find(|command| command.id == id)?))
+    };
+
+    let mut keys = AddedKeys::default();
+    for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
+        let outcome = album.undo_outcome(&undo);
+        keys.shows_the_same = outcome.shows_the_same && report.also.is_none();
+        keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
+    }
+    Reply::Undone(report).with_keys(keys)
+}
+
+/// What an undo did, in words.
+pub(crate) fn outcome_text(report: &UndoReport, keys: &AddedKeys) -> String {
+    if keys.shows_the_same {
+        "the album shows the same as before".to_owned()
+    } else {
+        effects_text(&report.did)
     }
 }
 
@@ -332,6 +361,10 @@ impl Show for UndoReport {
     }
 
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {
             Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),
@@ -348,7 +381,7 @@ impl Show for UndoReport {
             }
         };
         let (id, album) = (human::short_id(&self.id), clean(&self.album));
-        let (out, next) = match effects_text(&self.did) {
+        let (out, next) = match outcome_text(self, keys) {
             effects if effects.is_empty() => (
                 format!("nothing is left to undo of \"{undone}\" in {album}\n"),
                 "/undo goes one step further back".to_owned(),
@@ -362,8 +395,10 @@ impl Show for UndoReport {
             self.did.iter().any(|it| matches!(it, Effect::WithoutCopy(it) if !it.lost.is_empty()));
         let next = if is_any_lost { LOST_HINT.to_owned() } else { next };
         let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
+        let later_work: Vec<String> =
+            keys.later_work.iter().map(|work| format!("  {}\n", work.line())).collect();
         Page {
-            out: out + &also.out,
+            out: out + &also.out + &later_work.concat(),
             notes: also.notes
                 + &left_note("gone", "removed already; /restore NAME brings it back")
                 + &left_note("here", "in the album again already")

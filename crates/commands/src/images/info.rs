@@ -7,6 +7,8 @@ use crdt::note::Field;
 use node::find::index::camera_name;
 use node::stacks::Part;
 
+use crate::changes::overruled::OverruledWork;
+use crate::extension::AddedKeys;
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
 use crate::notes::source::CameFrom;
@@ -75,6 +77,7 @@ impl Command for Info {
             let album = node.album(self.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let details = details_of(node, album, &view);
+            let overruled = OverruledWork::at_photo(node, album, &view);
             let (file, taken) = (view.image.hash, view.image.taken.as_deref());
             let taken_from = taken.map(|taken| CameFrom::of(node, album, &file, Field::Taken, taken));
             let top = node::stacks::current(node, album).top_above(&file);
@@ -85,9 +88,10 @@ impl Command for Info {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from))
+            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, overruled))
         };
-        let (album, details, added, taken_from, place_from) = node.read_snapshot(read_details).await??;
+        let (album, details, added, taken_from, place_from, overruled) =
+            node.read_snapshot(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
         let PlaceAndCamera { place, position, camera } = facts.into_iter().next().unwrap_or_default();
@@ -106,7 +110,8 @@ impl Command for Info {
             camera: camera.or_else(|| camera_name(make, model)),
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
-        })))
+        }))
+        .with_overruled(overruled))
     }
 }
 
@@ -138,8 +143,23 @@ impl Exposure {
     }
 }
 
+/// The label of the value below which overruled work is shown.
+fn label_of(work: &OverruledWork) -> &str {
+    match work.deed.field.as_str() {
+        label @ ("caption" | "taken" | "place" | "stars") => label,
+        "tag" => "tags",
+        "person" => "people",
+        "top" => "versions",
+        _ => "file",
+    }
+}
+
 impl Show for ImageInfo {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
@@ -197,7 +217,10 @@ impl Show for ImageInfo {
             ("blake3", vec![image.hash.clone()]),
         ];
         let mut out = format!("{}  in {}\n", paint.bold(&clean(&image.name)), clean(album));
-        for (label, lines) in fields {
+        for (label, mut lines) in fields {
+            let overruled = keys.overruled.iter().filter(|work| label_of(work) == label);
+            lines.extend(overruled.map(OverruledWork::line_at_photo));
+
             let labels = std::iter::once(label).chain(std::iter::repeat(""));
             for (label, line) in labels.zip(lines.iter().flat_map(|line| word_lines(line))) {
                 out += &format!("  {} {}\n", paint.dim(&format!("{label:<9}")), line);
@@ -206,7 +229,7 @@ impl Show for ImageInfo {
         if let Some(comments @ [_, ..]) = image.comments.as_deref() {
             out += &format!("  {}\n{}", paint.dim("comments"), comment_lines(comments, "    ", paint));
         }
-        let notes = match image.local {
+        let mut notes = match image.local {
             true => String::new(),
             false if image.lost => format!("{}\n", crate::common::holders::LOST_HINT),
             false => {
@@ -214,6 +237,7 @@ impl Show for ImageInfo {
                     .to_owned()
             }
         };
+        notes.extend(keys.overruled.iter().filter_map(|work| Some(work.settle.as_ref()?.text())));
         Page { out, notes, next: None }
     }
 }

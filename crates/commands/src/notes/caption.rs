@@ -11,7 +11,7 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 /// Give images a caption
 ///
 /// An image has one caption, of at most 2,000 bytes, and every contributor may change it. If two members write one apart,
-/// the same one counts on all machines, and /why shows the other. NAME may be a pattern such as 'IMG*'.
+/// the same one counts on all machines, and /info shows the other. NAME may be a pattern such as 'IMG*'.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(override_usage = "calotype caption [OPTIONS] <NAME> <TEXT>...")]
 #[command(after_help = "Example:

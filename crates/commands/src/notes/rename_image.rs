@@ -87,6 +87,7 @@ impl Command for RenameImage {
                     Some(Fact::Image(added)) if name != view.image.name => {
                         plan.write(view, &added.name, Some(name))
                     }
+                    Some(Fact::Image(added)) => plan.confirm(album, view, &added.name, Some(name)),
                     _ => plan.leave(view),
                 }
             }

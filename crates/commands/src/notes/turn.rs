@@ -11,7 +11,8 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 /// Turn images, without changing their files
 ///
 /// 90 or right turns clockwise, -90 or left the other way, from where the image stands now. No second image is made:
-/// all members see it turned, and export --sidecars writes the turn beside the file.
+/// all members see it turned, and export --sidecars writes the turn beside the file. 0 keeps the present turn, if
+/// somebody has turned it otherwise meanwhile.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype turn [OPTIONS] <NAME>... <DEGREES>")]
 #[command(after_help = "Example:
@@ -33,6 +34,7 @@ impl Arguments {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.words.pop().unwrap_or_default();
         let quarters = match typed.to_lowercase().trim_start_matches('+').trim_end_matches('°') {
+            "0" => 0,
             "90" | "-270" | "right" => 1,
             "180" | "-180" => 2,
             "270" | "-90" | "left" => 3,

@@ -6,6 +6,7 @@ use crdt::note::{self, Field, Note};
 
 use crate::arguments::note_texts::refusal;
 use crate::changes::notes::{NamedNote, Notes};
+use crate::common::apart;
 use crate::entrances::announcements::{Publication, replaced_edit_line};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -41,6 +42,7 @@ pub(crate) struct Plan {
     /// For each of `notes` that [`Plan::write`] has planned: its position, and the name of its image. The reply is made of
     /// these when the views of the images are gone, so that both are not in memory at once.
     written: Vec<(usize, String)>,
+    others_can_edit: bool,
     at: u64,
 }
 
@@ -77,11 +79,36 @@ impl Plan {
         self.notes.extend(notes);
     }
 
-    /// Plans to give a field without a key this value, unless it has it.
+    /// Plans to give a field without a key this value.
     pub(crate) fn set(&mut self, album: &Album, view: &ImageView, value: Option<String>) {
         match album.noted(&view.image.hash, self.reply.field) == value.as_deref() {
-            true => self.leave(view),
+            true => self.confirm(album, view, "", value),
             false => self.write(view, "", value),
+        }
+    }
+
+    /// Plans a value that an image shows already. If that settles a collision, it counts as a change.
+    pub(crate) fn confirm(&mut self, album: &Album, view: &ImageView, key: &str, value: Option<String>) {
+        let note =
+            Note { key: key.to_owned(), ..Note::of_file(view.image.hash, self.reply.field, value, self.at) };
+        if album.is_disputed(&note) {
+            return self.write(view, key, note.value);
+        }
+
+        self.leave(view);
+        self.repeat(album, vec![note]);
+    }
+
+    /// Plans those of these notes that are worth writing, although the album shows their values already.
+    pub(crate) fn repeat(&mut self, album: &Album, mut notes: Vec<Note>) {
+        notes.retain(|note| apart::is_worth_repeating(album, note, self.others_can_edit));
+        self.notes.extend(notes);
+    }
+
+    /// If nothing is planned so far: as [`Plan::repeat`], for what this command's field says of a person.
+    pub(crate) fn repeat_if_empty(&mut self, album: &Album, person: &note::people::Person) {
+        if self.notes.is_empty() {
+            self.repeat(album, person.repeat(album, self.reply.field, None, self.at));
         }
     }
 
@@ -124,10 +151,13 @@ pub(crate) async fn write_notes(
             places,
             replacement_seen_by,
         };
-        let mut plan = Plan { reply, notes: Vec::new(), written: Vec::new(), at: clock_ms() };
+        let others_can_edit = apart::others_can_edit(node, album);
+        let mut plan =
+            Plan { reply, notes: Vec::new(), written: Vec::new(), others_can_edit, at: clock_ms() };
         make_plan(node, album, &mut plan)?;
 
-        let choices = plan.notes.iter().filter(|note| note.field == Field::Top);
+        let changed_notes = plan.written.iter().map(|(position, _)| &plan.notes[*position]);
+        let choices = changed_notes.filter(|note| note.field == Field::Top);
         plan.reply.replacement_seen_by =
             Publication::showing_edits_of(node, album, choices.filter_map(|note| note.image));
 
@@ -205,6 +235,9 @@ impl Show for NotedImages {
         let place = self.places.first().map(|name| format!(" ({})", clean(name))).unwrap_or_default();
         let album = clean(&self.album);
         if self.changed.is_empty() {
+            if self.id.is_some() {
+                notes += "it was written again, so that it counts against changes made apart\n";
+            }
             return Page { out: format!("{album}: nothing changed\n"), notes, next: None };
         }
         let done = Notes { field: self.field, count: self.changed.len() as u64, notes: self.changed.clone() };

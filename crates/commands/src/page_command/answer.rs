@@ -16,6 +16,8 @@ pub fn page_answer(reply: &Reply) -> String {
     };
     let command = reply.as_show().undo_id();
     answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
+
+    let reply = if let Reply::Extended(extended) = reply { &*extended.reply } else { reply };
     if let (Reply::Log(history), Some(Value::Array(entries))) = (reply, answer.get_mut("entries")) {
         for (entry, shown) in history.entries.iter().zip(entries) {
             shown["text"] = json!(entry_text(entry));

@@ -11,6 +11,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::purges::{DeviceState, device_rows, device_states};
 use crate::arguments::period;
+use crate::changes::overruled::OverruledWork;
 use crate::extension::AddedKeys;
 use crate::extension::kept::KeptByAdder;
 use crate::prelude::*;
@@ -157,12 +158,16 @@ impl Purge {
             .iter()
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
             .count() as u64;
+        let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
+        let overruled = OverruledWork::in_trash(node, album, &hashes.collect());
+
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
                 return Ok((
                     Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint })
-                        .with_keys(keys),
+                        .with_keys(keys)
+                        .with_overruled(overruled),
                     id,
                     Wish::draft(Vec::new(), Vec::new()),
                 ));
@@ -418,6 +423,19 @@ fn images_text(images: &[PurgedImage], album: &str) -> String {
 }
 
 impl Show for PurgeQuestion {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let hashes: BTreeSet<_> = keys.overruled.iter().map(|work| &work.hash).collect();
+        let names = names_of(&self.images, |image| hashes.contains(&image.hash));
+
+        let mut page = self.page(paint, columns);
+        if !names.is_empty() {
+            let names = human::list_names(&names, IN_ALBUM_SHOWN);
+            page.out +=
+                &format!("Somebody worked on {names} without knowing of the removal. That work goes too.\n");
+        }
+        page
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let delay = period::text(Duration::from_secs(self.delay));
         let last_copies = match self.last_copies {

@@ -3,6 +3,8 @@
 use crate::arguments::period;
 use crate::changes::arrivals::{fill_arrival_times, time_text};
 use crate::changes::effects;
+use crate::changes::overruled::OverruledWork;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::purge::expiry::ExpireTrash;
 use crate::selection::select::parse_count;
@@ -91,16 +93,17 @@ impl Command for Trash {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut trash) = node.read_snapshot(move |node| self.read_trash(node)).await??;
+        let (album_id, mut trash, overruled) =
+            node.read_snapshot(move |node| self.read_trash(node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
-        Ok(Reply::Trash(trash))
+        Ok(Reply::Trash(trash).with_overruled(overruled))
     }
 }
 
 impl Trash {
     /// Reads the list, still without the times at which the images were removed.
-    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
+    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList, Vec<OverruledWork>)> {
         let album = node.album(self.album.as_deref())?;
         let removed_images = album.gone();
         let total = removed_images.len() as u64;
@@ -129,16 +132,25 @@ impl Trash {
             total,
             expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
         };
-        Ok((album.id(), trash))
+
+        let hashes = trash.images.iter().map(|image| image.hash.as_str()).collect();
+        let overruled = OverruledWork::in_trash(node, album, &hashes);
+        Ok((album.id(), trash, overruled))
     }
 }
 
 impl Show for TrashList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+        let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.hash, work)).collect();
         let row = |image: &TrashEntry| {
+            let work = overruled.get(&image.hash).map(|work| work.remark());
             let recipe = image.recipe.as_deref().map(effects::short_name);
             let missing = (!image.local).then(|| "not downloaded yet".to_owned());
-            let remarks: Vec<String> = recipe.into_iter().chain(missing).collect();
+            let remarks: Vec<String> = recipe.into_iter().chain(missing).chain(work).collect();
             // A removal does not state its time, so the list shows when it arrived here.
             let stated_time = None;
             vec![
@@ -167,10 +179,16 @@ impl Show for TrashList {
             false => String::new(),
         };
         let expiry = self.expires_after.map(|seconds| {
-            format!("images are purged after {} in the trash\n", period::text(Duration::from_secs(seconds)))
+            let exception =
+                if overruled.is_empty() { "" } else { ", but not those that were worked on meanwhile" };
+            format!(
+                "images are purged after {} in the trash{exception}\n",
+                period::text(Duration::from_secs(seconds))
+            )
         });
         let notes = notes + &expiry.unwrap_or_default();
-        let first_image = self.images.first();
+        let first_image =
+            self.images.iter().find(|image| overruled.contains_key(&image.hash)).or(self.images.first());
         Page {
             out: lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>()),
             notes,

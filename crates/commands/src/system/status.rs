@@ -245,6 +245,7 @@ impl Status {
             (set_aside > 0).then(|| aside_folders.iter().map(|folder| folder.bytes).sum::<u64>());
         let phones = crate::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
+        let not_shown = Box::pin(node::overruled::recent(node)).await?;
         let count = |node: &Snapshot| {
             let mut counts = CopyCounts::default();
             for album in node.engine.albums() {
@@ -312,6 +313,7 @@ impl Status {
         let reply = with_waiting_photos(Reply::Status(state), node).await?;
         let reply = reply.change_keys(|keys| keys.cautions = cautions);
         let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
+        let reply = reply.change_keys(|keys| keys.not_shown = not_shown);
         let reply = Box::pin(people::add_reports(node, reply)).await;
         Ok(super::offline::with_offline_key(reply, node))
     }
@@ -431,6 +433,7 @@ impl Show for NodeState {
                 self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
             lines = lost.chain(lines).collect();
         }
+        lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {

@@ -133,7 +133,13 @@ impl Command for Sync {
         }
         node.require_online()?;
 
-        let (mut report, failure) = match Box::pin(self.wait(node, progress_sender)).await {
+        // What has come may call for turns that set versions upright. The sync is not over until those are sent too.
+        let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
+        if !quiet && outcome.is_ok() && Box::pin(node::overruled::refresh(node)).await? {
+            outcome = Box::pin(self.wait(node, progress_sender)).await;
+        }
+
+        let (mut report, failure) = match outcome {
             Ok(Reply::Synced(report)) => (report, None),
             Err(failure) => match Reply::from_failure(&failure) {
                 Some(Reply::Synced(report)) => (report, Some(failure)),

@@ -135,8 +135,9 @@ async fn wait_for_end_of_sync(handle: &Handle, wake: &Notify) -> Result<(), Fail
     Ok(())
 }
 
-/// Reads the albums in which something may have been overruled or settled, and writes the turns that versions have missed.
-pub async fn refresh(handle: &Handle) -> Result<(), Failure> {
+/// Reads the albums in which something may have been overruled or settled, and writes the turns that versions have missed. Returns
+/// whether it wrote any.
+pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     let outdated_albums = |node: &mut Node| {
         let mut ids = album_ids(node);
         ids.retain(|id| {
@@ -148,20 +149,24 @@ pub async fn refresh(handle: &Handle) -> Result<(), Failure> {
         ids
     };
 
+    let mut has_written = false;
     for id in handle.with(outdated_albums).await? {
         let read = move |node: &Snapshot| {
             let album = node.engine.album(&id)?;
             Some((Findings::of(album, &node.user()?), album.missed_turns(&node.device()?, clock_ms())))
         };
         if let Some((findings, turns)) = handle.read_snapshot(read).await? {
-            handle.with(move |node| take_in(node, id, findings, turns)).await?;
+            has_written |= handle.with(move |node| take_in(node, id, findings, turns)).await?;
         }
     }
-    Ok(())
+    Ok(has_written)
 }
 
-fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) {
-    let Some(album) = node.engine.album(&id).filter(|_| !albums::has_quit(node, &id)) else { return };
+/// Returns whether it wrote turns.
+fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) -> bool {
+    let Some(album) = node.engine.album(&id).filter(|_| !albums::has_quit(node, &id)) else {
+        return false;
+    };
     let is_current = album.received() == findings.op_count;
     let needs_turns = !turns.is_empty() && !album.is_deleted();
 
@@ -173,17 +178,20 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact
     }
     if !is_current {
         // Somebody may have turned a version meanwhile, and a later note would replace that.
-        return node.overruled.read_soon(id);
+        node.overruled.read_soon(id);
+        return false;
     }
     node.overruled.to_read.remove(&id);
 
     // A user who may not edit any more is refused, and leaves the turns to the other device.
     turns.truncate(TURNS_AT_ONCE);
     let draft = Draft { facts: turns, removes: Vec::new() };
-    if needs_turns && node.write_draft(Origin::Background, id, &draft).is_ok() {
+    let has_written = needs_turns && node.write_draft(Origin::Background, id, &draft).is_ok();
+    if has_written {
         node.overruled.read_soon(id);
         node.carry_out();
     }
+    has_written
 }
 
 /// Sends one piece of news for each album with newly overruled work.
@@ -204,6 +212,16 @@ pub fn take_untold(node: &mut Node, id: AlbumId, channel: Channel) -> Option<Not
 
     store_record(node, id);
     summary(node, id)
+}
+
+/// As [`take_untold`], for a prompt. It may open days later, so what was settled since is left out.
+pub async fn for_next_prompt(handle: &Handle, id: AlbumId) -> Result<Option<NotShown>, Failure> {
+    if !handle.with(move |node| record_of(node, id).is_due(Channel::NextPrompt)).await? {
+        return Ok(None);
+    }
+
+    refresh(handle).await?;
+    handle.with(move |node| take_untold(node, id, Channel::NextPrompt)).await
 }
 
 /// For each album, the user's work that was overruled lately and is not settled.

@@ -95,6 +95,10 @@ impl Record {
         self.findings = findings;
     }
 
+    pub(super) fn is_due(&self, channel: Channel) -> bool {
+        self.due.contains(&channel)
+    }
+
     pub(super) fn take_due(&mut self, channel: Channel) -> bool {
         let was_due = self.due.remove(&channel);
         if was_due && channel == Channel::News {
@@ -109,7 +113,7 @@ impl Record {
 
     /// Whether a count that is still to be shown may have changed, now that the album has so many ops.
     pub(super) fn may_be_settled(&self, op_count: u64, now_ms: u64) -> bool {
-        let is_shown = self.is_recent(now_ms) || self.due.contains(&Channel::NextPrompt);
+        let is_shown = self.is_recent(now_ms) || self.is_due(Channel::NextPrompt);
         is_shown && !self.findings.facts.is_empty() && op_count != self.findings.op_count
     }
 

@@ -134,7 +134,7 @@ impl BrowsedAlbum {
 
         let page = render_reply(&reply, Paint::Plain, None);
         let text = page.out.lines().chain(page.notes.lines()).map(str::trim).collect::<Vec<_>>().join("; ");
-        match (action, reply) {
+        match (action, reply.without_keys()) {
             (Action::Open(_), Reply::Saved(saved)) => {
                 match timeout(VIEWER_WAIT, open_viewer(&saved.path)).await {
                     Ok(Err(failure)) => failed(&failure),
@@ -193,10 +193,11 @@ impl BrowsedAlbum {
         request: &(dyn Fn(Vec<String>) -> Request + Sync),
     ) -> Result<Reply> {
         let hashes = targets.iter().map(|target| target.hash.clone()).collect();
-        let reply = match self.control.ask_at_once(request(hashes)).await {
+        let control = self.control.reading_keys();
+        let reply = match control.ask_at_once(request(hashes)).await {
             Err(failure) if failure.code == Code::Ambiguous && !targets.is_empty() => {
                 let names = targets.iter().map(|target| target.name.clone()).collect();
-                self.control.ask_at_once(request(names)).await
+                control.ask_at_once(request(names)).await
             }
             reply => reply,
         };

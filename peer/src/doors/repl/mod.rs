@@ -269,7 +269,8 @@ impl<'a> Prompt<'a> {
         // Without a user and an album there is nothing to mark.
         self.user_and_album.as_ref()?;
         let album = self.album.label();
-        let reply = self.host.control.ask_at_once(Seen { album }.into());
+        let control = self.host.control.reading_keys();
+        let reply = control.ask_at_once(Seen { album }.into());
         tokio::time::timeout(CHECK_TIMEOUT, reply).await.ok()?.ok()
     }
 

@@ -30,7 +30,7 @@ pub(super) fn entry_of_file(
 }
 
 /// The edit that gives the image of this entry a new dot.
-pub(super) fn draft(node: &Snapshot, album: &Album, entry: &ImageView) -> Draft {
+pub(crate) fn draft(node: &Snapshot, album: &Album, entry: &ImageView) -> Draft {
     let mut own_entries = album.images_of_blob(&entry.image.hash);
     own_entries.retain(|view| view.image.name == entry.image.name && Some(view.user) == node.user());
 

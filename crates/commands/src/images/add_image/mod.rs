@@ -5,7 +5,7 @@
 //! `/addImage NAME HASH SIZE`, which adds an entry without a file. `add_image/removed.rs` keeps removed images from coming back.
 //! `add_image/sources.rs` takes the files from folders and archives, and `add_image/words.rs` makes facts of their captions and the like.
 
-mod again;
+pub(crate) mod again;
 mod classic;
 mod people;
 mod previews;
@@ -377,6 +377,7 @@ impl AddedImages {
             }
 
             entries.extend(facts);
+            crdt::overruled::mark_as_imported(&mut entries, clock_ms());
             Ok(((outcome, files, counts, lost), id, Wish::draft(entries, removes)))
         };
         let ((mut outcome, files, counts, lost), edit) = plan_edit(node, origin, plan).await?;

@@ -27,11 +27,12 @@ impl Command for ForbidFaces {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {
             rights::require_role(node, album, Role::Owner)?;
+
+            let notes = vec![Note::of_album(Field::Faces, (!self.off).then(|| NO.to_owned()), clock_ms())];
             if album.forbids_faces() == self.off {
-                plan.add(
-                    album,
-                    vec![Note::of_album(Field::Faces, (!self.off).then(|| NO.to_owned()), clock_ms())],
-                );
+                plan.add(album, notes);
+            } else {
+                plan.repeat(album, notes);
             }
             Ok(())
         })

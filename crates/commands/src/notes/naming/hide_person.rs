@@ -29,7 +29,9 @@ impl Command for HidePerson {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         write_notes(node, self.album, Field::Listed, move |_, album, plan| {
-            plan.add(album, person_named(album, &self.person)?.hide(!self.off, clock_ms()));
+            let person = person_named(album, &self.person)?;
+            plan.add(album, person.hide(!self.off, clock_ms()));
+            plan.repeat_if_empty(album, person);
             Ok(())
         })
         .await

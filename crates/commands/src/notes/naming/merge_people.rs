@@ -30,6 +30,7 @@ impl Command for MergePeople {
                 self.people.iter().map(|name| person_named(album, name)).collect::<Result<_>>()?;
             if let Some((staying, others)) = people.split_last() {
                 plan.add(album, others.iter().flat_map(|it| it.merge_into(staying, clock_ms())).collect());
+                plan.repeat_if_empty(album, staying);
             }
             Ok(())
         })

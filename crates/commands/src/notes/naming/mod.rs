@@ -57,6 +57,9 @@ fn plan_presences(
         }
         if !changes {
             plan.leave(&view);
+            if let Some(person) = album.people().named(name) {
+                plan.repeat(album, person.repeat(album, crdt::note::Field::Person, Some(file), clock_ms()));
+            }
         }
     }
     plan.add(album, naming.into_notes());

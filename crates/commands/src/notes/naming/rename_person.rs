@@ -49,6 +49,7 @@ impl Command for RenamePerson {
                 plan.add(album, other.rename(&free_name(album, &name), now));
             }
             plan.add(album, person.rename(&name, now));
+            plan.repeat_if_empty(album, person);
             plan.add(album, tags::rename(album, person, &name, now));
             Ok(())
         })

@@ -14,6 +14,7 @@ use store::Write;
 
 use self::revoked_owner::OwnPhotos;
 use crate::changes::history_reader::HistoryReader;
+use crate::changes::overruled::OverruledWork;
 use crate::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
@@ -141,6 +142,7 @@ impl Command for Held {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let label = self.album.clone();
         let carry_out = move |node: &mut Node| match self.act {
             HeldAct::List => self.list(node),
             HeldAct::Accept => self.accept(node),
@@ -148,7 +150,21 @@ impl Command for Held {
         };
         let (held, durable) = node.with(carry_out).await??;
         wait_until_stored(durable).await?;
-        Ok(Reply::Held(held))
+
+        // The list names images itself, but only counts words.
+        let add_words = move |node: &Snapshot| {
+            let Ok(album) = node.album(label.as_deref()) else { return Reply::Held(held) };
+            let listed: BTreeSet<_> =
+                held.held.iter().filter_map(|entry| HeaderHash::from_hex(&entry.id)).collect();
+
+            let mut found = if listed.is_empty() { Vec::new() } else { album.overruled() };
+            found.retain(|work| {
+                listed.contains(&work.command) && matches!(album.read_fact(&work.id), Some(Fact::Note(_)))
+            });
+            Reply::Held(held)
+                .with_overruled(OverruledWork::first_of_each(node, album, &found, |work| work.command))
+        };
+        node.read_snapshot(add_words).await
     }
 }
 

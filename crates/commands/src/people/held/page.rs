@@ -3,16 +3,23 @@
 //! is on hold.
 
 use super::{HeldAct, HeldEntry, HeldList};
+use crate::changes::overruled::OverruledWork;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 impl Show for HeldList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
         let album = clean(&self.album);
+        let words: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let mut out = String::new();
         for group in self.held.chunk_by(|a, b| a.user_id == b.user_id) {
             let user = paint.bold(&shorten(&group[0].user, 60));
             out.push_str(&format!("{user}: {}\n", describe_content(group)));
-            out.extend(group.iter().map(|entry| entry_lines(entry, paint)));
+            out.extend(group.iter().map(|entry| entry_lines(entry, words.get(&entry.id).copied(), paint)));
         }
         let commands = |count| human::count(count, "command", "commands");
         let commands_text = commands(self.held.len() as u64);
@@ -69,7 +76,7 @@ fn describe_content(entries: &[HeldEntry]) -> String {
     parts.join(", ")
 }
 
-fn entry_lines(entry: &HeldEntry, paint: Paint) -> String {
+fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, paint: Paint) -> String {
     let time = entry.at.as_deref().map(terminal::time::date_and_time).unwrap_or_default();
     let names = match entry.names.len() {
         0 => String::new(),
@@ -82,6 +89,13 @@ fn entry_lines(entry: &HeldEntry, paint: Paint) -> String {
     };
     let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));
     let why = format!("{:12}{}\n", "", shorten(&entry.why, REASON_COLUMNS));
+    let what = match words {
+        Some(words) if entry.images + entry.removals == 0 => {
+            let photo = words.name.as_ref().map(|name| format!("{}: ", shorten(name, IMAGE_NAME_COLUMNS)));
+            photo.unwrap_or_default() + &words.short_text()
+        }
+        _ => what,
+    };
     let line = format!("  {id}  {:<16}  {what}{names}{mark}\n", clean(&time));
     line + &paint.dim(&why)
 }

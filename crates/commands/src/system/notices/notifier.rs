@@ -151,7 +151,8 @@ impl Notifier {
             }
             (albums, due)
         };
-        let ((albums, due), mut texts) = (self.node.with(look).await?, Vec::new());
+        let ((albums, due), mut texts) =
+            self.node.with(move |node| (look(node), overruled_texts(node))).await?;
         self.albums = albums;
         for due in due {
             let (album, subject) = (due.album.id(), due.subject);
@@ -162,6 +163,16 @@ impl Notifier {
         }
         Ok(texts)
     }
+}
+
+/// One notice for each album in which a sync has overruled changes of this user.
+fn overruled_texts(node: &mut Node) -> Vec<String> {
+    let albums: Vec<AlbumId> = node.engine.albums().map(Album::id).collect();
+    let text_for = |album| {
+        let work = node::overruled::take_untold(node, album, node::overruled::Channel::Notice)?;
+        super::are_on(node.db(), album).then(|| work.text("calotype "))
+    };
+    albums.into_iter().filter_map(text_for).collect()
 }
 
 /// A burst that has ended, with the album as it was then. It may have any size, so it is read beside the node's loop.

@@ -56,6 +56,11 @@ impl Command for Online {
         let vaults = Box::pin(with_vaults).await?;
         wait_for_members(node, deadline).await?;
 
+        // A node that runs only for this command would end before it has set versions upright.
+        if Box::pin(node::overruled::refresh(node)).await? {
+            wait_for_members(node, deadline).await?;
+        }
+
         for album in before.albums() {
             let time_left = deadline.saturating_duration_since(Instant::now());
             Box::pin(keeper::catch_up(node, album, time_left, progress_sender)).await?;

@@ -20,6 +20,7 @@ mod meet;
 mod notes;
 pub(super) mod notices;
 mod offline;
+mod overruled;
 mod people;
 mod purge;
 mod sharing;
@@ -659,6 +660,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(look::replies());
     all.extend(stage::replies());
     all.extend(offline::replies());
+    all.extend(overruled::replies());
     all.extend(meet::replies());
     all.extend(history::replies());
     all.extend(keep::replies());

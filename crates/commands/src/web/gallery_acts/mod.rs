@@ -26,8 +26,9 @@ pub use self::standing::{MyStanding, Standing};
 use crate::changes::effects::{Effect, effects_text};
 use crate::editing::filter::FilterMany;
 use crate::entrances::announcements::Publication;
+use crate::extension::AddedKeys;
 use crate::extension::editing::EditKind;
-use crate::history::undo::{Undo, effects_of};
+use crate::history::undo::{Undo, effects_of, outcome_text};
 use crate::images::add_image::{AddImage, FoundBy};
 use crate::images::rate_image::{Stars, rate_images};
 use crate::images::remove_image::remove_images;
@@ -309,6 +310,7 @@ impl ChangeReport {
         commands: Vec<String>,
         by_visitor: bool,
     ) -> Result<Reply> {
+        let mut later_work = Vec::new();
         for command in commands {
             let find = move |node: &Snapshot| {
                 let album = Some(album_with_command(node, id, &command).hex());
@@ -319,8 +321,8 @@ impl ChangeReport {
                 Ok::<_, Failure>(undo)
             };
             let undo = async { node.read_snapshot(find).await??.run(node, progress_sender).await };
-            let undone = match undo.await {
-                Ok(Reply::Undone(undone)) => undone,
+            let (keys, undone) = match undo.await.map(|reply| (reply.added_keys(), reply.without_keys())) {
+                Ok((keys, Reply::Undone(undone))) => (keys, undone),
                 Ok(_) => return Err(crate::control::unexpected_reply()),
                 Err(failure) if self.commands.is_empty() => return Err(failure),
                 Err(failure) => {
@@ -329,14 +331,15 @@ impl ChangeReport {
                     break;
                 }
             };
+            self.did = outcome_text(&undone, &keys);
+            later_work.extend(keys.later_work);
             self.album = undone.album;
             self.done += undone.did.iter().map(changed_images).sum::<u64>();
-            self.did = effects_text(&undone.did);
             self.replacement_seen_by.extend(undone.replacement_seen_by);
             // Undoing these undos, in this order, brings everything back.
             self.commands.insert(0, undone.id);
         }
-        Ok(Reply::Acted(self))
+        Ok(Reply::Acted(self).with_keys(AddedKeys { later_work, ..AddedKeys::default() }))
     }
 }
 
