@@ -7,6 +7,7 @@
 
 mod cast;
 mod cheat;
+mod collision;
 mod crash;
 mod forged_ops;
 mod gallery;

@@ -39,6 +39,7 @@ pub async fn part_and_meet(world: &mut World, report: &mut Report) -> Result<()>
     alice.ask(Request::from(RateImage::new("pier.jpg", Some(5)))).await?;
     bob.add(&meadow, "meadow.jpg").await?;
     report.action("meanwhile alice added harbour.jpg anew and rated pier.jpg; bob added meadow.jpg");
+    Box::pin(super::collision::write_captions(world, report)).await?;
     let (of_alice_and_bob, _) = world.wait_for_agreement(&[alice, bob]).await?;
     let of_carol = carol.or_set().await?.digest;
     let result = format!(
@@ -60,7 +61,7 @@ pub async fn part_and_meet(world: &mut World, report: &mut Report) -> Result<()>
     report.check(image_at_bob("pier.jpg").await?.is_none(), "pier.jpg is gone: a rating is no add");
     let has_both = image_at_bob("island.jpg").await?.is_some() && image_at_bob("meadow.jpg").await?.is_some();
     report.check(has_both, "island.jpg and meadow.jpg are there: nothing of either side was lost");
-    Ok(())
+    Box::pin(super::collision::settle(world, report)).await
 }
 
 /// Carol adds an image while she is cut off. The others remove her before they have received it.
