@@ -114,6 +114,37 @@ fn answer(server: &TcpListener, status: u16) -> (Vec<String>, String) {
 }
 
 #[test]
+fn ten_thousand_collisions_in_one_sync_give_one_notice() {
+    let world = World::new();
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    let mut peers = world.trip(&["bob", "alice"]);
+    let entries: Vec<String> =
+        (1..=10_000).map(|number| format!("/addImage {number}.jpg {number:064x} 1\n")).collect();
+    std::fs::write(world.path("entries"), entries.concat()).unwrap();
+    let script = std::fs::File::open(world.path("entries")).unwrap();
+    assert!(bob.command(&[]).stdin(script).output().unwrap().status.success());
+    world.sync(&["alice", "bob"]);
+
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let _alice = up_with_notices(&world, &server);
+
+    // The chat lines put each of bob's captions later in the order than all of alice's.
+    alice.ok(&["offline"]);
+    alice.ok(&["caption", "*", "Dawn"]);
+    assert_eq!(bob.run(&[], &"/say hello\n".repeat(100)).code, 0);
+    bob.ok(&["caption", "*", "Dusk"]);
+    alice.ok(&["online"]);
+    let expected = "10,000 of your changes in trip do not show; calotype log --album=trip lists them";
+    assert_eq!(answer(&server, 200).1, expected);
+
+    // Notices keep their order, so a second one about the captions would come before this.
+    world.image("new.bmp", 1);
+    bob.ok(&["add-image", "new.bmp"]);
+    assert_eq!(answer(&server, 200).1, "bob added 1 photo to trip");
+}
+
+#[test]
 fn the_desktop_tells_of_a_burst_once_and_of_comments_while_notify_url_hangs() {
     if !are_installed(&["Xvfb", "dbus-daemon", "dbus-send", "dunst"]) {
         return;

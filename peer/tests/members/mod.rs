@@ -16,6 +16,8 @@ mod lost_central;
 mod lost_photos;
 mod lying;
 mod meet;
+mod merging;
+mod merging_pairs;
 mod newer;
 mod published;
 mod published_changes;

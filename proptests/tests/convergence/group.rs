@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use crdt::fact::{Fact, Role};
 use crdt::id::{AlbumId, HeaderHash};
+use crdt::note::{Field, Note};
 use crdt::{Album, Draft, FactId};
 use engine::{Config, Strategy as Replication};
 use proptests::world::{PeerIndex, World, people};
@@ -22,6 +23,8 @@ pub enum Bug {
     NoAntiEntropy,
     /// Of a photo that was added twice, a removal takes only the first entry.
     RemovesOneEntry,
+    /// A typed caption is written as an import writes it, so that it loses without a word.
+    CaptionCountsAsImported,
 }
 
 /// An edit that a peer has made.
@@ -41,6 +44,7 @@ pub enum EditKind {
     Add,
     Remove,
     Rate(u8),
+    Caption(Option<&'static str>),
 }
 
 /// Peers that share one album, in which all of them may add and remove.
@@ -122,7 +126,10 @@ impl Group {
     fn act(&mut self, peer: PeerIndex, action: Action) {
         match action {
             Action::Add(photo) => self.add(peer, photo, people::image(photo)),
-            Action::Remove(photo) | Action::Rate(photo, _) | Action::Filter(photo)
+            Action::Remove(photo)
+            | Action::Rate(photo, _)
+            | Action::Filter(photo)
+            | Action::Caption(photo, _)
                 if self.entries(peer, photo).is_empty() => {}
             Action::Remove(photo) => {
                 let mut removes = self.entries(peer, photo);
@@ -136,6 +143,14 @@ impl Group {
                 let facts = vec![people::rating(file, stars)];
                 let removes = self.album(peer).rating_ids(&self.world.peers[peer].user(), &file);
                 self.write(peer, photo, EditKind::Rate(stars), Draft { facts, removes });
+            }
+            Action::Caption(photo, text) => {
+                let note = Note::of_file(people::blob(photo), Field::Caption, text.map(str::to_owned), 0);
+                let mut facts = vec![note.into()];
+                if self.bug == Some(Bug::CaptionCountsAsImported) {
+                    crdt::overruled::mark_as_imported(&mut facts, 0);
+                }
+                self.write(peer, photo, EditKind::Caption(text), Draft { facts, removes: Vec::new() });
             }
             Action::Filter(photo) => {
                 let version = format!("{photo}-sepia");

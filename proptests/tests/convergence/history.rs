@@ -1,7 +1,7 @@
 //! What a history is, and the proptest strategies that make them.
 //!
 //! A history names every fault itself. Nothing is left to chance, so proptest can shrink a failure by leaving steps out. Any list of
-//! steps is a valid history: a peer that is told to remove, rate or filter a photo that it does not show does nothing.
+//! steps is a valid history: a peer that is told to remove or edit a photo that it does not show does nothing.
 
 use std::fmt;
 
@@ -45,6 +45,8 @@ pub enum Action {
     Remove(&'static str),
     /// Gives a photo this many stars.
     Rate(&'static str, u8),
+    /// Gives a photo this caption, or clears it.
+    Caption(&'static str, Option<&'static str>),
     /// Adds the sepia version of a photo.
     Filter(&'static str),
     /// The next gossip message to this peer is lost, repeated or delayed.
@@ -55,7 +57,23 @@ pub enum Action {
 
 /// Histories of 2 to 5 peers, each of which uses one of these ways to replicate.
 pub fn histories(replications: &'static [Replication]) -> impl Strategy<Value = History> {
-    let steps = vec(step(), 1..=STEPS_MAX);
+    histories_of(step(), replications)
+}
+
+/// As [`histories`], with many captions. There are few texts, so that some collisions are between equal ones.
+pub fn histories_with_captions(replications: &'static [Replication]) -> impl Strategy<Value = History> {
+    let text = select(vec![Some("dawn"), Some("noon"), Some("dusk"), None]);
+    let caption = (0..PEERS_MAX, select(ORIGINALS), text)
+        .prop_map(|(peer, photo, text)| Step::Peer(peer, Action::Caption(photo, text)));
+
+    histories_of(prop_oneof![2 => step(), 1 => caption], replications)
+}
+
+fn histories_of(
+    step: impl Strategy<Value = Step>,
+    replications: &'static [Replication],
+) -> impl Strategy<Value = History> {
+    let steps = vec(step, 1..=STEPS_MAX);
     let peers = vec(select(replications), 2..=PEERS_MAX);
 
     // Steps and peers are drawn independently, because that shrinks better than `prop_flat_map`.

@@ -15,7 +15,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestCaseResult};
 
 use group::{Bug, Group};
-use history::{History, histories};
+use history::{History, histories, histories_with_captions};
 
 /// Plays a history, heals the network, and checks all properties.
 fn check(history: &History, bug: Option<Bug>) -> TestCaseResult {
@@ -23,6 +23,7 @@ fn check(history: &History, bug: Option<Bug>) -> TestCaseResult {
     for step in &history.steps {
         group.play(step);
         properties::same_set_as_orswot(&group)?;
+        properties::no_work_vanishes_silently(&group)?;
     }
 
     group.heal();
@@ -30,6 +31,7 @@ fn check(history: &History, bug: Option<Bug>) -> TestCaseResult {
     properties::all_peers_are_equal(&group)?;
     properties::add_wins(&group)?;
     properties::nothing_acknowledged_is_lost(&group)?;
+    properties::no_work_vanishes_silently(&group)?;
     properties::same_set_as_orswot(&group)
 }
 
@@ -59,6 +61,11 @@ proptest! {
 
     #[test]
     fn peers_that_send_states_converge(history in histories(&[State])) {
+        check(&history, None)?;
+    }
+
+    #[test]
+    fn each_typed_value_shows_or_was_replaced_or_is_listed(history in histories_with_captions(&[Op, Delta, State])) {
         check(&history, None)?;
     }
 

@@ -66,6 +66,55 @@ pub fn nothing_acknowledged_is_lost(group: &Group) -> TestCaseResult {
     Ok(())
 }
 
+/// Each caption, rating and version shows, or was replaced by somebody who had seen it, or is listed as overruled. Nothing else is
+/// listed.
+pub fn no_work_vanishes_silently(group: &Group) -> TestCaseResult {
+    for peer in group.peers() {
+        let album = group.album(peer);
+        let edits = group.edits_at(peer);
+        let listed: BTreeSet<_> = album.overruled().iter().map(|work| work.id.header).collect();
+
+        for edit in &edits {
+            // A version is work on its original.
+            let original = edit.photo.strip_suffix("-sepia").filter(|_| edit.kind == EditKind::Add);
+            let photo = original.unwrap_or(&edit.photo);
+            let file = people::blob(photo);
+            let is_in_album = !album.images_of_blob(&file).is_empty();
+
+            let shows = match edit.kind {
+                EditKind::Caption(text) => is_in_album && album.caption(&file) == text,
+                EditKind::Rate(_) => is_in_album,
+                EditKind::Add if original.is_some() => is_in_album,
+                EditKind::Add | EditKind::Remove => true,
+            };
+            let replaces = |later: &Edit| match (edit.kind, later.kind) {
+                (_, EditKind::Remove) if later.photo == photo => !is_in_album,
+                (EditKind::Caption(_), EditKind::Caption(_)) | (EditKind::Add, EditKind::Remove) => {
+                    later.photo == edit.photo
+                }
+                (EditKind::Rate(_), EditKind::Rate(_)) => later.photo == photo && later.author == edit.author,
+                _ => false,
+            };
+            let was_replaced = edits.iter().any(|later| later.seen.contains(&edit.op) && replaces(later));
+
+            let is_listed = listed.contains(&edit.op);
+            prop_assert_eq!(
+                is_listed,
+                !shows && !was_replaced,
+                "whether peer {} lists {:?} of {}",
+                peer,
+                edit.kind,
+                &edit.photo
+            );
+        }
+
+        // The view of one photo finds its work in another way.
+        let at_photos = PHOTOS.iter().flat_map(|photo| album.overruled_at(&people::blob(photo)));
+        prop_assert_eq!(at_photos.map(|work| work.id.header).collect::<BTreeSet<_>>(), listed);
+    }
+    Ok(())
+}
+
 /// Each peer shows the photos that the add-wins set of the crate `crdts` has after the same edits.
 pub fn same_set_as_orswot(group: &Group) -> TestCaseResult {
     // Each edit is made again on an Orswot that has seen just what the edit's author had seen.
@@ -76,7 +125,7 @@ pub fn same_set_as_orswot(group: &Group) -> TestCaseResult {
         let op = match edit.kind {
             EditKind::Add => set.add(photo, set.read_ctx().derive_add_ctx(edit.author)),
             EditKind::Remove => set.rm(photo, set.contains(&edit.photo).derive_rm_ctx()),
-            EditKind::Rate(_) => continue,
+            EditKind::Rate(_) | EditKind::Caption(_) => continue,
         };
         log.push((edit.op, op));
     }

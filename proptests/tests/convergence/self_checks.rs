@@ -10,16 +10,16 @@ use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{TestError, TestRunner};
 
 use crate::group::{Bug, Edit, EditKind, Group};
-use crate::history::{History, histories};
+use crate::history::{History, histories, histories_with_captions};
 use crate::{check, config};
 
 /// proptest tries to leave out each step only once, so it may stop a little above the shortest history.
 const FEW_STEPS: usize = 7;
 
 /// Searches for a history that fails because of the bug. Prints and returns what is left of it after shrinking.
-fn find_and_shrink(bug: Bug) -> History {
+fn find_and_shrink(bug: Bug, histories: impl Strategy<Value = History>) -> History {
     let first_length = OnceCell::new();
-    let result = TestRunner::new(config()).run(&histories(&[Op]), |history| {
+    let result = TestRunner::new(config()).run(&histories, |history| {
         check(&history, Some(bug)).inspect_err(|_| {
             first_length.get_or_init(|| history.steps.len());
         })
@@ -38,12 +38,20 @@ fn find_and_shrink(bug: Bug) -> History {
 
 #[test]
 fn missing_anti_entropy_shrinks_to_a_few_steps() {
-    assert!(find_and_shrink(Bug::NoAntiEntropy).steps.len() <= FEW_STEPS);
+    assert!(find_and_shrink(Bug::NoAntiEntropy, histories(&[Op])).steps.len() <= FEW_STEPS);
 }
 
 #[test]
 fn an_incomplete_removal_shrinks_to_a_few_steps() {
-    assert!(find_and_shrink(Bug::RemovesOneEntry).steps.len() <= FEW_STEPS);
+    assert!(find_and_shrink(Bug::RemovesOneEntry, histories(&[Op])).steps.len() <= FEW_STEPS);
+}
+
+#[test]
+fn a_caption_that_loses_silently_shrinks_to_a_few_steps() {
+    assert!(
+        find_and_shrink(Bug::CaptionCountsAsImported, histories_with_captions(&[Op])).steps.len()
+            <= FEW_STEPS
+    );
 }
 
 /// The properties would also hold of histories in which nothing ever goes wrong.
