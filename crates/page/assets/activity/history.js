@@ -40,8 +40,9 @@ export async function history(context) {
     const isUndoable = did.length > 0 && did.every(({ kind }) => UNDOABLE.includes(kind)) && !undone_by && !held;
     const picture = (/** @type {import("../core/types.js").ImageId} */ image) =>
       h("a", { href: `#/album/${api.id}/${has("removed") ? "trash" : `photo/${image.hash}`}`, "aria-label": image.name }, thumbnail(api, image));
+    const isOverruled = run.some((entry) => "isOverruled" in entry);
     const time = at ?? seen;
-    const remarks = [undone_by && t("Undone"), held && t("On hold")].filter(Boolean).map((remark) => ` · ${remark}`);
+    const remarks = [undone_by && t("Undone"), held && t("On hold"), isOverruled && t("Overruled")].filter(Boolean).map((remark) => ` · ${remark}`);
     return h(
       "li",
       { class: undone_by || held ? "event void" : "event" },
@@ -59,8 +60,9 @@ export async function history(context) {
 
   /** @returns {Promise<void>} */
   async function load() {
-    const { entries, more } = await api.run("log", { limit }, null, { signal });
-    const runs = runsOf(entries);
+    const { entries, more, overruled = [] } = await api.run("log", { limit }, null, { signal });
+    const marked = new Set(overruled.map((work) => work.command));
+    const runs = runsOf(entries.map((entry) => (marked.has(entry.id) ? { ...entry, isOverruled: true } : entry)));
     // The last run may go on in the entries that were not read.
     if (more && runs.length <= lines && entries.length < ENTRIES_MAX) {
       limit = 2 * entries.length;

@@ -3,6 +3,7 @@
 import { ApiError } from "./api.js";
 import { button, fill, h, icon } from "./dom.js";
 import { isEnglish, t } from "./language.js";
+import { nameOf } from "./names.js";
 import { listed, sentence } from "./text.js";
 import { progressSlot, raiseTray, toastSlot } from "./tray.js";
 
@@ -111,13 +112,22 @@ export async function undo(entry = undoable.at(-1)) {
     if (undoable.includes(entry)) undoable.splice(undoable.indexOf(entry), 1);
     const redo = () => change(api, api.run("undo", { commands: answer.commands }), t("Done again"));
     const undone = isEnglish ? `${t("Undone")}: ${answer.did}` : t("Undone");
-    const text = answer.did ? undone : t("Nothing was left to undo");
+    const text = answer.did ? withLaterWork(undone, answer) : t("Nothing was left to undo");
     toast(withFailures(withAudience(text, answer), answer), { action: answer.commands?.length ? { label: t("Redo"), onClick: redo } : null });
     return true;
   } catch (error) {
     showError(error);
     return false;
   }
+}
+
+/** @type {(text: string, answer: {did: string, later_work?: {user: string, fate: string}[]}) => string} */
+function withLaterWork(text, { later_work: touched = [] }) {
+  const remarks = touched.map(({ user, fate }) => {
+    const who = nameOf(user);
+    return fate === "goes" ? t("Changes by {who} went to the trash too", { who }) : t("Changes by {who} stay", { who });
+  });
+  return [text, ...new Set(remarks)].join(" · ");
 }
 
 /** An edit may have left somebody out on purpose. @type {(text: string, answer: object) => string} */

@@ -7,7 +7,7 @@
  * The reply to each command of `api/command`.
  * @typedef {{
  *   "stage": Rust.StageState,
- *   "info": Rust.ImageInfo,
+ *   "info": Rust.ImageInfo & Rust.AddedKeys,
  *   "verify": Rust.VersionVerdict,
  *   "set-name": Rust.ChosenName,
  *   "tags": Rust.TagList,
@@ -68,7 +68,7 @@
  *   "purge": Rust.PurgedImages,
  *   "purges": Rust.PurgeList,
  *   "call-back": Rust.RestoredImages,
- *   "log": Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
+ *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
  * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
@@ -85,7 +85,7 @@
 
 /**
  * What these commands reply as long as they have no `consent`. A purge of nothing has no `fingerprint`.
- * @typedef {{"purge": Rust.PurgeQuestion, "quit-album": Rust.QuitQuestion}} Questions
+ * @typedef {{"purge": Rust.PurgeQuestion & Rust.AddedKeys, "quit-album": Rust.QuitQuestion}} Questions
  */
 
 /**

@@ -3,13 +3,23 @@
 import { button, emptyState, fill, fillList, h, isTyping, useStyle } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { number, t, tn, tParts } from "../core/language.js";
+import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { ago } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { byText, deleteForGood, expiryText, purgeList, withoutCopyText } from "./purges.js";
 
-/** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null}} Removed */
+/** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null, workBy?: string}} Removed */
+
+/**
+ * The images of one answer, each with the member who has worked on it without knowing of its removal.
+ * @param {{images: Removed[], overruled?: {hash: string, user: string}[]}} answer
+ */
+function markedImages({ images, overruled = [] }) {
+  const users = new Map(overruled.map(({ hash, user }) => [hash, user]));
+  return images.map((image) => ({ ...image, workBy: users.get(image.hash) }));
+}
 
 /** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
 export async function show(root, context) {
@@ -77,15 +87,16 @@ export async function show(root, context) {
         thumbnail(api, image),
         h("bdi", null, image.name),
         h("small", { class: "muted" }, byText(image.removed_by, me), image.removed && `, ${ago(image.removed)}`),
+        image.workBy && h("small", { class: "trash-work" }, t("Meanwhile {who} worked on it", { who: nameOf(image.workBy) })),
       ),
     );
 
   async function load() {
     const first = await api.get("api/trash", {}, signal);
     /** @type {Removed[]} */
-    const loaded = first.images;
+    const loaded = markedImages(first);
     for (let page = 1; page < pagesWanted && loaded.length < first.total; page++) {
-      loaded.push(...(await api.get("api/trash", { offset: loaded.length }, signal)).images);
+      loaded.push(...markedImages(await api.get("api/trash", { offset: loaded.length }, signal)));
     }
     images = loaded;
     fillList(grid, images, tile);

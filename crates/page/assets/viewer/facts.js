@@ -82,9 +82,10 @@ export async function rename(subject) {
 /**
  * @param {import("./talk.js").Subject} subject
  * @param {AbortSignal} signal
+ * @param {(list: import("../../replies.js").OverruledWork[]) => void} onOverruled
  * @returns {import("./talk.js").Section}
  */
-export function factSection(subject, signal) {
+export function factSection(subject, signal, onOverruled) {
   const { api, me } = subject;
   const list = h("ul", { class: "viewer-facts" });
   const redraw = redrawer(list);
@@ -121,6 +122,7 @@ export function factSection(subject, signal) {
     const { image } = details;
     const info = api.run("info", {}, [image], { signal });
     [camera, holders] = await Promise.all([info, loadHolders(api, image, signal)]);
+    onOverruled((await info).overruled ?? []);
     draw();
   }
 

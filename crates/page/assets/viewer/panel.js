@@ -8,6 +8,7 @@ import { avatar } from "../core/people.js";
 import { guestTalkSection } from "../sharing/guest_talk.js";
 import { peopleSection } from "../people/section.js";
 import { factSection } from "./facts.js";
+import { overruledSection } from "./overruled.js";
 import { stackSection } from "./stack.js";
 import { starRow } from "./stars.js";
 import { captionSection, commentSection, redrawer, tagSection } from "./talk.js";
@@ -71,7 +72,9 @@ export class Panel {
       const { signal } = this.#visit;
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
-      this.#sections = [caption, albumSection(subject), peopleSection(subject), tagSection(subject), factSection(subject, signal), stackSection(subject, this.#onOpen), ratingSection(), comments];
+      const overruled = overruledSection(subject);
+      const facts = factSection(subject, signal, overruled.showWork);
+      this.#sections = [caption, overruled, albumSection(subject), peopleSection(subject), tagSection(subject), facts, stackSection(subject, this.#onOpen), ratingSection(), comments];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;
