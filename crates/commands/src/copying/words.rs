@@ -45,8 +45,10 @@ impl Words<'_> {
                     if field == Field::Caption { value.and_then(fitting) } else { value.map(str::to_owned) };
                 let present = self.to.noted(&self.file, field);
 
-                // A newer value must not stay behind in the trash because an earlier copy has brought the older one.
+                // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
+                // version is left alone, since the other album's may crop something away.
                 let is_outdated = self.is_move
+                    && field != Field::Top
                     && present != value.as_deref()
                     && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
                 let is_written = is_outdated || self.replaces(value.as_deref(), present);

@@ -121,13 +121,31 @@ pub fn start_adding_with_words(
     words: Vec<Fact>,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let files = stored_files(images.iter().map(|(_, image)| image));
+    let renewal = match &images[..] {
+        [(_, image)] if if_known == IfKnown::LeaveOut => {
+            renewal_of_version(node, album_here(node, album_id)?, image)
+        }
+        _ => crdt::Draft::default(),
+    };
+
     let (mut outcome, mut facts) = plan_adding(node, album_id, images, if_known)?;
     note_stored(node, files)?;
+    facts.extend(renewal.facts);
     facts.extend(words);
-    let no_removes = Vec::new();
-    let edit = write_edit_by(node, Origin::Person, album_id, facts, no_removes)?;
+    let edit = write_edit_by(node, Origin::Person, album_id, facts, renewal.removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
+}
+
+/// Gives a version that was made once more a new entry, so that it stays even if somebody has removed it meanwhile.
+fn renewal_of_version(node: &Snapshot, album: &Album, made: &Image) -> crdt::Draft {
+    if made.version.is_none() || !crate::common::apart::others_can_edit(node, album) {
+        return crdt::Draft::default();
+    }
+
+    let known =
+        album.images_of_blob(&made.hash).into_iter().find(|entry| entry.image.version == made.version);
+    known.map(|entry| super::add_image::again::draft(node, album, &entry)).unwrap_or_default()
 }
 
 /// The files and previews of images. An entry that was typed as NAME HASH SIZE has no shape (media type, width and height), and
