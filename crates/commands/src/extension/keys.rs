@@ -123,7 +123,6 @@ impl AddedKeys {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
         }
 
-        page.out.extend(self.waiting_photos.iter().map(WaitingPhotos::line));
         page.notes.extend(self.still_shown.iter().map(StillShown::line));
         if let Some(sending) = &self.sending {
             sending.amend(page);

@@ -15,12 +15,13 @@ pub struct WaitingPhotos {
 }
 
 impl WaitingPhotos {
-    pub(super) fn line(&self) -> String {
+    /// Its row in `status`.
+    pub(crate) fn text(&self) -> String {
         let count = human::count(self.photos, "photo waits", "photos wait");
         let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
         let label = as_argument(if self.has_namesake { &self.album_id } else { &self.album });
 
-        format!("{count} in {album} to be let out; see the gallery, or /answers --album {label}\n")
+        format!("{count} in {album} to be let out; see the gallery, or /answers --album {label}")
     }
 }
 

@@ -273,8 +273,8 @@ impl<'a> Outside<'a> {
         self.album.images_of_blob(&film).into_iter().next()
     }
 
-    /// Whether a file that lies beneath a photo may go out with it. A guest's files count as those of the link's maker, so by its name
-    /// and date a guest's film pairs with the maker's photo, or the other way round. Such a pair is not of one shot.
+    /// Whether a file that lies beneath a photo may go out with it. Only one sender's entries pair, but a file may have entries of
+    /// several senders.
     fn may_go_with(&self, file: &BlobHash, photo: &BlobHash) -> bool {
         let is_version = self.stacks.place(file).is_some_and(|place| place.part == Part::Version);
         let has_one_sender = is_version || self.link_that_brought(file) == self.link_that_brought(photo);

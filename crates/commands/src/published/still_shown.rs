@@ -48,9 +48,8 @@ impl ShownBefore {
 
     /// Adds to the command's reply which links still show what it has removed. The command has succeeded, so this does not fail.
     pub async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
-        let mut keys = reply.added_keys();
-        keys.still_shown = self.links_behind(node).await.unwrap_or_default();
-        reply.without_keys().with_keys(keys)
+        let links = self.links_behind(node).await.unwrap_or_default();
+        reply.change_keys(|keys| keys.still_shown = links)
     }
 
     async fn links_behind(self, node: &Handle) -> Result<Vec<StillShown>> {

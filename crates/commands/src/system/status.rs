@@ -435,6 +435,7 @@ impl Show for NodeState {
         }
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
+        lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));

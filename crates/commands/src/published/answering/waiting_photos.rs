@@ -12,9 +12,8 @@ pub(crate) fn waiting_files(album: &Album) -> BTreeSet<BlobHash> {
 
 /// Adds to a reply how many photos wait in the albums in which the user may let them out.
 pub(crate) async fn with_waiting_photos(reply: Reply, node: &Handle) -> Result<Reply> {
-    let mut keys = reply.added_keys();
-    keys.waiting_photos = node.read_snapshot(count_in_all_albums).await?;
-    Ok(reply.without_keys().with_keys(keys))
+    let counts = node.read_snapshot(count_in_all_albums).await?;
+    Ok(reply.change_keys(|keys| keys.waiting_photos = counts))
 }
 
 fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
