@@ -181,7 +181,12 @@ fn a_film_goes_out_with_a_photo_only_if_one_side_has_sent_both() {
         bring(&format!("{stem}.mov"), is_film_by_guest);
 
         let answer = guest.get(&format!("{for_looking}original/{}", hash_of(&film)));
-        assert_eq!(answer.status == 200, is_photo_by_guest == is_film_by_guest, "{stem}");
+        assert_eq!(answer.status, 200, "{stem}");
+
+        // The film of another sender goes out as a film of its own.
+        let listed = alice.json(&["get-images", "--name", &format!("{stem}.mov")]);
+        let is_paired = listed["images"][0]["stack"]["part"] == "film";
+        assert_eq!(is_paired, is_photo_by_guest == is_film_by_guest, "{stem}");
     }
 
     // A stack's films are ordered by their hashes. The member's is the middle one, so that a guest's comes first from either end.
