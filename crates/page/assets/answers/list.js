@@ -37,14 +37,14 @@ export function summaryOf({ entries }) {
   return counts.flatMap(({ word, count }) => (count > 0 ? [`${word}: ${count}`] : [])).join(" · ");
 }
 
-/** @type {(entry: Entry, isSending: boolean, outbox: Outbox, uploads: Uploads) => HTMLElement} */
-function row(entry, isSending, outbox, uploads) {
+/** @type {(entry: Entry, look: {isSending: boolean, isKept: boolean}, outbox: Outbox, uploads: Uploads) => HTMLElement} */
+function row(entry, { isSending, isKept }, outbox, uploads) {
   const { state, reason = "", file, words } = entry;
   const title = file?.name ?? words?.text ?? "♥";
   const isLeft = state === "unfinished" && !isSending;
 
   const facts = [isSending ? t("Sending…") : STATES[state].word, file && bytes(file.size)].filter(Boolean).join(" · ");
-  const remark = isLeft && !outbox.hasLinkEnded ? t("Choose it again to send the rest.") : REASONS[reason];
+  const remark = isLeft && !isKept && !outbox.hasLinkEnded ? t("Choose it again to send the rest.") : REASONS[reason];
   const lines = [
     h("p", { dir: "auto" }, title),
     h("small", { class: "muted" }, facts),
@@ -54,7 +54,7 @@ function row(entry, isSending, outbox, uploads) {
 
   const action = isSending
     ? { label: t("Stop"), onClick: () => uploads.stop(entry) }
-    : (isLeft || state === "refused") && { label: t("Take it off"), onClick: () => outbox.forget(entry) };
+    : (isLeft || state === "refused") && { label: t("Take it off"), onClick: () => uploads.forget(entry) };
   return h("li", { class: `answer ${state}` }, icon(STATES[state].icon), h("div", { class: "grows" }, lines), action && button({ ...action, icon: "close", iconOnly: true, kind: "plain" }));
 }
 
@@ -63,9 +63,15 @@ function statusOf(outbox, uploads) {
   const { hasLinkEnded } = outbox;
   const entries = outbox.entries.filter((entry) => !outbox.isUntraceable(entry));
 
-  if (hasLinkEnded) return t("The link takes no more answers, so this list is no longer updated.");
-  if (uploads.isWaitingForNetwork) return t("Waiting for the network. Keep this page open.");
-  if (uploads.isBusy) return t("Keep this page open until all is stored.");
+  const files = entries.filter(({ file }) => file);
+  const sent = files.filter(({ state }) => state === "stored" || state === "arrived").length;
+  const total = files.length + uploads.kept.filter(({ entry }) => !entry).length;
+  const count = t("{sent} of {total} sent.", { sent, total });
+
+  if (uploads.isWaitingForNetwork) return `${count} ${t("Waiting for the network. Keep this page open.")}`;
+  if (uploads.isBusy) return `${count} ${t("Keep this page open until all is stored.")}`;
+  if (hasLinkEnded) return [total > 0 && count, t("The link takes no more answers.")].filter(Boolean).join(" ");
+  if (sent < total || uploads.problem) return count;
   if (entries.some(({ state }) => state === "stored")) return t("You can close this page. What is stored arrives when the album's computer is next on.");
   if (entries.some(({ state, file }) => state === "arrived" && file)) return t("The album's members have it, and decide what this page shows.");
   return "";
@@ -74,11 +80,12 @@ function statusOf(outbox, uploads) {
 /**
  * @param {Outbox} outbox
  * @param {Uploads} uploads
- * @param {{hint: HTMLElement, buttons: (HTMLElement | false)[]}} parts
+ * @param {{hint: HTMLElement, buttons: (HTMLElement | false)[], tryAgain: () => unknown}} parts
  */
-export async function showList(outbox, uploads, { hint, buttons }) {
+export async function showList(outbox, uploads, { hint, buttons, tryAgain }) {
   const status = h("p", { role: "status" });
   const problem = h("p", { class: "problem", role: "alert" });
+  const again = button({ label: t("Try again"), icon: "upload", kind: "primary", onClick: tryAgain });
   const list = h("ul", { class: "list" });
 
   function draw() {
@@ -88,11 +95,14 @@ export async function showList(outbox, uploads, { hint, buttons }) {
     const problemText = uploads.problem ? errorText(uploads.problem) : "";
     if (problem.textContent !== problemText) fill(problem, problemText);
 
+    const keptIds = new Set(uploads.kept.map(({ entry }) => entry?.id));
+    again.hidden = keptIds.size === 0;
+
     // A row stays while its bar moves, so that its button can be pressed.
     const entries = new Map(outbox.entries.map((entry) => [entry.id, entry]));
     const { sendingIds } = uploads;
-    const looks = [...entries.values()].map(({ id, state }) => ({ id, state, isSending: sendingIds.has(id), hasLinkEnded: outbox.hasLinkEnded }));
-    fillList(list, looks, ({ id, isSending }) => row(/** @type {Entry} */ (entries.get(id)), isSending, outbox, uploads));
+    const looks = [...entries.values()].map(({ id, state }) => ({ id, state, isSending: sendingIds.has(id), isKept: keptIds.has(id), hasLinkEnded: outbox.hasLinkEnded }));
+    fillList(list, looks, (look) => row(/** @type {Entry} */ (entries.get(look.id)), look, outbox, uploads));
 
     for (const bar of list.querySelectorAll("progress")) {
       const file = entries.get(bar.dataset.answer ?? "")?.file;
@@ -114,6 +124,6 @@ export async function showList(outbox, uploads, { hint, buttons }) {
 
   draw();
   outbox.events.addEventListener("change", drawSoon);
-  await closed(dialog({ title: t("What you have sent"), body: [hint, status, problem, list], buttons }));
+  await closed(dialog({ title: t("What you have sent"), body: [hint, status, problem, again, list], buttons }));
   outbox.events.removeEventListener("change", drawSoon);
 }

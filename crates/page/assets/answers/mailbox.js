@@ -2,6 +2,7 @@
 
 import { ApiError } from "../core/api.js";
 import { t } from "../core/language.js";
+import { STALL_MS, exchange, isOtherOriginThere } from "./request.js";
 import { VERSION, randomHex, toHex } from "./seal.js";
 
 /**
@@ -25,8 +26,8 @@ import { VERSION, randomHex, toHex } from "./seal.js";
 
 const OFFER = "answers/offer";
 const OFFER_KEPT_MS = 60_000;
-/** Long enough for several pieces at once on a very slow line. A connection that has died may not say so. */
-const REQUEST_MS_MAX = 300_000;
+const RECEIPTS = "receipts";
+const STALL_MS_MAX = 300_000;
 const SET_SECONDS = 7 * 24 * 60 * 60;
 const SET_MARGIN_SECONDS = 60 * 60;
 const SIGNATURE_BYTES = 32;
@@ -54,31 +55,11 @@ export class Trouble extends ApiError {
   }
 }
 
-/**
- * The status, the date and all of the body.
- * @param {string} address
- * @param {RequestInit} [options]
- */
-async function request(address, options = {}) {
-  const stop = new AbortController();
-  const abort = () => stop.abort();
-  const timer = setTimeout(abort, REQUEST_MS_MAX);
-  options.signal?.addEventListener("abort", abort);
-  addEventListener("offline", abort);
-
-  try {
-    options.signal?.throwIfAborted();
-    const response = await fetch(address, { ...options, cache: "no-store", signal: stop.signal });
-    const { ok, status, headers } = response;
-    return { ok, status, date: Date.parse(headers.get("date") ?? ""), bytes: new Uint8Array(await response.arrayBuffer()) };
-  } catch {
-    options.signal?.throwIfAborted();
-    throw new Trouble("offline");
-  } finally {
-    clearTimeout(timer);
-    options.signal?.removeEventListener("abort", abort);
-    removeEventListener("offline", abort);
-  }
+/** As `exchange`, but no answer is a `Trouble`. @type {typeof exchange} */
+async function request(address, options) {
+  const result = await exchange(address, options);
+  if (result.status === 0) throw new Trouble("offline");
+  return result;
 }
 
 /** A cache on the way must not answer. @param {string} name */
@@ -92,6 +73,8 @@ export class Mailbox {
   #signatures = null;
   /** The slot to which a piece was on its way when the connection broke. It may have arrived. @type {WeakMap<Bytes, string>} */
   #inDoubt = new WeakMap();
+  /** How often a piece has stalled. @type {WeakMap<Bytes, number>} */
+  #stalls = new WeakMap();
 
   /** @param {Keys} keys */
   constructor(keys) {
@@ -103,6 +86,11 @@ export class Mailbox {
     this.#offer = null;
     const { offer, seconds } = await this.#datedOffer();
     return { offer, isClosed: seconds >= offer.closes };
+  }
+
+  /** The receipts of offers that were withdrawn; none if they cannot be read now. @returns {Promise<Record<string, string>>} */
+  leftReceipts() {
+    return this.#read(RECEIPTS, "closed").then(({ plain }) => JSON.parse(new TextDecoder().decode(plain)), () => ({}));
   }
 
   /** A recent offer that is still open. */
@@ -182,16 +170,27 @@ export class Mailbox {
    */
   async #put({ name, url }, piece, signal) {
     this.#inDoubt.set(piece, name);
-    const { ok, status } = await request(url, { method: "PUT", headers: HEADERS, body: piece, signal });
+
+    // Bytes count as sent when the system has taken them, and a very slow line may then need long. So from its third try on, a
+    // piece gets more and more time.
+    const stalls = this.#stalls.get(piece) ?? 0;
+    const stallMs = Math.min(STALL_MS * Math.max(1, stalls), STALL_MS_MAX);
+    const { ok, status, hasStalled, bytes } = await exchange(url, { method: "PUT", headers: HEADERS, body: piece, signal, stallMs });
     if (ok) return true;
+
+    if (hasStalled) this.#stalls.set(piece, stalls + 1);
+    if (status === 0 && (hasStalled || !(await isOtherOriginThere(url)))) throw new Trouble("offline");
 
     // Amazon answers 409 while another write to the same name is under way.
     if (status === 412 || (status === 409 && url !== name)) return false;
     if (status === 507 || status === 413) throw new Trouble("full");
 
-    // A bucket answers 500 now and then, and nginx does so for as long as its disk is full.
-    if (status === 500) throw new Trouble("refused", true);
-    throw new Trouble(status > 500 || status === 408 || status === 429 ? "offline" : "refused");
+    // Amazon answers 400 when a piece has stalled or was cut short.
+    const isCutOff = status === 400 && /RequestTimeout|IncompleteBody/.test(new TextDecoder().decode(bytes));
+    if (isCutOff || status > 500 || status === 408 || status === 429) throw new Trouble("offline");
+
+    // A bucket answers 500 now and then, and a proxy on the way may refuse a single request.
+    throw new Trouble("refused", true);
   }
 
   #datedOffer() {
@@ -228,7 +227,8 @@ export class Mailbox {
   async #read(name, ifMissing) {
     const { ok, status, date, bytes } = await request(fresh(name));
     // A bucket that may not be listed answers 403 for a file that it does not have.
-    if (!ok) throw new Trouble([403, 404, 410].includes(status) ? ifMissing : "offline");
+    if ([403, 404, 410].includes(status)) throw new Trouble(ifMissing, ifMissing === "closed");
+    if (!ok) throw new Trouble("offline");
 
     // It may just be being replaced.
     const plain = await this.#keys.openPiece(name, bytes).catch(() => Promise.reject(new Trouble("offline")));

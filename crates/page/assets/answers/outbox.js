@@ -45,7 +45,7 @@ export class Outbox {
   #secret = randomHex(16);
   /** That of the offer that was read last. */
   #salt = "";
-  /** Whether the link's offer is gone. Then no more receipts come. */
+  /** Whether the link's offer is gone. */
   hasLinkEnded = false;
   /** Sends the event `change`. */
   events = new EventTarget();
@@ -77,7 +77,7 @@ export class Outbox {
     return this.#entries.has(id);
   }
 
-  /** Whether a file was stored before the link took answers anew. No receipt for it will come. @param {Entry} entry */
+  /** Whether a file was stored before the link took answers anew. The offer has no receipt for it. @param {Entry} entry */
   isUntraceable({ state, file }) {
     return state === "stored" && Boolean(file && this.#salt) && file?.salt !== this.#salt;
   }
@@ -95,8 +95,8 @@ export class Outbox {
     this.save();
   }
 
-  /** @param {{salt: string, receipts: Record<string, string>}} offer */
-  takeReceipts({ salt, receipts }) {
+  /** @param {{salt?: string, receipts: Record<string, string>}} offer */
+  takeReceipts({ salt = this.#salt, receipts }) {
     const hasNewSalt = salt !== this.#salt;
     this.#salt = salt;
 

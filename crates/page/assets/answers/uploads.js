@@ -1,9 +1,10 @@
-// Sends files, one after the other and each in pieces. It waits out a lost network. A page cannot open a file again by itself, so
-// after a closed tab the sender chooses it anew, and only what is missing is sent.
+// Sends files, one after the other and each in pieces. It waits out a lost network. Files that the storage refuses are kept for
+// another try, and then only what is missing is sent.
 
 import { ApiError } from "../core/api.js";
 import { t } from "../core/language.js";
 import { Trouble } from "./mailbox.js";
+import { deleteSavedFile, saveFile, savedFiles } from "./saved_files.js";
 import { CONTENT_BYTES, randomHex, seal, toHex } from "./seal.js";
 
 /**
@@ -69,6 +70,10 @@ export class Uploads {
   #outbox;
   /** The first is being sent. @type {Job[]} */
   #jobs = [];
+  /** The files that wait for another try. One without an entry still needs its sender's name. @type {{file: File, entry?: Entry}[]} */
+  #kept = [];
+  /** How many choices are being put in line. */
+  #choicesOpen = 0;
   /** @type {Promise<WakeLockSentinel | null> | undefined} */
   #wakeLock;
   isWaitingForNetwork = false;
@@ -80,13 +85,59 @@ export class Uploads {
     this.#mailbox = mailbox;
     this.#outbox = outbox;
 
-    addEventListener("beforeunload", (event) => this.isBusy && event.preventDefault());
+    addEventListener("beforeunload", (event) => (this.isBusy || this.kept.length > 0) && event.preventDefault());
     // A browser drops the lock whenever the page is out of sight.
     document.addEventListener("visibilitychange", () => this.isBusy && this.#keepAwake());
+
+    if (outbox.entries.length > 0) this.#takeSavedFiles();
+  }
+
+  async #takeSavedFiles() {
+    for (const { id, file } of await savedFiles()) {
+      const entry = this.#outbox.entries.find((entry) => entry.id === id);
+      if (entry?.state !== "unfinished") deleteSavedFile(id);
+      else if (!this.sendingIds.has(id)) this.#kept.push({ file, entry });
+    }
+    this.#outbox.events.dispatchEvent(new Event("change"));
+  }
+
+  /** The files that `tryAgain` would send. */
+  get kept() {
+    const isUnsent = (/** @type {Entry} */ entry) => this.#outbox.has(entry) && (entry.state === "unfinished" || entry.state === "refused");
+    return this.#kept.filter(({ entry }) => !entry || isUnsent(entry));
+  }
+
+  /** For files whose sender has not given a name yet. @param {File[]} files */
+  keep(files) {
+    this.#kept.push(...files.map((file) => ({ file })));
+    this.#outbox.events.dispatchEvent(new Event("change"));
+  }
+
+  /** @param {string} who */
+  async tryAgain(who) {
+    const { kept } = this;
+    this.#kept = [];
+
+    const anew = [];
+    for (const { file, entry } of kept) {
+      if (entry?.state === "unfinished") {
+        this.#start(file, /** @type {FileEntry} */ (entry));
+        continue;
+      }
+      if (entry) this.#outbox.forget(entry);
+      anew.push(file);
+    }
+    await this.add(anew, who);
+  }
+
+  /** Takes an answer off the list. @param {Entry} entry */
+  forget(entry) {
+    deleteSavedFile(entry.id);
+    this.#outbox.forget(entry);
   }
 
   get isBusy() {
-    return this.#jobs.length > 0;
+    return this.#jobs.length > 0 || this.#choicesOpen > 0;
   }
 
   /** The ids of the files that are being sent, or are in line. */
@@ -96,6 +147,7 @@ export class Uploads {
 
   /** @param {Entry} entry */
   stop(entry) {
+    deleteSavedFile(entry.id);
     this.#jobs.find((job) => job.entry === entry)?.stop.abort();
     this.#jobs = this.#jobs.filter((job, position) => position === 0 || job.entry !== entry);
     this.#outbox.save();
@@ -107,6 +159,7 @@ export class Uploads {
    */
   async add(files, who) {
     this.problem = null;
+    this.#choicesOpen++;
     let repeated = 0;
 
     for (const file of files) {
@@ -117,6 +170,7 @@ export class Uploads {
       }
     }
 
+    this.#choicesOpen--;
     this.#outbox.save();
     return repeated;
   }
@@ -128,9 +182,16 @@ export class Uploads {
 
     const about = { name: file.name, size: file.size, hashes: [], stored: [] };
     const entry = earlier ?? /** @type {FileEntry} */ (this.#outbox.add({ id: randomHex(8), state: "unfinished", who, file: about }));
+    saveFile(entry.id, file);
+    this.#start(file, entry);
+    return true;
+  }
+
+  /** @type {(file: File, entry: FileEntry) => void} */
+  #start(file, entry) {
+    this.#kept = this.#kept.filter((kept) => kept.entry !== entry);
     this.#jobs.push({ file, entry, stop: new AbortController() });
     if (this.#jobs.length === 1) this.#work();
-    return true;
   }
 
   /** @param {File} file */
@@ -139,8 +200,9 @@ export class Uploads {
 
     for (const entry of /** @type {FileEntry[]} */ (candidates)) {
       // One that is still in line has no hash yet, and phones give many photos the same name.
-      const waiting = entry.file.name === file.name && entry.file.hashes.length === 0 && this.#jobs.find((job) => job.entry === entry);
-      if (waiting) entry.file.hashes[0] = (await readPiece(waiting.file, 0)).hash;
+      const waiting = entry.file.name === file.name && entry.file.hashes.length === 0 && [...this.#jobs, ...this.#kept].find((job) => job.entry === entry);
+      const firstPiece = waiting && (await readPiece(waiting.file, 0).catch(() => null));
+      if (firstPiece) entry.file.hashes[0] = firstPiece.hash;
 
       if (await isSameFile(entry, file)) return entry;
     }
@@ -149,13 +211,22 @@ export class Uploads {
 
   async #work() {
     this.#keepAwake();
-    while (this.isBusy) {
+    while (this.#jobs.length > 0) {
       const [job] = this.#jobs;
       const error = await this.#send(job).catch((error) => error);
       if (error && error.name !== "AbortError") this.problem = error;
 
-      // A storage that is closed or full takes none of the other files either. They stay unfinished.
-      this.#jobs = error instanceof Trouble ? [] : this.#jobs.slice(1);
+      if (error instanceof Trouble) {
+        // A storage that is closed or full takes none of the other files either.
+        this.#kept.push(...this.#jobs.splice(0));
+      } else {
+        this.#jobs.shift();
+        deleteSavedFile(job.entry.id);
+
+        // The link may be given more room.
+        if (job.entry.reason === "too-large") this.#kept.push(job);
+      }
+
       this.isWaitingForNetwork = false;
       this.#outbox.save();
     }
@@ -222,7 +293,8 @@ export class Uploads {
     if (!this.#outbox.has(entry)) stop.abort();
 
     const offer = await this.#withPatience(() => this.#mailbox.openOffer(), signal);
-    const head = { id: entry.id, sender: { secret: this.#outbox.secret, name: entry.who }, file: { name: entry.file.name, size: file.size, index } };
+    const modified = Math.floor(file.lastModified / 1000) || undefined;
+    const head = { id: entry.id, sender: { secret: this.#outbox.secret, name: entry.who }, file: { name: entry.file.name, size: file.size, index, modified } };
     const piece = await seal(offer, head, content);
     await this.#withPatience(() => this.#mailbox.store(piece, "files", signal), signal);
 

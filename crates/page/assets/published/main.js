@@ -4,6 +4,7 @@ import "../guest/old_browsers.js";
 import { button, fill, h } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
+import { recall } from "../core/memory.js";
 import { sources } from "../core/sources.js";
 import { clean } from "../core/text.js";
 import { GuestPage } from "../guest/page.js";
@@ -39,10 +40,23 @@ function askPassword(complaint) {
   page.say(words, h("form", { class: "column", on: { submit } }, fields, open));
 }
 
-/** @param {unknown} error */
-function showFailure(error) {
+/** Whether this browser has answered the link. answers/outbox.js writes this key. */
+const hasAnswered = () => Boolean(recall(`answers.${new URL(".", location.href).pathname}`));
+
+/** @param {Keys} keys */
+const loadAnswers = async (keys) => (await import("../answers/main.js").catch(() => null))?.start(keys);
+
+/** @param {string} text @param {Keys} keys */
+async function showEnd(text, keys) {
+  const receipts = h("div");
+  page.say({ icon: "lock", title: t("This link has ended"), text }, receipts);
+  if (hasAnswered()) fill(receipts, (await loadAnswers(keys))?.afterEnd(page));
+}
+
+/** @param {unknown} error @param {Keys} keys */
+function showFailure(error, keys) {
   const [kind, text] = [kindOf(error), errorText(error)];
-  if (kind === "ended") return page.say({ icon: "lock", title: t("This link has ended"), text });
+  if (kind === "ended") return showEnd(text, keys);
   if (kind === "cut" || kind === "key" || kind === "http") return page.say({ icon: "link", title: t("This link does not work"), text });
   const again = () => location.reload();
   page.say({ icon: "warning", title: t("The album cannot be shown now"), text }, button({ label: t("Try again"), onClick: again }));
@@ -82,7 +96,8 @@ async function prepareForOffline() {
 async function showAlbum(keys) {
   const space = new Space(keys);
   const api = new PublishedApi(await firstEdition(space));
-  const answers = api.edition.root.answers && (await import("../answers/main.js").catch(() => null))?.start(api, keys);
+  const answers = api.edition.root.answers || hasAnswered() ? await loadAnswers(keys) : null;
+  answers?.extend(api);
   Object.assign(sources, pictureSources(api, space), { film: filmSource(api, space) });
   const shown = page.showAlbum(api, `#${linkKey}`);
   const note = h("p", { class: "album-standing", role: "status" });
@@ -106,7 +121,7 @@ async function showAlbum(keys) {
 
   /** @type {Promise<void> | null} */
   let updating = null;
-  const look = () => (updating ??= update().catch(showFailure).finally(() => (updating = null)));
+  const look = () => (updating ??= update().catch((error) => showFailure(error, keys)).finally(() => (updating = null)));
   const { signal } = page;
   space.onProblem = async (problem, { isList, isNew }) => {
     const { edition } = api;
@@ -126,13 +141,14 @@ async function showAlbum(keys) {
 }
 
 async function show(password = "") {
+  const keys = new Keys(linkKey ?? "", password);
   try {
     if (!isSecureContext || location.protocol === "file:") throw new Problem("http");
     if (!linkKey) throw new Problem("cut");
-    await showAlbum(new Keys(linkKey, password));
+    await showAlbum(keys);
   } catch (error) {
     if (kindOf(error) === "password") askPassword(password && errorText(error));
-    else showFailure(error);
+    else showFailure(error, keys);
   }
 }
 

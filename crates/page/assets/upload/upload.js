@@ -1,13 +1,14 @@
 // Adds photos and films that are chosen, dropped or pasted. An upload goes on while the user looks at other views.
 
 import { albumApi, home } from "../core/api.js";
-import { h, icon, isTyping, useStyle } from "../core/dom.js";
+import { isTyping, useStyle } from "../core/dom.js";
 import { showError, toast } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { audienceText } from "../sharing/audience.js";
 import { chooseFiles } from "./choose.js";
-import { droppedFiles, withSidecars } from "./files.js";
+import { listenForDrops } from "./drops.js";
+import { withSidecars } from "./files.js";
 import { showAudience, showBrokenOff, showProgress, showSummary } from "./panel.js";
 import { Sending } from "./sending.js";
 
@@ -128,29 +129,7 @@ async function offerToResume({ api, signal }) {
  */
 export function acceptDrops(element, { api, me, signal }) {
   if (signal.aborted) return;
-  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, films or folders to add them")));
-  // A tile that is dragged within the page counts as a file too.
-  let isOwnDrag = false;
-  const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files"); // untranslated
-  const onOver = (/** @type {DragEvent} */ event) => {
-    if (!hasFiles(event)) return;
-    event.preventDefault();
-    if (!hint.isConnected) element.append(hint);
-  };
-  const onDrop = async (/** @type {DragEvent} */ event) => {
-    if (!event.dataTransfer || !hasFiles(event)) return;
-    event.preventDefault();
-    hint.remove();
-    const { chosen, unread } = await droppedFiles(event.dataTransfer);
-    if (!chosen.length && !unread.length) toast(t("There is no photo or film in it"));
-    await sendTo(api, chosen, unread);
-  };
-  // On the whole window: beside the element the browser would leave the page and open the file.
-  addEventListener("dragover", onOver, { signal });
-  addEventListener("drop", onDrop, { signal });
-  addEventListener("dragleave", (event) => event.relatedTarget || hint.remove(), { signal });
-  addEventListener("dragstart", () => (isOwnDrag = true), { signal });
-  addEventListener("dragend", () => (isOwnDrag = false), { signal });
+  listenForDrops(element, signal, ({ chosen, unread }) => sendTo(api, chosen, unread));
   addEventListener("paste", (event) => isTyping(event) || sendFiles(event.clipboardData?.files, api), { signal });
   offerToResume({ api, me, signal });
 }

@@ -1,0 +1,38 @@
+// Takes the files and folders that are dropped on the page.
+
+import { h, icon, useStyle } from "../core/dom.js";
+import { toast } from "../core/feedback.js";
+import { t } from "../core/language.js";
+import { droppedFiles } from "./files.js";
+
+/**
+ * @param {HTMLElement} element It shows a hint while files are dragged over the page.
+ * @param {AbortSignal} signal
+ * @param {(dropped: Awaited<ReturnType<typeof droppedFiles>>) => unknown} take
+ */
+export function listenForDrops(element, signal, take) {
+  useStyle(import.meta.url, "upload.css");
+  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, films or folders to add them")));
+  // A tile that is dragged within the page counts as a file too.
+  let isOwnDrag = false;
+  const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files"); // untranslated
+  const onOver = (/** @type {DragEvent} */ event) => {
+    if (!hasFiles(event)) return;
+    event.preventDefault();
+    if (!hint.isConnected) element.append(hint);
+  };
+  const onDrop = async (/** @type {DragEvent} */ event) => {
+    if (!event.dataTransfer || !hasFiles(event)) return;
+    event.preventDefault();
+    hint.remove();
+    const { chosen, unread } = await droppedFiles(event.dataTransfer);
+    if (!chosen.length && !unread.length) toast(t("There is no photo or film in it"));
+    await take({ chosen, unread });
+  };
+  // On the whole window: beside the element the browser would leave the page and open the file.
+  addEventListener("dragover", onOver, { signal });
+  addEventListener("drop", onDrop, { signal });
+  addEventListener("dragleave", (event) => event.relatedTarget || hint.remove(), { signal });
+  addEventListener("dragstart", () => (isOwnDrag = true), { signal });
+  addEventListener("dragend", () => (isOwnDrag = false), { signal });
+}
