@@ -7,7 +7,7 @@ import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
 import { t } from "./core/language.js";
-import { recall } from "./core/memory.js";
+import { recall, remember } from "./core/memory.js";
 import { showNavigation } from "./core/navigation.js";
 import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
@@ -44,6 +44,8 @@ function placeOfAddress() {
 async function goToStart(signal) {
   /** @type {import("./core/types.js").Home} */
   const { albums, invited, start_album, start_is_named, user, person } = await home.get("api/home", {}, signal);
+  // The bare address and a used code lead back here by this (crates/web/src/pairing/refusal_page.rs).
+  if (person?.may_set_up) remember("page-path", location.pathname);
   if (person?.may_set_up && !recall("phone-is-set-up")) return go("#/phone", { replace: true });
   const ids = albums.filter((album) => !album.deleted).map((album) => album.id);
   const id = [(start_is_named || !user) && start_album, user && ids.length === 1 ? ids[0] : null].find((id) => id && ids.includes(id));

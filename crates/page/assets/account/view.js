@@ -16,6 +16,7 @@ import { changePassword } from "./password.js";
 import { goToWords } from "./reminder.js";
 import { serviceSection } from "./service.js";
 
+/** The computer's notices are for the user of its first home, so a person in a household gets none. */
 async function noticesSection() {
   const { albums } = await home.run("notices");
   const switches = albums.map(({ album, album_id, on }) => {
@@ -52,7 +53,7 @@ export async function show(root, { me, signal }) {
   const ofComputer = me.local
     ? [secretsSection(me), backupSection(), serviceSection(), computersSection(signal)]
     : [h("p", { class: "muted" }, t("For the password, recovery words and backups, open calotype on the computer itself."))];
-  const [sections] = await Promise.all([Promise.allSettled([me.person?.may_set_up && ownPhoneSection(), ...ofComputer, me.local && !me.person && householdSection(me), noticesSection(), me.local && givingBackSection(me)]), useStyle(import.meta.url, "account.css")]);
+  const [sections] = await Promise.all([Promise.allSettled([me.person?.may_set_up && ownPhoneSection(), ...ofComputer, me.local && !me.person && householdSection(me), !me.person && noticesSection(), me.local && givingBackSection(me)]), useStyle(import.meta.url, "account.css")]);
   const name = h("bdi", null, nameOf(user));
   const rename = button({ label: t("Change your name"), icon: "pencil", onClick: () => askName().then(() => fill(name, nameOf(user))) });
   const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Account")), h("p", { class: "muted" }, name)), rename);

@@ -49,16 +49,17 @@ export function byAlbum(images, albumsOf) {
 /**
  * Makes a change in several albums, and answers as if it were one. If a part fails or is stopped, the rest can still be undone.
  * @template {{api: Api, images: {name: string}[]}} Group
- * @param {Group[]} groups @param {(group: Group) => Promise<{commands: string[], failed?: unknown[], done?: number}>} run
+ * @param {Group[]} groups @param {(group: Group) => Promise<{commands: string[], failed?: unknown[], done?: number, still_shown?: unknown[]}>} run
  */
 export async function inEach(groups, run) {
-  /** @type {{commands: string[], failed: unknown[], done: number}} */
-  const whole = { commands: [], failed: [], done: 0 };
+  /** @type {{commands: string[], failed: unknown[], done: number, still_shown: unknown[]}} */
+  const whole = { commands: [], failed: [], done: 0, still_shown: [] };
   for (const group of groups) {
     try {
-      const { commands, failed = [], done = group.images.length } = await run(group);
+      const { commands, failed = [], done = group.images.length, still_shown: stillShown = [] } = await run(group);
       whole.commands.unshift(...commands);
       whole.failed.push(...failed);
+      whole.still_shown.push(...stillShown);
       whole.done += done;
     } catch (error) {
       if (groups.length === 1) throw error;

@@ -130,12 +130,25 @@ function withLaterWork(text, { later_work: touched = [] }) {
   return [text, ...new Set(remarks)].join(" · ");
 }
 
-/** An edit may have left somebody out on purpose. @type {(text: string, answer: object) => string} */
+/** @param {import("../../replies.js").StillShown} link */
+function stillShownText({ host, by, computer, is_here: isHere }) {
+  if (isHere) return t("The link at {host} shows it until this computer reaches the web space.", { host });
+  return t("The link at {host} may show it until the computer of {who} is on and has synced.", { host, who: computer ? `${by} (${computer})` : by });
+}
+
+/**
+ * Adds what outsiders see after a change. An edit may have left somebody out on purpose.
+ * @type {(text: string, answer: object) => string}
+ */
 function withAudience(text, answer) {
   if ("links_of_others" in answer && Array.isArray(answer.links_of_others) && answer.links_of_others.length) {
     const names = listed([...new Set(answer.links_of_others.map((link) => link.by))]);
     text += ` · ${t("The links of {names} may still give out what is hidden, if an older calotype serves them.", { names })}`;
   }
+
+  const { still_shown: links = [] } = /** @type {import("../../replies.js").AddedKeys} */ (answer);
+  text = [text, ...new Set(links.map(stillShownText))].join(" · ");
+
   if (!("replacement_seen_by" in answer)) return text;
   return `${text} · ${t("The album is public: the picture that replaces the edit goes out too.")}`;
 }

@@ -34,6 +34,7 @@ export const ALBUM_PLACES = [
   { name: "duplicates", folder: "duplicates", label: t("Duplicates"), icon: "copy" },
   { name: "trash", folder: "trash", label: t("Trash"), icon: "trash" },
   { name: "stage", folder: "stage" },
+  { name: "waiting", folder: "waiting" },
   { name: "visitor", folder: "visitor" },
 ];
 

@@ -53,12 +53,12 @@
  *   "holders": Rust.HolderList,
  *   "health": Rust.LibraryHealth,
  *   "publish": Rust.PublishedLink,
- *   "web-space": Rust.WebSpaceReport,
- *   "test-place": Rust.WebSpaceReport,
+ *   "web-space": Rust.WebSpaceReport & Rust.AddedKeys,
+ *   "test-place": Rust.WebSpaceReport & Rust.AddedKeys,
  *   "guest-link": Rust.GuestLinkEntry,
- *   "published": Rust.PublishedList,
+ *   "published": Rust.PublishedList & Rust.AddedKeys,
  *   "change-link": Rust.ChangedLink,
- *   "answers": Rust.AnswerList,
+ *   "answers": Rust.AnswerList & Rust.AddedKeys,
  *   "view-link": Rust.VisitorView,
  *   "vaults": Rust.VaultList,
  *   "add-vault": Rust.AddedVault,
@@ -142,7 +142,7 @@
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
  * Among all photos, `cards` has all albums, and `holders` the ids of those that have the photo in sight.
  * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
- *   & {cards?: Album[], holders?: string[], guest?: boolean, published?: boolean, may_add?: boolean, may_comment?: boolean, may_download?: boolean}} Me
+ *   & {cards?: Album[], holders?: string[], guest?: boolean, published?: boolean, may_add?: boolean, may_send?: boolean, may_comment?: boolean, may_download?: boolean}} Me
  */
 
 /** @typedef {Rust.HomeAnswer} Home */

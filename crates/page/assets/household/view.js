@@ -65,6 +65,7 @@ export async function show(root, { me, signal }) {
         choice(t("Back up this phone"), t("Its photos go to your private album. No other phone sees them."), "camera", showBackup),
         person.offers_words && choice(t("Your recovery words"), t("They are shown only until you have kept them."), "key", showWords),
       ),
+      h("p", { class: "muted" }, t("Bookmark this page, or add it to your home screen. The code works only once.")),
       button({ label: t("Go to my photos"), onClick: leave }),
     );
   }

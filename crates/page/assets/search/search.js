@@ -19,7 +19,7 @@ import { listAddress, wantedAt } from "./wanted.js";
 export const searchStyle = useStyle(import.meta.url, "search.css");
 
 /**
- * @typedef {{api: import("../core/types.js").Api, me: import("../core/types.js").Me, base: string, favourites?: boolean, person?: string, signal: AbortSignal}} Album
+ * @typedef {{api: import("../core/types.js").Api, me: import("../core/types.js").Me, base: string, favourites?: boolean, person?: string, tag?: string, signal: AbortSignal}} Album
  * @typedef {{form: HTMLFormElement, field: HTMLInputElement, tiles: import("../timeline/tiles.js").TileList, onChange: () => void}} Parts
  * @typedef {import("../timeline/tiles.js").View} View
  */

@@ -6,7 +6,7 @@ import { toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { dateTime } from "../core/text.js";
-import { answerRights, answerTerms } from "./answers.js";
+import { answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
 import { namesRight, originalsRight } from "./parts.js";
 
 /** @typedef {import("../../replies.js").PublishedLink} Link */
@@ -107,7 +107,7 @@ export async function changeLink(api, link) {
       };
 
       const trial = await api.run("change-link", { ...fields, dry_run: true }, null, options);
-      return (await confirmWidening(trial)) ? api.run("change-link", fields, null, options) : null;
+      return (await confirmWidening(trial)) ? withAnswersSetUp(api, () => api.run("change-link", fields, null, options)) : null;
     },
   });
 

@@ -6,7 +6,7 @@ import { change, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
-import { elsewhereRow, publishedRow } from "./link_rows.js";
+import { elsewhereRow, linksOf, publishedRow } from "./link_rows.js";
 import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -89,7 +89,7 @@ export function linkLists({ api, me }) {
   async function load() {
     const [guests, published] = await Promise.all([api.get("api/guest-links"), api.run("published")]);
     fillList(guestList, /** @type {Link[]} */ (guests.links), (link) => guestRow(api, link, reload));
-    fillList(publishedList, published.links, (link) => publishedRow(api, link, reload));
+    fillList(publishedList, linksOf(published), (link) => publishedRow(api, link, reload));
     fillList(ofOthers, published.elsewhere, (link) => elsewhereRow({ api, me }, link, reload));
   }
 

@@ -43,17 +43,29 @@ function termsOf(link) {
     link.originals ? t("With originals") : t("No originals"),
     link.names && t("With names"),
     link.answers?.comment && t("Can comment"),
-    link.answers?.up_to && t("Can add {room}", { room: bytes(Math.max(0, link.answers.up_to - link.answers.bytes)) }),
+    !link.answers?.error && link.answers?.up_to && t("Can add {room}", { room: bytes(Math.max(0, link.answers.up_to - link.answers.bytes)) }),
     link.until && t("Until {time}", { time: dateTime(link.until) }),
   ];
   return terms.filter(Boolean).join(" · ");
 }
 
-/** @type {(api: Api, link: Link, reload: () => unknown) => HTMLElement} */
+/** The links of a reply, each with the files that wait beyond its limit. @param {import("../core/types.js").Commands["published"]} reply */
+export const linksOf = ({ links, over_limit: overLimit = [] }) => links.map((link) => ({ ...link, overLimit: overLimit.find((over) => over.link === link.id) }));
+
+/** A link is not up to date while something that visitors have sent is still on the web space. @param {ReturnType<typeof linksOf>[number]} link */
+function stateText({ state, problem, answers, overLimit }) {
+  if (state !== "current") return STATES[state];
+  if (problem) return STATES.broken;
+  if (overLimit) return tn(overLimit.files, "{n} file waits beyond the limit", "{n} files wait beyond the limit");
+  if (answers?.error) return t("Answers do not arrive");
+  if (answers?.unfinished) return tn(answers.unfinished, "{n} file is on its way", "{n} files are on their way");
+  return STATES.current;
+}
+
+/** @type {(api: Api, link: ReturnType<typeof linksOf>[number], reload: () => unknown) => HTMLElement} */
 export function publishedRow(api, link, reload) {
-  const { id } = link;
-  const error = link.error ?? link.problem ?? link.answers?.error;
-  const state = link.state === "current" && link.problem ? "broken" : link.state;
+  const { id, state, overLimit } = link;
+  const error = link.error ?? link.problem ?? (overLimit ? null : link.answers?.error);
   const name = link.label ?? new URL(link.url).host;
 
   async function end() {
@@ -75,6 +87,11 @@ export function publishedRow(api, link, reload) {
     if (changed?.replaces) await showLink(changed.link);
   }
 
+  async function takeIn() {
+    await change(api, api.run("change-link", { id, add: true, up_to: overLimit?.up_to }), t("Saved. The web space is being updated."));
+    reload();
+  }
+
   const isOpen = state !== "ending";
   const openMenu = () =>
     menu(more, [
@@ -85,12 +102,13 @@ export function publishedRow(api, link, reload) {
   /** @type {HTMLElement} */
   const more = button({ label: t("More for {name}", { name }), icon: "more", iconOnly: true, kind: "plain", onClick: openMenu });
 
-  const facts = [STATES[state], tn(link.images, "{n} photo", "{n} photos"), bytes(link.bytes)];
+  const facts = [stateText(link), tn(link.images, "{n} photo", "{n} photos"), bytes(link.bytes)];
   const words = [
     h("p", null, h("strong", null, h("bdi", null, name))),
     h("p", null, h("small", { class: "muted" }, facts.join(" · "))),
     h("p", null, h("small", { class: "muted" }, termsOf(link))),
     error && h("p", null, h("small", { class: "problem" }, errorText(error))),
+    overLimit && isOpen && button({ label: t("Take in {size}", { size: bytes(overLimit.bytes) }), onClick: takeIn }),
   ];
   return h(
     "li",
@@ -181,7 +199,7 @@ export async function openLinks(album) {
 
   async function load() {
     const [published, guests] = await Promise.all([api.run("published"), api.get("api/guest-links")]);
-    fillList(lists[0], published.links, (link) => publishedRow(api, link, reload));
+    fillList(lists[0], linksOf(published), (link) => publishedRow(api, link, reload));
     fillList(lists[1], guests.links, (link) => ownGuestRow(api, link, reload));
     fillList(lists[2], guests.tvs ?? [], (tv) => tvRow(api, tv, reload));
     fillList(lists[3], published.elsewhere, (link) => elsewhereRow(album, link, reload));

@@ -4,7 +4,7 @@ import { h } from "../core/dom.js";
 import { withProgress } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { answerRights, answerTerms } from "./answers.js";
+import { LIMIT_DEFAULT, answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
 import { showLink } from "./link_rows.js";
 import { lifeField, namesRight, originalsRight } from "./parts.js";
 
@@ -15,8 +15,8 @@ export async function publishAtOnce({ api, images }) {
   await showLink(await withProgress(t("Working…"), (options) => api.run("publish", {}, images, options)));
 }
 
-/** @param {import("./share.js").Shared} shared */
-export async function publishWithOptions({ api, me, images }) {
+/** @param {import("./share.js").Shared} shared @param {{collects?: boolean}} [options] Whether adding is on at first. */
+export async function publishWithOptions({ api, me, images }, { collects = false } = {}) {
   const { tags } = await api.run("tags");
   /** @type {[string, object][]} */
   const selections = [[t("All photos"), {}], [t("Four stars or more"), { min_rating: 4 }]];
@@ -29,14 +29,15 @@ export async function publishWithOptions({ api, me, images }) {
       field(t("For whom"), "label", { ...OPTIONAL, maxlength: 64 }),
       field(t("A password for visitors (optional)"), "password", { ...OPTIONAL, autocapitalize: "none", spellcheck: false }),
       lifeField({ endless: true }),
-      answerRights(),
+      answerRights({ up_to: collects ? LIMIT_DEFAULT : null }),
       originalsRight(),
       namesRight(),
     ],
     yes: t("Publish"),
     submit: ({ which = "0", label, password, seconds, originals, names, ...switches }, options) => {
       const terms = { label, password: password || null, seconds: Number(seconds) || null, originals: Boolean(originals), names: Boolean(names) };
-      return api.run("publish", { ...selections[Number(which)][1], ...terms, ...answerTerms(switches) }, images, options);
+      const fields = { ...selections[Number(which)][1], ...terms, ...answerTerms(switches) };
+      return withAnswersSetUp(api, () => api.run("publish", fields, images, options));
     },
   });
   if (link) await showLink(link);

@@ -86,6 +86,7 @@ async function farSection(shared) {
   async function setUp() {
     const saved = await setUpWebSpace(api);
     if (saved) found = saved.cautions.filter(({ kind }) => kind === "keeps-versions");
+    if (saved?.sending) await publishWithOptions(shared, { collects: true });
   }
 
   async function load() {

@@ -1,13 +1,13 @@
 // The web space that this computer remembers for published links: sets it up, shows it, changes it and forgets it.
 
 import { closed, confirm, dialog } from "../core/dialogs.js";
-import { h, useStyle } from "../core/dom.js";
-import { change } from "../core/feedback.js";
+import { button, h, useStyle } from "../core/dom.js";
+import { change, showError } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes } from "../core/text.js";
-import { cautionLines, providerGuide, testButton } from "../storage/guide.js";
-import { askAnswerKey } from "./answers.js";
+import { cautionLines, isAboutSending, providerGuide, sendingFailure, testButton } from "../storage/guide.js";
+import { setUpAnswers } from "./answers.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").WebSpaceReport} WebSpace */
@@ -20,7 +20,7 @@ export function setUpWebSpace(api) {
     title: t("Set up a web space"),
     fields: [h("p", { class: "muted" }, t("You do this once. Photos go there encrypted, and its secret stays on this computer.")), guide.element],
     yes: t("Save"),
-    submit: (_values, options) => api.run("web-space", guide.place(), null, options),
+    submit: (_values, options) => api.run("web-space", guide.place(), null, options).catch((failure) => Promise.reject(isAboutSending(failure) ? sendingFailure(failure) : failure)),
   });
 }
 
@@ -38,11 +38,11 @@ export async function showWebSpace(api, { place, url, files, bytes: size, cautio
     h("p", null, t("Its address for browsers"), h("br"), h("span", { class: "secret-text" }, url)),
     h("p", { class: "muted" }, tn(files, "Your links have {n} file there: {size}.", "Your links have {n} files there: {size}.", { size: bytes(size) })),
     cautionLines(cautions),
-    testButton(api, () => ({})).element,
+    testButton(api, () => ({ sending: {} })).element,
+    h("div", null, button({ label: t("Let visitors send photos"), icon: "upload", onClick: () => setUpAnswers(api).catch(showError) })),
   ];
   const buttons = [
     { label: t("Forget"), onClick: forget },
-    Boolean(place?.startsWith("s3://")) && { label: t("Key for answers"), onClick: () => askAnswerKey(api) },
     { label: t("Change"), onClick: async () => Boolean(await setUpWebSpace(api)) },
   ];
   return closed(dialog({ title: t("Your web space"), body, buttons }));

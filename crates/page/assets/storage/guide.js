@@ -1,10 +1,13 @@
 // The part of a form that asks for a provider, shows only its steps and fields, and tests them. Vaults and the web space both use it.
 
+import { ApiError } from "../core/api.js";
 import { button, fill, h, useStyle } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
+import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { bytes } from "../core/text.js";
-import { PROVIDERS } from "./providers.js";
+import { OPTIONAL, SECRET, exactField } from "./kinds.js";
+import { PROVIDERS, pathOf } from "./providers.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("./providers.js").Values} Values */
@@ -25,10 +28,25 @@ function cautionText(caution) {
 /** @param {import("../../replies.js").Caution[]} [cautions] */
 export const cautionLines = (cautions = []) => cautions.map((caution) => h("p", { class: "problem" }, cautionText(caution)));
 
+/** Whether a failure says that a web space is not set up for answers. @param {unknown} failure */
+export const isAboutSending = (failure) => failure instanceof ApiError && /how-to\/answers|CORS/.test(failure.hint ?? "");
+
+/** Such a failure without the flag and the page of the manual, which are for the terminal. @param {unknown} failure */
+export function sendingFailure(failure) {
+  const { code, message, hint = "" } = /** @type {{code: string, message: string, hint?: string}} */ (failure);
+  return new ApiError({ code, message, hint: hint.replace(/, and name it with --\S+| \(docs\/\S+\)/g, "") });
+}
+
+/** @param {import("../../replies.js").SendingResult} result */
+function sendingLine({ problem }) {
+  if (!problem) return h("p", null, t("Visitors can send photos there."));
+  return h("p", null, h("strong", null, t("Visitors cannot send photos there yet.")), " ", h("small", { class: "muted" }, errorText(sendingFailure(problem))));
+}
+
 /**
  * A button that tests a place, with the result beneath it.
  * @param {Api} api
- * @param {() => Values | null} placeToTest Null if it is not complete yet. Without any field, it is the remembered web space.
+ * @param {() => object | null} placeToTest Null if it is not complete yet. Without a place, it is the remembered web space.
  */
 export function testButton(api, placeToTest) {
   const result = h("div", { class: "guide-result", role: "status" });
@@ -39,11 +57,11 @@ export function testButton(api, placeToTest) {
     fill(result, t("Working…"));
 
     try {
-      const { problem, cautions } = await api.run("test-place", place);
+      const { problem, cautions, sending } = await api.run("test-place", place);
       const verdict = problem
         ? h("p", { class: "problem" }, t("Files can be stored there, but browsers do not get them yet."), " ", errorText(problem))
         : h("p", null, t("It works: a test file was written, read and deleted."));
-      fill(result, verdict, cautionLines(cautions));
+      fill(result, verdict, sending && !problem && sendingLine(sending), cautionLines(cautions));
     } catch (failure) {
       fill(result, h("p", { class: "problem" }, errorText(failure)));
     }
@@ -53,10 +71,58 @@ export function testButton(api, placeToTest) {
   return { element: h("div", { class: "guide-test" }, button({ label: t("Test it"), icon: "check", onClick: test }), result), clear: () => fill(result) };
 }
 
+/** Texts with the same title are copied as one. @param {(import("./providers.js").Pasted | false)[]} texts */
+function pastedBlocks(texts) {
+  /** @type {Map<string, string>} */
+  const byTitle = new Map();
+  for (const [title, text] of texts.filter((pasted) => pasted !== false)) byTitle.set(title, byTitle.has(title) ? `${byTitle.get(title)}\n${text}` : text);
+
+  return [...byTitle].map(([title, text]) => {
+    const head = h("div", { class: "row" }, h("strong", { class: "grows" }, title), copyButton(t("Copy"), text));
+    return h("div", { class: "guide-steps", role: "group", "aria-label": title }, head, h("p", { class: "guide-setting", dir: "ltr" }, text));
+  });
+}
+
+/** @param {number} byteCount */
+const randomHex = (byteCount) => Array.from(crypto.getRandomValues(new Uint8Array(byteCount)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** The fields of a bucket's second key; none if the provider has no such key. @param {import("./providers.js").Provider} provider */
+function secondKeyOf({ sending }) {
+  const isSuggested = sending?.secondKey === "suggested";
+  const fields = [
+    exactField(t("Second key: ID"), "answer_user", { ...OPTIONAL, value: isSuggested ? `answers-${randomHex(3)}` : "" }),
+    exactField(t("Second key: secret"), "answer_secret", { ...SECRET, value: isSuggested ? randomHex(16) : "" }),
+  ];
+
+  function key() {
+    const [user, secret] = fields.map((field) => field.querySelector("input")?.value.trim() ?? "");
+    return { user, secret };
+  }
+  return { fields: sending?.secondKey ? fields : [], key, sending: () => ({ answer_key: key().user ? key() : null }) };
+}
+
+/** Only the steps for sending, for a web space that is set up already. @param {import("../../replies.js").WebSpaceReport} space */
+export function sendingGuideFor(space) {
+  useStyle(import.meta.url, "guide.css");
+
+  const [place, url] = [space.place ?? "", space.url ?? ""];
+  const hosts = Object.entries({ r2: /r2\.dev|r2\.cloudflarestorage/, amazon: /amazonaws\.com/, b2: /backblazeb2\.com/, s3: /^s3:/ });
+  const provider = PROVIDERS[hosts.find(([, pattern]) => pattern.test(`${place} ${url}`))?.[0] ?? "folder"];
+  const path = pathOf({ place: place.split("?")[0] });
+
+  const secondKey = secondKeyOf(provider);
+  const texts = h("div", { class: "column" });
+  const showTexts = () => fill(texts, pastedBlocks(provider.sending?.texts({ path, url, key: secondKey.key() }) ?? []));
+  showTexts();
+
+  const sentences = [provider.sendingNote, provider.sending?.step].map((text) => text && h("p", null, text));
+  return { element: h("div", { class: "column", on: { input: showTexts } }, sentences, secondKey.fields, texts), sending: secondKey.sending };
+}
+
 /**
  * @param {Api} api
  * @param {{forWeb: boolean, first: string}} options `first` is the provider that is chosen at the start.
- * @returns {{element: HTMLElement, place: () => Values}} `place` gives what was typed, as the node takes it.
+ * @returns {{element: HTMLElement, place: () => Record<string, any>}} `place` gives what was typed, as the node takes it.
  */
 export function providerGuide(api, { forWeb, first }) {
   useStyle(import.meta.url, "guide.css");
@@ -64,35 +130,61 @@ export function providerGuide(api, { forWeb, first }) {
   const choices = Object.entries(PROVIDERS).map(([value, { label }]) => h("option", { value, selected: value === first }, label));
   /** @type {HTMLSelectElement} */
   const choice = h("select", { on: { change: showProvider } }, choices);
+  /** @type {HTMLInputElement} */
+  const collects = h("input", { type: "checkbox", on: { change: showSteps } });
   const steps = h("div", { class: "guide-steps" });
-  const setting = h("p", { class: "guide-setting", dir: "ltr" });
-  const fields = h("div", { class: "column", on: { input: showTyped } });
+  const fields = h("div", { class: "column", on: { input: showTexts } });
+  const keyFields = h("div", { class: "column guide-part", on: { input: showTexts } });
+  const texts = h("div", { class: "column guide-part" });
+
+  let provider = PROVIDERS[first];
+  let secondKey = secondKeyOf(provider);
 
   const inputs = () => [...fields.querySelectorAll("input")];
   const typed = () => Object.fromEntries(inputs().map(({ name, value }) => [name, value]));
-  const test = testButton(api, () => (inputs().every((input) => input.reportValidity()) ? place() : null));
+  const sending = () => (collects.checked ? provider.sending : undefined);
+
+  // The test of a web space always says whether visitors can send. Saving demands it only if the user wants it.
+  const test = testButton(api, () => (inputs().every((input) => input.reportValidity()) ? { ...(forWeb && { sending: {} }), ...place() } : null));
 
   function place() {
-    const provider = PROVIDERS[choice.value];
     const values = typed();
-    return forWeb ? { ...provider.place(values), url: provider.url(values) } : provider.place(values);
+    if (!forWeb) return provider.place(values);
+    return { ...provider.place(values), url: provider.url(values), ...(sending() && { sending: secondKey.sending() }) };
   }
 
-  function showTyped() {
-    fill(setting, forWeb && PROVIDERS[choice.value].webSetting?.(typed()));
+  function showTexts() {
+    const values = typed();
+    const path = pathOf(values) || "BUCKET";
+    const forSending = sending()?.texts({ path, url: provider.url(values), key: secondKey.key() }) ?? [];
+
+    fill(texts, pastedBlocks([...(provider.texts?.(path, forWeb) ?? []), ...forSending]));
     test.clear();
   }
 
-  function showProvider() {
-    const provider = PROVIDERS[choice.value];
-    const items = provider.steps(forWeb).map((step) => step && h("li", null, step));
+  function showSteps() {
+    const cost = provider.cost && h("p", null, h("strong", null, provider.cost));
+    const note = forWeb && provider.sendingNote && h("p", { class: provider.sending ? null : "problem" }, provider.sendingNote);
+    const items = [...provider.steps(forWeb), sending()?.step].map((step) => step && h("li", null, step));
     const untried = !provider.isTried && h("small", { class: "muted" }, t("These steps were never tried there. If they differ from the provider’s manual, follow that."));
 
-    fill(steps, provider.cost && h("p", null, h("strong", null, provider.cost)), h("ol", null, items), setting, untried);
+    fill(steps, cost, note, h("ol", null, items), untried);
+    fill(keyFields, sending() && secondKey.fields);
+    showTexts();
+  }
+
+  function showProvider() {
+    provider = PROVIDERS[choice.value];
+    secondKey = secondKeyOf(provider);
+    collects.disabled = !provider.sending;
+    if (collects.disabled) collects.checked = false;
+
     fill(fields, provider.fields(forWeb));
-    showTyped();
+    showSteps();
   }
 
   showProvider();
-  return { element: h("div", { class: "column" }, h("label", { class: "field" }, t("Kind of storage"), choice), steps, fields, test.element), place };
+  const words = h("span", null, h("strong", null, t("Let visitors send photos")), h("small", { class: "muted" }, t("Backblaze B2, GitHub Pages and Cloudflare Pages cannot do that.")));
+  const wish = forWeb && h("label", { class: "guest-right" }, collects, words);
+  return { element: h("div", { class: "column" }, h("label", { class: "field" }, t("Kind of storage"), choice), wish, steps, fields, keyFields, texts, test.element), place };
 }

@@ -3,6 +3,7 @@
 
 import { t } from "../core/language.js";
 import { KINDS, OPTIONAL, SECRET, exactField, placeFields } from "./kinds.js";
+import { NGINX_RULE, answersPolicy, corsRule, minioAnswers, minioReading, ownPolicy, readingPolicy } from "./pasted.js";
 
 /**
  * @typedef {Record<string, string>} Values What was typed into a form.
@@ -14,7 +15,14 @@ import { KINDS, OPTIONAL, SECRET, exactField, placeFields } from "./kinds.js";
  * @property {(forWeb: boolean) => (HTMLElement | false)[]} fields
  * @property {(values: Values) => Values} place The place, as the node takes it.
  * @property {(values: Values) => string} url Where browsers find it.
- * @property {(values: Values) => string} [webSetting] A text that the steps of a web space ask to copy.
+ * @property {(path: string, forWeb: boolean) => (Pasted | false)[]} [texts] What the steps ask to paste.
+ * @property {Sending} [sending] Left out if visitors cannot send there.
+ * @property {string} [sendingNote] What to know of that before paying.
+ * @typedef {[title: string, text: string]} Pasted
+ * @typedef {object} Sending What a web space needs so that visitors can send.
+ * @property {string} step
+ * @property {"typed" | "suggested"} [secondKey] Whether it needs one, and whether the provider or the page makes it up.
+ * @property {(place: {path: string, url: string, key: {user: string, secret: string}}) => Pasted[]} texts
  */
 
 const bucketField = () => exactField(t("Bucket, or bucket/folder"), "place");
@@ -24,7 +32,7 @@ const urlField = (props = {}) => exactField(t("Its address for browsers"), "url"
 const keyFields = (id, secret) => [exactField(id, "user"), exactField(secret, "secret", { ...SECRET, required: true })];
 
 /** `bucket/folder`, however it was typed. @param {Values} values */
-const pathOf = ({ place }) => place.trim().replace(/^s3:\/\/|\/+$/g, "");
+export const pathOf = ({ place }) => place.trim().replace(/^s3:\/\/|\/+$/g, "");
 
 /** Providers show an endpoint with or without its scheme, and Cloudflare also with the bucket behind it. @param {Values} values */
 const hostOf = ({ endpoint }) => endpoint.trim().replace(/^https:\/\//, "").split("/")[0];
@@ -38,11 +46,11 @@ function bucketUrl(values, host) {
   return [`https://${bucket}.${host}`, ...folders].join("/");
 }
 
-/** @param {Values} values */
-function readingPolicy(values) {
-  const rule = { Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: `arn:aws:s3:::${pathOf(values) || "BUCKET"}/*` }; // untranslated
-  return JSON.stringify({ Version: "2012-10-17", Statement: [rule] });
-}
+/** @type {Sending} */
+const BY_NGINX = {
+  step: t("Add the rule below to the nginx server that shows the folder. A folder that is uploaded later cannot take photos."),
+  texts: () => [["nginx", NGINX_RULE]],
+};
 
 /** @type {Record<string, Provider>} */
 export const PROVIDERS = {
@@ -51,8 +59,8 @@ export const PROVIDERS = {
     cost: t("10 GB are free, and so are downloads."),
     isTried: false,
     steps: (forWeb) => [
-      t("In Cloudflare’s dashboard, open R2 and create a bucket."),
-      forWeb && t("In its Settings, enable the “Public Development URL”, or add a domain of yours. That is its address for browsers."),
+      t("In Cloudflare’s dashboard, open R2, go through the checkout of its subscription, and create a bucket."),
+      forWeb && t("In its Settings, enable the “Public Development URL”, or add a domain of yours. That is its address for browsers.") + " " + t("Some networks block r2.dev."),
       t("Under “API Tokens”, create a token with “Object Read & Write” for this bucket. The next page shows the endpoint and both keys."),
     ],
     fields: (forWeb) => [
@@ -63,20 +71,27 @@ export const PROVIDERS = {
     ],
     place: (values) => placeFields("s3", { ...values, endpoint: hostOf(values), region: "auto" }),
     url: (values) => [values.url.trim().replace(/\/+$/, ""), ...pathOf(values).split("/").slice(1)].join("/"),
+    sendingNote: t("Whether visitors can send photos there is not known. R2 has no key that may only write, so if the test finds it unsafe, nothing helps."),
+    sending: { step: t("Paste the text below as the bucket’s CORS policy."), texts: ({ url }) => [["CORS", corsRule(url)]] },
   },
   amazon: {
     label: "Amazon S3", // untranslated
-    cost: t("Nothing is free for good: new accounts get credit for six months, and then need the paid plan to keep their files. Downloads cost money too."),
+    cost: t("Nothing is free for good: new accounts get credit for six months, and then need the paid plan to keep their files. Downloads cost money beyond 100 GB a month."),
     isTried: false,
     steps: (forWeb) => [
       t("In the S3 console, create a bucket, and note its region."),
-      forWeb && t("Under Permissions, turn “Block public access” off, and paste the text below as the bucket’s policy."),
-      t("In IAM, create a user who may list, read, write and delete in this bucket, and an access key for that user."),
+      forWeb && t("Under Permissions, turn “Block public access” off, also in the account’s own settings, and paste the text below as the bucket’s policy."),
+      t("In IAM, create a user with the policy below, and an access key for that user."),
     ],
     fields: () => [bucketField(), exactField(t("Region"), "region", { placeholder: "eu-central-1" }), ...keyFields("Access key ID", "Secret access key")], // untranslated
     place: (values) => placeFields("s3", { ...values, region: values.region.trim() }),
     url: (values) => bucketUrl(values, `s3.${values.region.trim()}.amazonaws.com`),
-    webSetting: readingPolicy,
+    texts: (path, forWeb) => [forWeb && [t("The bucket’s policy"), readingPolicy(path)], [t("The user’s policy"), ownPolicy(path)]],
+    sending: {
+      step: `${t("Create a second user with its policy below, and an access key for it.")} ${t("Paste the text below as the bucket’s CORS policy.")}`,
+      secondKey: "typed",
+      texts: ({ path, url }) => [[t("The second user’s policy"), answersPolicy(path)], ["CORS", corsRule(url)]],
+    },
   },
   b2: {
     label: "Backblaze B2", // untranslated
@@ -91,6 +106,7 @@ export const PROVIDERS = {
     // Its endpoints read s3.REGION.backblazeb2.com.
     place: (values) => placeFields("s3", { ...values, endpoint: hostOf(values), region: hostOf(values).split(".")[1] }),
     url: (values) => bucketUrl(values, hostOf(values)),
+    sendingNote: t("Visitors cannot send photos or comments there. For that, choose another provider before you pay."),
   },
   s3: {
     label: t("MinIO or another S3 server"),
@@ -106,7 +122,12 @@ export const PROVIDERS = {
     ],
     place: (values) => placeFields("s3", values),
     url: (values) => values.url.trim() || `${values.endpoint.trim().replace(/\/+$/, "")}/${pathOf(values)}`,
-    webSetting: (values) => `mc anonymous set download ALIAS/${pathOf(values) || "BUCKET"}`, // untranslated
+    texts: (path, forWeb) => [forWeb && ["MinIO", minioReading(path)]],
+    sending: {
+      step: t("Visitors need a second key that may only write answers. The commands below make it; put your server’s alias for ALIAS."),
+      secondKey: "suggested",
+      texts: ({ path, key }) => [["MinIO", minioAnswers(path, key)]],
+    },
   },
   webdav: {
     label: KINDS.webdav.label,
@@ -119,6 +140,7 @@ export const PROVIDERS = {
     fields: (forWeb) => [...KINDS.webdav.fields(""), forWeb && urlField()],
     place: (values) => placeFields("webdav", values),
     url: (values) => values.url,
+    sending: BY_NGINX,
   },
   folder: {
     label: t("A folder"),
@@ -132,5 +154,6 @@ export const PROVIDERS = {
     fields: (forWeb) => [...KINDS.folder.fields(""), forWeb && urlField()],
     place: (values) => placeFields("folder", values),
     url: (values) => values.url,
+    sending: BY_NGINX,
   },
 };

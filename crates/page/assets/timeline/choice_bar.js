@@ -10,8 +10,10 @@ import { actionsFor, rate } from "./actions.js";
 /** The actions that have a button of their own on a phone, and on a wider screen. The others are in a menu. */
 const ON_PHONE = ["download", "remove"];
 const ON_DESKTOP = ["download", "link", "tag", "date", "turn", "filter", "copy", "remove"];
+/** Those for photos that wait to be let out, on any screen. */
+const WHILE_WAITING = ["let-out", "remove"];
 /** After these the chosen photos are gone, or lie beneath new versions. */
-const ENDS_CHOICE = ["remove", "move", "filter"];
+const ENDS_CHOICE = ["remove", "move", "filter", "let-out"];
 /** In a longer menu than this, those that change the photos are one tap further. */
 const UNFOLDED_MAX = 6;
 const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter"];
@@ -48,8 +50,10 @@ export class ChoiceBar {
     this.element.hidden = !isActive;
     fill(this.#text, images.length ? tn(images.length, "{n} chosen", "{n} chosen") : t("Choose photos"));
     const isPhone = matchMedia("(max-width: 699.98px)").matches;
-    const own = isPhone && !this.#album.api.isAll ? ON_PHONE : ON_DESKTOP;
     const actions = actionsFor({ ...this.#album, images }).map((action) => ({ ...action, onClick: () => this.run([action.id], images) }));
+    const areWaiting = actions.some(({ id }) => id === "let-out");
+    const usual = isPhone && !this.#album.api.isAll ? ON_PHONE : ON_DESKTOP;
+    const own = areWaiting ? WHILE_WAITING : usual;
     const others = actions.filter(({ id }) => !own.includes(id));
     const changes = others.length > UNFOLDED_MAX ? others.filter(({ id }) => CHANGES.includes(id)) : [];
     const folded = changes.length > 0 && { label: t("Change…"), icon: "pencil", onClick: () => menu(this.#actions, changes) };
@@ -64,14 +68,17 @@ export class ChoiceBar {
       return element;
     };
     /** Sharing is what photos of all albums are chosen for. @type {(id: string) => {iconOnly: boolean, kind: "primary" | "plain"}} */
-    const lookOf = (id) => (id === "copy" && this.#album.api.isAll ? { iconOnly: isPhone, kind: "primary" } : { iconOnly: true, kind: "plain" });
+    const lookOf = (id) => {
+      if (id === "let-out") return { iconOnly: false, kind: "primary" };
+      return id === "copy" && this.#album.api.isAll ? { iconOnly: isPhone, kind: "primary" } : { iconOnly: true, kind: "plain" };
+    };
     const focused = this.#actions.contains(document.activeElement) ? document.activeElement?.textContent : null;
     fill(
       this.#actions,
       button({ label: t("All"), kind: "plain", onClick: () => this.#choice.all().catch(showError) }),
-      images.length > 0 && isAtLeast(this.#album.me, "viewer") && opener(t("Give stars"), "star", stars),
+      images.length > 0 && !areWaiting && isAtLeast(this.#album.me, "viewer") && opener(t("Give stars"), "star", stars),
       actions.filter(({ id }) => own.includes(id)).map((action) => button({ ...action, ...lookOf(action.id) })),
-      others.length > 0 && opener(t("More for the chosen photos"), "more", [folded, ...others.filter((action) => !changes.includes(action))]),
+      others.length > 0 && !(areWaiting && isPhone) && opener(t("More for the chosen photos"), "more", [folded, ...others.filter((action) => !changes.includes(action))]),
     );
     if (focused) this.#actions.querySelector("button")?.focus();
   }

@@ -113,6 +113,7 @@ export class Filter {
     const view = {
       ...this.#search?.view,
       ...(this.#album.favourites && { favourites: true }),
+      ...(this.#album.tag && { tag: this.#album.tag }),
       person: this.#album.person,
       new_since: (this.#only === "new" && this.#seen) || undefined,
       day: this.#only === "day" ? today().slice(5) : undefined,
@@ -126,7 +127,7 @@ export class Filter {
   }
 
   #showChips() {
-    if (this.#album.favourites || this.#album.person) return;
+    if (this.#album.favourites || this.#album.person || this.#album.tag) return;
     const { mark, newCount, onThisDay } = this.#tiles;
     remember(this.#key, mark);
     // At the first visit nothing is new, but what comes from now on is.

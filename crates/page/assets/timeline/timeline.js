@@ -40,20 +40,20 @@ function summary({ months, total }, isFound) {
  * @param {HTMLElement} root
  * @param {import("../core/types.js").ViewContext} context
  * @param {string} base The timeline's address.
- * @param {{favourites?: boolean, person?: string, moreActions?: import("./actions.js").MoreActions}} [options] Whether it has only
- *   favourites, or photos of some people.
+ * @param {{favourites?: boolean, person?: string, tag?: string, moreActions?: import("./actions.js").MoreActions}} [options] Whether it has only
+ *   favourites, photos of some people, or those with a tag. With a tag, the caller says what an empty list means.
  */
-export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, moreActions } = {}) {
+export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, tag, moreActions } = {}) {
   const tiles = new TileList(api);
   // Among all photos the upload asks for the album, which may be a new one.
   const hasRightToAdd = api.isAll ? Boolean(me.user) && !favourites : isAtLeast(me, "contributor");
-  const mayAdd = me.guest ? me.may_add : hasRightToAdd && !person;
+  const mayAdd = me.guest ? me.may_add : hasRightToAdd && !person && !tag;
   const add = () => chooseFiles().then(async (files) => (await import("../upload/upload.js")).sendFiles(files, api)).catch(showError);
   const listAnew = () => {
     grid.startAt(0);
     return tiles.reload().catch(showError);
   };
-  const filter = new Filter({ api, me, base, favourites, person, signal }, tiles, listAnew);
+  const filter = new Filter({ api, me, base, favourites, person, tag, signal }, tiles, listAnew);
   await filter.follow(parts);
   const start = tiles.isFiltered ? 0 : (lastPlaces.get(base) ?? 0);
   await tiles.reload(start);
@@ -109,9 +109,10 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     if (tiles.total) return fill(empty);
     const nothingFound = { icon: "search", title: t("Nothing found"), text: filter.nothingText };
     if (filter.narrows) return fill(empty, emptyState(nothingFound, button({ label: t("Show all"), onClick: () => filter.clear() })));
+    if (tag) return fill(empty);
     if (person) return fill(empty, emptyState({ icon: "person", title: t("Nothing found") }));
     if (favourites) return fill(empty, emptyState({ icon: "heart", title: t("No favourites yet"), text: t("Open a photo and tap its heart.") }));
-    const text = mayAdd ? t("Drop photos and films here, or choose them.") : t("What the members add will appear here.");
+    const text = mayAdd || me.may_send ? t("Drop photos and films here, or choose them.") : t("What the members add will appear here.");
     const first = mayAdd && button({ label: t("Add photos"), icon: "plus", kind: "primary", onClick: add });
     fill(empty, emptyState({ icon: "photo", title: t("No photos yet"), text }, first));
   }

@@ -10,6 +10,7 @@ import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { sentence } from "../core/text.js";
 import { makersOf } from "../sharing/audience.js";
+import { waitingMark } from "../waiting/mark.js";
 import { showTimeline } from "./timeline.js";
 
 const PEOPLE_MAX = 4; // members who are shown by their discs
@@ -26,7 +27,7 @@ export async function show(root, context) {
     const { albums } = await home.get("api/home", {}, signal);
     return albums.find((album) => album.id === api.id);
   };
-  const [{ head, choice, settled, navigate }, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
+  const [{ head, tiles, choice, settled, navigate }, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
 
   const standing = h("p", { class: "album-standing" });
   const showLinks = () => import("../sharing/link_rows.js").then(({ openLinks }) => openLinks({ api, me })).catch(showError);
@@ -66,6 +67,7 @@ export async function show(root, context) {
   head.tools.append(more);
 
   head.notes.append(publicMark, standing);
+  if (isAtLeast(me, "contributor")) settled.then(() => publicMark.before(waitingMark(context, tiles)));
   settled.then(async () => head.notes.append((await import("../stage/banner.js")).stageBanner({ api, me, signal }))).catch(() => {});
   return { navigate };
 }
