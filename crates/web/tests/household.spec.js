@@ -35,6 +35,7 @@ test("a person is added, and their phone is offered a backup and the recovery wo
   const phone = await newPage();
   await phone.goto(link);
   await expect(phone.getByRole("heading", { name: `Welcome, ${name}` })).toBeVisible();
+  await expect(phone.getByText("Bookmark this page")).toBeVisible();
   await checkAccessible(phone);
   await shot(phone, "person-first-page");
 
@@ -64,6 +65,47 @@ test("a person is added, and their phone is offered a backup and the recovery wo
   await phone.goto(`${phone.url().split("#")[0]}#/account`);
   await expect(phone.getByRole("region", { name: "This phone" })).toBeVisible();
   await expect(phone.getByRole("region", { name: "Household" })).toHaveCount(0);
+  await expect(phone.getByRole("region", { name: "Notifications" })).toHaveCount(0);
+
+  // The used code and the bare address lead this phone back to its page. Another browser can read why it gets no further.
+  for (const address of [link, new URL(link).origin]) {
+    await phone.goto(address, { waitUntil: "commit" });
+    await expect(phone).toHaveURL(/#\/(all|album)/);
+  }
+  const stranger = await newPage();
+  await stranger.goto(link);
+  await expect(stranger.getByText("Ask for a new code")).toBeVisible();
+  expect(await stranger.evaluate(() => innerWidth)).toBe(stranger.viewportSize().width);
+  await shot(stranger, "person-code-used");
+});
+
+test("a TV with one bookmark takes digits from each person of the household @desktop", async ({ newPage, newHome, consoleErrors }) => {
+  consoleErrors.allow(/net::ERR_|status of 403/);
+  const owner = await newHome();
+  const name = `Anna ${owner.name}`;
+  await owner.start("--register", "--user", owner.name, "--password-file", inWorld("password"));
+  await owner.run("create-album", "Family");
+  const added = await owner.run("household", "add", name);
+  await owner.run("add-user", name);
+  await owner.run("set-role", name, "viewer");
+  const person = Object.assign(Object.create(owner), { flags: ["--home", added.home, "--no-input"] });
+  const asPerson = (...words) => person.run(...words);
+  await asPerson("create-album", "Horses");
+
+  const tv = await newPage();
+  const digits = () => tv.locator(".digits").innerText();
+  const { url: bookmark } = await owner.run("--no-lan", "tv");
+  await tv.goto(bookmark);
+  await asPerson("tv", await digits());
+  await expect(tv.getByText("Horses")).toBeVisible();
+
+  await tv.goto(bookmark, { waitUntil: "commit" });
+  await expect(tv.getByText("Horses")).toBeVisible();
+
+  await owner.run("--no-lan", "tv");
+  await owner.run("tv", await digits());
+  await expect(tv.getByText("Family")).toBeVisible();
+  expect((await asPerson("guest-links")).tvs ?? []).toEqual([]);
 });
 
 test("a person who moves out is removed, and takes a copy and their recovery words along", async ({ page, open, newHome }) => {

@@ -3,44 +3,10 @@ import { randomBytes } from "node:crypto";
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
-import { MARKUP, test as base, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot } from "../harness/index.js";
+import { MARKUP, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot } from "../harness/index.js";
 import { viewerOf } from "../harness/viewer.js";
 import { until } from "../harness/world.js";
-import { minioForAnswers, nginxForAnswers } from "./spaces.js";
-
-const test = base.extend({
-  space: async ({ alice, newAlbum, consoleErrors }, use) => {
-    void newAlbum;
-    // The page asks whether a slot is empty.
-    consoleErrors.allow(/status of 40[34] .*\/in\/\d+/);
-    const space = await (process.env.ANSWERS_SPACE === "nginx" ? nginxForAnswers() : minioForAnswers());
-    await use(space);
-
-    await alice.start();
-    await alice.attempt("published", "--end", "all", "--forget");
-    await alice.attempt("web-space", "--forget");
-    await space.stop();
-  },
-
-  // Asking for `space` first puts its clean-up after the end of the pages, which would complain of the stopped server.
-  context: ({ space, context }, use) => {
-    void space;
-    return use(context);
-  },
-});
-
-const listOf = (page) => page.getByRole("dialog", { name: "What you have sent" });
-const rowOf = (page, text) => listOf(page).getByRole("listitem").filter({ hasText: text });
-
-async function choose(page, paths) {
-  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.getByRole("button", { name: "Add", exact: true }).click()]);
-  await chooser.setFiles(paths);
-}
-
-async function giveName(page, name) {
-  await page.getByRole("textbox", { name: "Your name" }).fill(name);
-  await page.getByRole("button", { name: "Done" }).click();
-}
+import { choose, expectInAlbum, giveName, listOf, rowOf, test } from "./sending.js";
 
 /** A film of so many pieces. Players pass over a box of the type `free`. */
 async function longFilm(pieces) {
@@ -50,14 +16,6 @@ async function longFilm(pieces) {
   box.write("free", 4);
   appendFileSync(path, box);
   return path;
-}
-
-async function expectInAlbum(album, member, paths) {
-  await until("the files have arrived", async () => (await album.hashes())[basename(paths.at(-1))]);
-  await album.sync();
-  const folder = newFolder();
-  await album.run(member, "export", folder);
-  for (const path of paths) expect(readFileSync(join(folder, basename(path))).equals(readFileSync(path)), path).toBe(true);
 }
 
 test("a photo, a film and a comment are sent with the node stopped, and reach a second member @phone", async ({ page, newPage, open, alice, bob, newAlbum, space }) => {
@@ -96,9 +54,13 @@ test("a photo, a film and a comment are sent with the node stopped, and reach a 
   await open(bob, `#/album/${album.id}`, gallery);
   await gallery.getByRole("button", { name: "More", exact: true }).click();
   await gallery.getByRole("menuitem", { name: "Share" }).click();
-  await expect(gallery.getByRole("list", { name: "Answers of visitors" })).toContainText("<i>Oma</i>");
-  await shot(gallery, "answers-share");
-  await gallery.getByRole("button", { name: "Let 2 photos out" }).click();
+  await gallery.getByRole("button", { name: "Answers of visitors" }).click();
+  await gallery.getByRole("button", { name: "Senders" }).click();
+  await expect(gallery.getByRole("dialog", { name: "Senders" })).toContainText("<i>Oma</i>");
+  await shot(gallery, "answers-senders");
+  await gallery.keyboard.press("Escape");
+  await gallery.getByRole("button", { name: "Choose all" }).click();
+  await gallery.getByRole("button", { name: "Let out" }).click();
   await until("the link shows them", async () => (await alice.run("published")).links[0].images === 3);
 });
 
@@ -147,28 +109,24 @@ test("Share turns answers on for a bucket at another host, and the sender reads 
   const place = space.words.slice(0, -2).map((word) => (word === space.endpoint ? word.replace("127.0.0.1", "localhost") : word));
   await alice.run("web-space", ...place);
 
-  const publish = async () => {
-    await page.getByRole("button", { name: "With options…" }).click();
-    await page.getByLabel("They may add photos").check();
-    await page.getByRole("dialog", { name: /^Publish/ }).getByRole("button", { name: "Publish" }).click();
-  };
   await open(alice, `#/album/${album.id}`);
   await page.getByRole("button", { name: "Share", exact: true }).click();
-  await publish();
-  await expect(page.getByText("copy and read any file")).toBeVisible();
-  await shot(page, "answers-unsafe");
-  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("button", { name: "With options…" }).click();
+  await page.getByLabel("They may add photos").check();
+  await page.getByRole("dialog", { name: /^Publish/ }).getByRole("button", { name: "Publish" }).click();
 
-  await page.getByRole("button", { name: "Your web space" }).click();
-  await page.getByRole("button", { name: "Key for answers" }).click();
+  // The bucket lacks its second key, so the steps for that come first. The form stays filled beneath them.
+  const steps = page.getByRole("dialog", { name: "Let visitors send photos" });
+  await steps.getByLabel("Second key: ID").fill("");
+  await steps.getByRole("button", { name: "Save" }).click();
+  await expect(steps.getByRole("alert")).toContainText("copy and read any file");
+  await expect(steps).not.toContainText("--add-secret-file");
+
   const [user, secret] = readFileSync(space.words.at(-1), "utf8").trim().split(":");
-  await page.getByLabel("Key ID").fill(user);
-  await page.getByLabel("Secret key").fill(secret);
+  await steps.getByLabel("Second key: ID").fill(user);
+  await steps.getByLabel("Second key: secret").fill(secret);
   await shot(page, "answers-key");
-  await page.getByRole("button", { name: "Save" }).click();
-  await expect(page.getByText("Links in this web space can take answers")).toBeVisible();
-
-  await publish();
+  await steps.getByRole("button", { name: "Save" }).click();
   const url = await page.getByRole("dialog", { name: "Send them this link" }).getByText(/^https?:/).textContent();
 
   const notes = join(newFolder(), "notes.jpg");
@@ -217,7 +175,7 @@ test("nothing is called stored that the link has no room for, or that came after
   await page.reload();
   await choose(page, await makePhotos([{ name: "a.jpg", picture: 5 }, { name: "b.jpg", picture: 6 }]));
   await expect(listOf(page).getByRole("alert")).toContainText("storage refuses this", { timeout: 30_000 });
-  await expect(rowOf(page, "Choose it again")).toHaveCount(2);
+  await expect(rowOf(page, "Unfinished")).toHaveCount(2);
   expect(puts).toBe(4);
 
   // Answers are turned off while the last piece is on its way. Its signature still holds.
@@ -234,7 +192,7 @@ test("nothing is called stored that the link has no room for, or that came after
 
   await listOf(page).getByRole("button", { name: "Close" }).click();
   await page.getByRole("button", { name: "What you have sent" }).click();
-  await expect(listOf(page)).toContainText("no longer updated");
+  await expect(listOf(page)).toContainText("takes no more answers");
 
   // The pieces were deleted, so all of them are sent again.
   await change("--add");
@@ -244,7 +202,8 @@ test("nothing is called stored that the link has no room for, or that came after
   await until("both films have arrived", async () => (await album.run(alice, "answers")).senders[0].images === 2);
 });
 
-test("what was stored before answers were off is not promised to arrive, and may be sent again @desktop @devtools", async ({ page, alice, newAlbum, space }) => {
+test("what was stored before answers were off keeps its receipt @desktop @devtools", async ({ page, alice, newAlbum, space, consoleErrors }) => {
+  consoleErrors.allow(/status of 40[34] .*answers\/offer/);
   const album = await newAlbum({ photos: 1 });
   const { id, url } = await album.run(alice, "publish", ...space.words, "--add");
   await alice.stop();
@@ -260,12 +219,11 @@ test("what was stored before answers were off is not promised to arrive, and may
   for (const flag of ["--no-add", "--add"]) await alice.run("published", "--change", id, flag);
   await page.goto(url);
   await page.getByRole("button", { name: "What you have sent" }).click();
-  await expect(rowOf(page, "cake.jpg")).toHaveCount(1);
-  await expect(listOf(page)).not.toContainText("You can close this page");
+  await expect(rowOf(page, "cake.jpg")).toContainText("Arrived");
 
-  await listOf(page).getByRole("button", { name: "Close" }).click();
-  await choose(page, photos);
-  await expect(rowOf(page, "cake.jpg")).toHaveCount(2);
+  await alice.run("published", "--change", id, "--no-add");
+  await page.reload();
+  await expect(page.getByRole("button", { name: "What you have sent" })).toContainText("Arrived: 1");
 });
 
 test("two tabs keep one list, and a file that cannot be read holds no other up @desktop @devtools", async ({ page, context, alice, newAlbum, space }) => {

@@ -66,18 +66,23 @@ export async function minio() {
 }
 
 /** The block of docs/how-to/answers.md in this language. @param {string} language */
-const fromHowTo = (language) => readFileSync(new URL("../../../../docs/how-to/answers.md", import.meta.url), "utf8").split(`\`\`\`${language}\n`)[1].split("```")[0];
+export const fromHowTo = (language) => readFileSync(new URL("../../../../docs/how-to/answers.md", import.meta.url), "utf8").split(`\`\`\`${language}\n`)[1].split("```")[0];
 
 /** The same two, set up for answers as the how-to says. */
 export const nginxForAnswers = () => nginx(fromHowTo("nginx"));
+
+/** Runs a script in which `mc` knows this MinIO as `home`. @type {(space: {endpoint: string}, script: string, cwd?: string) => void} */
+export function runAsAdmin(space, script, cwd = newFolder()) {
+  const alias = space.endpoint.replace("//", `//${USER}:${SECRET}@`);
+  execFileSync("sh", ["-ec", script], { cwd, env: { PATH: process.env.PATH, HOME: cwd, SECRET: "another-long-secret", MC_HOST_home: alias } });
+}
 
 export async function minioForAnswers() {
   const space = await minio();
   const cwd = newFolder();
   writeFileSync(join(cwd, "answers.json"), fromHowTo("json"));
 
-  const alias = space.endpoint.replace("//", `//${USER}:${SECRET}@`);
-  execFileSync("sh", ["-ec", fromHowTo("sh")], { cwd, env: { PATH: process.env.PATH, HOME: cwd, SECRET: "another-long-secret", MC_HOST_home: alias } });
+  runAsAdmin(space, fromHowTo("sh"), cwd);
   return { ...space, words: [...space.words, "--add-secret-file", join(cwd, "answers.key")] };
 }
 
