@@ -36,6 +36,8 @@
 //!
 //! **Its replies**, any number of them. `answers Name(Type)` gives the reply's name on the socket, and the struct with its
 //! content. Any request may return any reply, so a line without `answers` uses the replies of other lines.
+//!
+//! Each command also has a line in `effects.toml`, which says whether it adds, moves or ends a file, a place or a right.
 
 #[macro_use]
 mod enums;

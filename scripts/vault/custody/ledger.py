@@ -15,7 +15,8 @@ from nacl.bindings import crypto_aead_xchacha20poly1305_ietf_decrypt
 from nacl.exceptions import CryptoError
 from nacl.public import SealedBox
 from nacl.signing import SigningKey
-from storages import files_in
+
+from .things import files_below
 
 SEGMENT_BYTES = 64 << 10
 TAG_BYTES = 16
@@ -28,7 +29,7 @@ NAME_DIGITS = 64
 class Piece:
     """A file of an album within a pack."""
 
-    blob: str
+    size: int
     start: int
     ciphertext: bytes
 
@@ -75,24 +76,31 @@ class Ledger:
         self.readers: dict[str, SealedBox] = {}
         self.logs: dict[str, LogFile] = {}
         self.packs: dict[str, list[Piece]] = {}
+        # What the log files say of each pack, by its name.
+        self.announced: dict[str, dict[str, Any]] = {}
 
-    def add_reader(self, home: Path) -> None:
-        """Takes the key of a machine, which opens all that the machine writes."""
-        seed = json.loads((home / "account.json").read_text())["device_seed"]
-        self.readers[seed] = SealedBox(SigningKey(bytes.fromhex(seed)).to_curve25519_private_key())
+    def add_readers(self, home: Path) -> None:
+        """Takes the keys of a home and its household. Each opens all that its home writes."""
+        for account in [*home.glob("account.json"), *home.glob("household/*/account.json")]:
+            seed = json.loads(account.read_text())["device_seed"]
+            if seed not in self.readers:
+                self.readers[seed] = SealedBox(SigningKey(bytes.fromhex(seed)).to_curve25519_private_key())
 
     def read_new_files(self, folder: Path) -> None:
-        files = {name_of(path): path for path in files_in(folder) if not path.name.startswith(".")}
-        for name, path in files.items():
-            if path.parent.name != "log" or name in self.logs:
-                continue
-            content = path.read_bytes()
-            head, *ops = texts_in(self.open_log(content))
-            self.logs[name] = LogFile(content, "\n".join(ops))
-            for pack in json.loads(head)["packs"]["added"]:
-                pack_name = from_json(pack["name"]).hex()
-                if pack_name in files and pack_name not in self.packs:
-                    self.packs[pack_name] = list(self.pieces_of(pack, files[pack_name].read_bytes()))
+        # A vault's `log` sorts before its `packs`. A running node may delete a file at any moment.
+        for path in files_below(folder):
+            name = name_of(path)
+            with suppress(FileNotFoundError):
+                if path.parent.name == "log" and not name.startswith(".") and name not in self.logs:
+                    self.read_log(name, path.read_bytes())
+                elif name in self.announced and name not in self.packs:
+                    self.packs[name] = list(self.pieces_of(self.announced[name], path.read_bytes()))
+
+    def read_log(self, name: str, content: bytes) -> None:
+        head, *ops = texts_in(self.open_log(content))
+        self.logs[name] = LogFile(content, "\n".join(ops))
+        for pack in json.loads(head)["packs"]["added"]:
+            self.announced[from_json(pack["name"]).hex()] = pack
 
     def open_log(self, content: bytes) -> bytes:
         body_start = 3 + BOX_BYTES * int.from_bytes(content[1:3], "big")
@@ -110,21 +118,22 @@ class Ledger:
             start = sealed_position(position)
             position += piece["size"]
             end = sealed_position(position - 1) + 1
-            yield Piece(from_json(piece["blob"]).hex(), start, content[start:end])
+            yield Piece(piece["size"], start, content[start:end])
 
-    def intact_blobs(self, folder: Path) -> set[str]:
-        """The files of albums whose own bytes are unchanged in some pack below a folder."""
-        blobs = set()
-        for path in files_in(folder):
+    def intact_sizes(self, folder: Path) -> set[int]:
+        """The sizes of those files of albums whose own bytes are unchanged in some pack below a folder."""
+        sizes = set()
+        for path in files_below(folder):
             if pieces := self.packs.get(name_of(path)):
-                content = path.read_bytes()
-                blobs |= {piece.blob for piece in pieces if content.startswith(piece.ciphertext, piece.start)}
-        return blobs
+                with suppress(FileNotFoundError):
+                    content = path.read_bytes()
+                    sizes |= {piece.size for piece in pieces if content.startswith(piece.ciphertext, piece.start)}
+        return sizes
 
     def ops_in(self, folder: Path) -> str:
         """The ops that were written to the log files below a folder, whether those are damaged now or not."""
-        return "\n".join(self.logs[name_of(path)].ops for path in files_in(folder) if name_of(path) in self.logs)
+        return "\n".join(self.logs[name_of(path)].ops for path in files_below(folder) if name_of(path) in self.logs)
 
     def intact_copies(self, folder: Path, log_name: str) -> list[Path]:
-        copies = [path for path in files_in(folder) if name_of(path) == log_name]
+        copies = [path for path in files_below(folder) if name_of(path) == log_name]
         return [path for path in copies if path.read_bytes() == self.logs[log_name].content]

@@ -1,0 +1,80 @@
+"""The list of all steps, and how a seed chooses among them.
+
+A loss takes four or five certain steps, which an even draw from all steps would seldom bring together. So each step belongs to some
+topics, and a seed draws mostly from one or two of them.
+"""
+
+import random
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+from .world import World
+
+TOPICS = ("household", "links", "members", "trash", "backups", "vaults", "phones", "account")
+# How much a step's weight counts in the seed's second topic, and the weight of steps of neither topic.
+SECOND_TOPIC_SHARE = 0.2
+STRAY_WEIGHT = 0.03
+WANTED_WEIGHT = 6
+
+# Faults in a vault's upkeep need even longer chains. Some seeds therefore go round one of these, and jump within it now and then.
+ROUNDS = (
+    "add trust_and_free plug_or_unplug link lose plug_or_unplug add_vault remove_vault add_vault",
+    "link add add plug_or_unplug revoke shut_out_user plug_or_unplug sync accept recover trust_and_free",
+    "link add trust_and_free garble_log tidy tidy purge remove_vault add_vault",
+    "add trust_and_free damage_pack check_vaults check_vaults damage_log purge add_vault sync",
+)
+JUMP_CHANCE = 0.25
+THEMES = TOPICS + ROUNDS
+
+Action = Callable[[World], None]
+
+
+@dataclass
+class Step:
+    action: Action
+    commands: tuple[str, ...]
+    weights: dict[str, float]
+    may_be_disturbed: bool
+
+
+STEPS: dict[str, Step] = {}
+
+
+def draws(*commands: str, may_be_disturbed: bool = False, **weights: float) -> Callable[[Action], Action]:
+    """Makes a function a step.
+
+    `commands` are the names from effects.toml that it gives, and `weights` says how often it is drawn in each of its topics.
+    A step that `may_be_disturbed` also runs on a full disk, or is killed. So it notes what the person agrees to before it gives the command.
+    """
+    assert set(weights) <= set(TOPICS), weights
+
+    def register(action: Action) -> Action:
+        assert action.__name__ not in STEPS, action.__name__
+        STEPS[action.__name__] = Step(action, commands, weights, may_be_disturbed)
+        return action
+
+    return register
+
+
+def go_round(chance: random.Random, names: list[str]) -> Iterator[str]:
+    position = 0
+    while True:
+        if chance.random() < JUMP_CHANCE:
+            position = chance.randrange(len(names))
+        yield names[position % len(names)]
+        position += 1
+
+
+def draw_by_topic(chance: random.Random, topic: str, wanted: set[str]) -> Iterator[str]:
+    """Prefers the steps that give one of the `wanted` commands."""
+    second_topic = chance.choice(TOPICS)
+    names = sorted(STEPS)
+
+    weights = []
+    for name in names:
+        step = STEPS[name]
+        weight = step.weights.get(topic, 0) + SECOND_TOPIC_SHARE * step.weights.get(second_topic, 0) + STRAY_WEIGHT
+        weights.append(WANTED_WEIGHT if wanted & set(step.commands) else weight)
+
+    while True:
+        yield from chance.choices(names, weights)

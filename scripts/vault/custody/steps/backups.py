@@ -1,0 +1,100 @@
+"""Checking a home, backing it up, and restoring it."""
+
+from contextlib import suppress
+
+from ..drawing import draws
+from ..processes import comes_true
+from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_below
+from ..world import World
+
+
+def has_rotten_file(world: World, computer: Computer) -> bool:
+    for home in computer.homes:
+        for path in files_below(home.path / "blobs"):
+            with suppress(FileNotFoundError):
+                photo = world.photos.get(path.stat().st_size)
+                if photo and path.read_bytes() != photo.content:
+                    return True
+    return False
+
+
+@draws("fsck", may_be_disturbed=True, backups=2, household=1.5)
+def check_home(world: World) -> None:
+    computer = world.pick(world.computers)
+    world.do(computer.homes[0], "fsck")
+    if has_rotten_file(world, computer):
+        world.complain("fsck ends with 0, but a file on this computer is damaged", computer.name)
+
+
+def called_lost(world: World, home: Home, among: set[Photo]) -> set[Photo]:
+    lost: set[Photo] = set()
+    for album in home.albums if among else []:
+        images = world.ask(home, "get-images", "--album", album.name).get("images", [])
+        lost |= world.named(image for image in images if image.get("lost"))
+    return lost & among
+
+
+@draws("backup", may_be_disturbed=True, backups=5, household=1, links=1.5, phones=1)
+def back_up(world: World) -> None:
+    computer = world.pick(world.computers)
+    home = computer.homes[0]
+    folder = world.folder / f"backup-{computer.name}"
+    before = {photo for photo in world.on_computer(computer) if not photo.all_purges()}
+    lost = called_lost(world, home, world.photos_below(folder) - before)
+
+    world.do(home, "backup", folder)
+    links = [link for link in world.links if link.home is home]
+    phones = [phone for phone in world.phones if phone.home is home]
+    world.backups = [backup for backup in world.backups if backup.folder != folder]
+    world.backups.append(Backup(folder, home, links, phones))
+
+    after = world.on_computer(computer)
+    world.require_none((before & after) - world.photos_below(folder), "backup ends with 0, but lacks photos that are on this computer")
+    if not world.is_disk_full:
+        world.require_none(lost - after, "a backup has a lost photo, and does not give it back")
+
+
+def check_link_works_again(world: World, link: Link) -> None:
+    if link.has_limit or link.album.has_lost_members:
+        return
+
+    def waiting() -> list[Photo]:
+        return [photo for photo in link.sent if photo.is_on_web_space()]
+
+    def take_in() -> bool:
+        world.run(link.home, "published", "--update", "--album", link.album.name)
+        return not waiting()
+
+    if waiting() and not comes_true(take_in, 30):
+        world.require_none(waiting(), "a restored home does not take in what waits at its link")
+
+
+@draws("restore-backup", backups=1.5, household=0.5, links=1.5, phones=0.7)
+def restore_backup(world: World) -> None:
+    """A restored home is the same device as the old one, so the old computer breaks first."""
+    backup = world.pick(backup for backup in world.backups if not backup.home.computer.is_shut_out)
+    old = backup.home
+    if old in world.homes():
+        world.destroy(old.computer)
+    world.require_room_for_computer()
+    # Other backups from that computer may have the same devices.
+    world.backups = [other for other in world.backups if other.home.computer is not old.computer]
+
+    with world.new_computer(old.user) as home:
+        if world.run(home, "restore-backup", backup.folder).code != 0:
+            world.complain("a backup cannot be restored", backup.folder.name)
+            raise NotPossible
+
+    if old.is_first:
+        home.computer.knows_gone.add(old.computer.name)
+    world.find_homes_and_albums(home.computer)
+    world.find_vaults(home)
+    for restored in home.computer.homes:
+        restored.may_free = old.may_free or any(other.may_free for other in old.computer.homes)
+
+    if set(backup.phones) & set(world.phones) and not world.ask(home, "connections").get("connections"):
+        world.complain("after a restore nothing says that a phone has to be connected again", home.computer.name)
+    for link in backup.links:
+        if link in world.links:
+            link.home = home
+            check_link_works_again(world, link)
