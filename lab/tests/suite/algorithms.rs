@@ -6,6 +6,7 @@ use messages::Code;
 use serde_json::json;
 
 use crate::album::Album;
+use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::service::{Service, bytes, decoded, json, order, png, raster, until, worked_on, workers_are};
 
@@ -79,7 +80,8 @@ async fn the_stage_votes_on_an_algorithm_and_its_result_is_not_verifiable() {
     let _magick = service.worker("magick", &[SWIRL]);
     workers_are(&service.login("ann").await, 1).await;
     let Some(album) = Album::new(service.path()) else { return };
-    let _peer = RunningPeer(album.command(&["up", "--ready-file", "peer-ready"]).spawn().unwrap());
+    let _peer =
+        RunningPeer(album.command(&["up", "--ready-file", "peer-ready"]).capture_output().spawn().unwrap());
     until("the peer", async || service.path().join("peer-ready").exists().then_some(())).await;
 
     album.done(&["stage", "open", "0.png"]);

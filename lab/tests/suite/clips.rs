@@ -8,6 +8,7 @@ use codec::{ClipWriter, Media, Metadata};
 use filters::Raster;
 use lab_client::Workload;
 
+use crate::output::Capture as _;
 use crate::readers::Pillow;
 use crate::service::{Service, bytes, filtered, worked_on, workload};
 
@@ -70,6 +71,7 @@ async fn a_clip_keeps_its_frames_times_and_format_on_every_route() {
             .args(["equalize", "dance", "--parts", "3", "--service", &service.address])
             .current_dir(service.path())
             .env("XDG_CONFIG_HOME", service.path().join("config"))
+            .capture_output()
             .status();
         assert!(equalize.unwrap().success());
         let result = std::fs::read(service.path().join(format!("dance-EQUALIZED.{ending}")));

@@ -9,6 +9,7 @@ use messages::Secret;
 use serde_json::Value;
 use tokio::task::block_in_place;
 
+use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::server::Server;
 use crate::service::{
@@ -79,7 +80,7 @@ async fn the_commands_of_the_compose_file_make_a_working_lab() {
         let all =
             [entrypoint.unwrap_or_else(|| vec!["calotype-lab".into()]), words(&services[name]["command"])]
                 .concat();
-        Running(in_container(name, &all).stdout(Stdio::null()).spawn().unwrap())
+        Running(in_container(name, &all).stdout(Stdio::null()).capture_errors().spawn().unwrap())
     };
 
     let _service = start("service");

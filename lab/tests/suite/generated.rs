@@ -5,6 +5,7 @@ use std::process::Stdio;
 use crate::album::Album;
 use crate::algorithms::RunningPeer;
 use crate::background::empty_sky;
+use crate::output::Capture as _;
 use crate::service::{Running, Service, png, raster, until, workers_are};
 
 /// A worker whose `dream` always paints the same picture, except for two texts.
@@ -89,7 +90,12 @@ async fn the_stage_adds_nothing_unseen_and_takes_votes_by_text() {
     let _worker = dreaming_worker(&service).await;
     let Some(album) = Album::new(service.path()) else { return };
     let _peer = RunningPeer(
-        album.command(&["up", "--ready-file", "peer-ready"]).stdout(Stdio::null()).spawn().unwrap(),
+        album
+            .command(&["up", "--ready-file", "peer-ready"])
+            .stdout(Stdio::null())
+            .capture_errors()
+            .spawn()
+            .unwrap(),
     );
     until("the peer", async || service.path().join("peer-ready").exists().then_some(())).await;
 

@@ -7,6 +7,7 @@ use messages::Code;
 use serde_json::json;
 use tokio::task::block_in_place;
 
+use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::server::Server;
 use crate::service::{
@@ -163,7 +164,8 @@ async fn two_services_work_behind_pgbouncer_in_both_of_its_modes() {
         let mut pgbouncer = Command::new("pgbouncer");
         // It refuses to run as root.
         pgbouncer.uid(std::os::unix::fs::MetadataExt::uid(&folder.metadata().unwrap()));
-        let _pgbouncer = Running(pgbouncer.arg("-q").arg(folder.join("pgbouncer.ini")).spawn().unwrap());
+        let _pgbouncer =
+            Running(pgbouncer.arg("-q").arg(folder.join("pgbouncer.ini")).capture_output().spawn().unwrap());
         let (url, images) = (format!("postgres://ann@{address}/lab"), tempfile::tempdir().unwrap());
         let first = Service::start(0, &["--database", &url, "--images", images.path().to_str().unwrap()]);
         let _second = Service::start(1, &["--database", &url]);

@@ -22,6 +22,8 @@ mod music;
 mod object_server;
 mod object_store;
 mod older;
+#[path = "../../../peer/tests/world/output.rs"]
+mod output;
 mod proxy;
 mod read_back;
 #[path = "../../../proptests/readers/mod.rs"]

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::album::Album;
 use crate::classic::send_request;
 use crate::music::{upload_song, wait_for_end, wav_song};
+use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::service::{
     PATIENCE, PROGRAM, Running, Service, bytes, completed, decoded, filtered, make_certificate, png, raster,
@@ -50,7 +51,7 @@ impl Nginx {
         std::fs::write(service.path().join("nginx.conf"), config).unwrap();
         let mut nginx = Command::new("nginx");
         nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(service.path());
-        let mut process = Running(nginx.spawn().unwrap());
+        let mut process = Running(nginx.capture_output().spawn().unwrap());
         // It writes this file when it listens.
         until("nginx", async || {
             assert!(process.0.try_wait().unwrap().is_none(), "nginx has ended");
@@ -128,7 +129,7 @@ async fn everything_works_through_the_nginx_block_of_the_guide() {
         String::from_utf8_lossy(&distrust.stderr).contains("not from a trusted authority"),
         "{distrust:?}"
     );
-    let _worker = Running(lab(&words).spawn().unwrap());
+    let _worker = Running(lab(&words).capture_output().spawn().unwrap());
     while events.next_event().await.unwrap().unwrap().name != "done" {}
     assert!(decoded(&bytes(&ann, &format!("/files/{id}/content")).await) == filtered(&source, "invert"));
 
@@ -201,7 +202,7 @@ fn the_service_says_at_its_start_whom_it_trusts() {
             .args(["serve", "--http", "127.0.0.1:0", "--workers", "0", "--data"])
             .arg(data.path())
             .args(words);
-        let mut service = Running(serve.stdout(Stdio::piped()).spawn().unwrap());
+        let mut service = Running(serve.stdout(Stdio::piped()).capture_errors().spawn().unwrap());
         let mut lines = BufReader::new(service.0.stdout.take().unwrap()).lines().map(Result::unwrap);
         lines.next().unwrap();
         service.signal("TERM");

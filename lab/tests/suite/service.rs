@@ -10,6 +10,8 @@ use filters::{Channels, Raster, Recipe, Samples};
 use lab_client::{Client, Image, Workload, WorkloadStatus};
 use messages::Secret;
 
+use crate::output::Capture as _;
+
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_calotype-lab");
 /// How long a test waits for anything.
 pub const PATIENCE: Duration = Duration::from_secs(60);
@@ -86,6 +88,7 @@ impl Service {
             .args(words)
             .envs(environment.iter().map(|(name, value)| (name, value)))
             .stdout(Stdio::null())
+            .capture_errors()
             .spawn();
         let mut process = Running(process.unwrap());
         let started = Instant::now();
