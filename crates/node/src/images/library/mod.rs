@@ -127,7 +127,10 @@ impl WordsReader {
         if let Some(sidecar) = google_sidecar(&self.folders.in_all_parts(folder), name) {
             let mut trash = Withheld::AtGoogle;
             told.google = self.read_sidecar(&sidecar, |bytes| {
-                if let Some(words) = metadata::read_immich_go(bytes) {
+                if let Some(mut words) = metadata::read_immich_go(bytes) {
+                    if words.taken.take().is_some() {
+                        self.note_unreadable(&sidecar, "its date cannot be read");
+                    }
                     trash = Withheld::at_immich();
                     return Ok(words);
                 }
