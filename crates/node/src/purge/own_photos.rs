@@ -48,7 +48,8 @@ pub(super) fn load(db: &Db, purger: &mut Purger) {
 pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failure> {
     let (purges, db) =
         handle.with(move |node| (node.purging.purger.forget_set_aside(&file), node.db().clone())).await?;
-    let writes = purges.into_iter().map(|purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
+    let writes =
+        purges.into_iter().map(move |purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
 
     blocking(move || db.commit_wait(writes.collect())).await.map_err(|error| error.failure())
 }
