@@ -45,6 +45,11 @@ pub async fn add(
         return Err(Failure::new(Code::Exists, message, hint));
     }
 
+    // The albums know a missing person by their key, so a new account of that name would be taken for an impostor.
+    for person in household.missing_people().iter().filter(|person| names::are_alike(&person.name, &name)) {
+        person.require_present()?;
+    }
+
     let unfinished = household.folder().join(format!(".{name}.new"));
     let prepared = match PersonsNode::reach(settings, &unfinished).await {
         Ok(node) => {

@@ -60,7 +60,7 @@ impl FoundVaults {
         let _ = progress_sender.try_send(Progress::new("looking for vaults", 0, 0, "nothing"));
         let Search { vaults, libraries, mut failures } = Box::pin(Search::of(&place)).await?;
 
-        let people = Box::pin(find_people(&libraries, root, &mut failures)).await;
+        let people = Box::pin(find_people(&place, &libraries, root, &mut failures)).await;
         let places: Vec<Place> = vaults.iter().map(|(place, _)| place.clone()).collect();
 
         let open = |(place, _): (Place, _)| {
@@ -202,12 +202,19 @@ impl FoundVaults {
 
 /// The people of the household that these libraries know of, by name.
 async fn find_people(
+    top: &Place,
     libraries: &[(Place, vault::LibraryMarker)],
     root: &KeyPair,
     failures: &mut Vec<Failure>,
 ) -> Vec<SpareKey> {
+    // The place that the user has named may be a library that has lost its marker.
+    let mut places: Vec<&Place> = libraries.iter().map(|(place, _)| place).collect();
+    if !places.contains(&top) {
+        places.push(top);
+    }
+
     let mut people = Vec::new();
-    for (place, _) in libraries {
+    for place in places {
         match patiently(|| SpareKey::all_at(place, root)).await {
             Ok(keys) => {
                 if keys.iter().any(Option::is_none) {
