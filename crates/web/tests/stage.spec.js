@@ -25,6 +25,7 @@ async function propose(page, ...looks) {
   await button(page, "Suggest").press("Enter");
   for (const [index, look] of looks.entries()) {
     if (index) await button(page, "And another").press("Enter");
+    await page.getByRole("tab", { name: look === "Sepia" ? "Filters" : "More" }).press("Enter");
     await button(page, look).press("Enter");
   }
   if (looks.length > 1) await shot(page, "stage-propose");

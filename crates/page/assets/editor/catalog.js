@@ -22,6 +22,7 @@ import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
 const LABELS = new Map(
   Object.entries({
     N: t("Amount"),
+    EV: t("Amount"),
     G: t("Amount"),
     AMOUNT: t("Amount"),
     BLACK: t("Black"),

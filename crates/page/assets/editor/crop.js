@@ -2,8 +2,10 @@
 
 import { button, h } from "../core/dom.js";
 import { t } from "../core/language.js";
+import { cornerArea } from "./corners.js";
 import { cropHandles, withRatio } from "./crop_frame.js";
 import { innerSize, mirrored, resultSize, turned, writeGeometry } from "./geometry.js";
+import { toolPicture } from "./pictures.js";
 import { slider } from "./slider.js";
 
 const [FREE, ORIGINAL, SQUARE] = [t("Free|proportions"), t("Original"), t("Square")];
@@ -15,17 +17,20 @@ const TILTS = Array.from({ length: 601 }, (_, index) => (index - 300) / 10);
  * @param {import("./workbench.js").Session} session
  * @returns {{area: HTMLElement, controls: HTMLElement}} The photo with the frame, and the buttons for the panel.
  */
-export function cropTool({ api, draft }) {
-  const { photo } = draft;
+export function cropTool(session) {
+  const { draft } = session;
   // The draft has the frame in whole pixels. This keeps it exact, so that it does not creep.
   let geometry = draft.geometry;
   let ratioName = FREE;
 
   /** @type {(changed: import("./geometry.js").Geometry, gesture?: string) => void} */
-  const set = (changed, gesture) => draft.setGeometry((geometry = changed), gesture);
+  const set = (changed, gesture) => {
+    showCorners(false);
+    draft.setGeometry((geometry = changed), gesture);
+  };
   const ratio = () => {
     if (ratioName === FREE) return null;
-    const { width, height } = innerSize(photo, geometry);
+    const { width, height } = innerSize(draft.photoAfterBase, geometry);
     const [across, down] = { [ORIGINAL]: [width, height], [SQUARE]: [1, 1] }[ratioName] ?? ratioName.split(":").map(Number);
     return across / down / (width / height);
   };
@@ -41,7 +46,7 @@ export function cropTool({ api, draft }) {
     set(fixed ? { ...geometry, frame: withRatio(geometry.frame, fixed) } : geometry);
   };
 
-  const picture = h("img", { src: api.picture("large", photo), alt: photo.name, draggable: "false" });
+  const picture = toolPicture(session, () => draft.base);
   const shade = h("div", { class: "crop-shade" });
   const bounds = h("div", { class: "crop-bounds" }, h("div", { class: "crop-clip" }, picture, shade));
   const handles = cropHandles({
@@ -55,6 +60,19 @@ export function cropTool({ api, draft }) {
   const ratioButtons = RATIOS.map((name) => h("button", { type: "button", class: "chip", on: { click: () => chooseRatio(name) } }, name));
   const tiltSlider = slider({ label: t("Straighten"), stops: TILTS, unit: "°", onInput: (tilt) => set({ ...geometry, tilt }, "tilt") });
   const size = h("span", { role: "status" });
+  const hint = h("span", { id: "crop-keys" });
+
+  const corners = cornerArea(session);
+  const cornersButton = button({ label: t("Perspective"), icon: "perspective", onClick: () => showCorners(!bounds.hidden) });
+  /** @param {boolean} isOn */
+  const showCorners = (isOn) => {
+    corners.hidden = !isOn;
+    bounds.hidden = isOn;
+    cornersButton.setAttribute("aria-pressed", String(isOn));
+    hint.textContent = isOn ? t("Drag the four corners onto those of the print.") : t("Drag the frame and its corners, or move them with the arrow keys.");
+  };
+  showCorners(false);
+
   const controls = h(
     "div",
     { class: "crop-controls" },
@@ -64,17 +82,20 @@ export function cropTool({ api, draft }) {
       button({ label: t("Turn left"), icon: "turn-left", onClick: () => turn(-1) }),
       button({ label: t("Turn right"), icon: "turn", onClick: () => turn(1) }),
       button({ label: t("Mirror"), icon: "mirror", onClick: () => set(mirrored(geometry)) }),
+      cornersButton,
     ),
     h("div", { class: "crop-ratios", role: "group", "aria-label": t("Proportions") }, ratioButtons),
     tiltSlider.element,
-    h("p", { class: "muted" }, size, h("span", { id: "crop-keys" }, t("Drag the frame and its corners, or move them with the arrow keys."))),
+    h("p", { class: "muted" }, size, hint),
   );
 
   draft.follow(() => {
+    const photo = draft.photoAfterBase;
+    const written = [...draft.base, ...writeGeometry(photo, geometry)];
     // Typing and undoing change the geometry from outside.
-    if (writeGeometry(photo, geometry).join("+") !== draft.geometrySteps.join("+")) [geometry, ratioName] = [draft.geometry, FREE];
+    if (written.join("+") !== draft.geometrySteps.join("+")) [geometry, ratioName] = [draft.geometry, FREE];
     const { isMirrored, quarters, tilt, frame } = geometry;
-    const [inner, result] = [innerSize(photo, geometry), resultSize(photo, geometry)];
+    const [inner, result] = [innerSize(photo, geometry), resultSize(draft.photo, draft.steps)];
     for (const [name, value] of Object.entries({ ...frame, ratio: inner.width / inner.height })) {
       bounds.style.setProperty(`--${name}`, String(value));
     }
@@ -84,5 +105,5 @@ export function cropTool({ api, draft }) {
     tiltSlider.show(tilt);
     size.textContent = t("{size} pixels", { size: `${result.width} × ${result.height}` });
   });
-  return { area: h("div", { class: "crop-area" }, bounds), controls };
+  return { area: h("div", { class: "crop-area" }, bounds, corners), controls };
 }

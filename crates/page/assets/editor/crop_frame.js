@@ -40,26 +40,38 @@ export function cropHandles({ bounds, frame, ratio, onChange }) {
     const names = label ? { type: "button", "aria-label": label, "aria-describedby": "crop-keys" } : {};
     /** @type {HTMLElement} */
     const handle = h(label ? "button" : "div", { class: `crop-handle ${place}`, ...names });
-    /** @type {((event: PointerEvent) => void) | null} */
-    let drag = null;
-    handle.addEventListener("pointerdown", (down) => {
-      if (down.button !== 0) return;
-      const [start, box] = [frame(), bounds.getBoundingClientRect()];
-      handle.setPointerCapture(down.pointerId);
-      drag = ({ clientX, clientY }) => {
-        const by = [(clientX - down.clientX) / box.width, (clientY - down.clientY) / box.height];
-        onChange(pull(start, edges, by, ratio()), `drag-${down.timeStamp}`);
-      };
-    });
-    handle.addEventListener("pointermove", (event) => drag?.(event));
-    handle.addEventListener("lostpointercapture", () => (drag = null));
-    handle.addEventListener("keydown", (event) => {
-      const by = ARROWS[event.key]?.map((sign) => sign * KEY_STEP * (event.shiftKey ? 10 : 1));
-      if (!by) return;
-      event.preventDefault();
-      onChange(pull(frame(), edges, by, ratio()), `keys-${place}`);
+    listenToMoves(handle, bounds, () => {
+      const start = frame();
+      return (by, gesture) => onChange(pull(start, edges, by, ratio()), gesture);
     });
     return handle;
+  });
+}
+
+/**
+ * Lets a handle be dragged, and moved by the arrow keys.
+ * @param {HTMLElement} handle
+ * @param {HTMLElement} bounds
+ * @param {() => (by: number[], gesture: string) => void} begin Is called when a move begins. The function that it returns gets the
+ *   way since then, in fractions of `bounds`.
+ */
+export function listenToMoves(handle, bounds, begin) {
+  /** @type {((event: PointerEvent) => void) | null} */
+  let drag = null;
+  handle.addEventListener("pointerdown", (down) => {
+    if (down.button !== 0) return;
+    const [move, box] = [begin(), bounds.getBoundingClientRect()];
+    handle.setPointerCapture(down.pointerId);
+    drag = ({ clientX, clientY }) => move([(clientX - down.clientX) / box.width, (clientY - down.clientY) / box.height], `drag-${down.timeStamp}`);
+  });
+  handle.addEventListener("pointermove", (event) => drag?.(event));
+  handle.addEventListener("lostpointercapture", () => (drag = null));
+
+  handle.addEventListener("keydown", (event) => {
+    const by = ARROWS[event.key]?.map((sign) => sign * KEY_STEP * (event.shiftKey ? 10 : 1));
+    if (!by) return;
+    event.preventDefault();
+    begin()(by, `keys-${handle.getAttribute("aria-label")}`);
   });
 }
 

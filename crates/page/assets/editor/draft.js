@@ -1,10 +1,13 @@
 // The recipe that is being worked on. All parts of the editor change it here, and follow its changes.
 
-import { countGeometrySteps, readGeometry, resultSize, writeGeometry } from "./geometry.js";
+import { countGeometrySteps, fileSize, photoAfter, readGeometry, resultSize, splitGeometry, writeGeometry } from "./geometry.js";
+import { inEditorsOrder, isBox, isGeometry } from "./placing.js";
 
 /** @import { Geometry } from "./geometry.js" */
 
-/** Most steps in a recipe, as in the crate `filters`. */
+/** The limits of a recipe, as in the crate `filters`. Boxes do not count towards the other two. */
+export const BOXES_MAX = 64;
+export const RECIPE_BYTES_MAX = 256;
 export const STEPS_MAX = 16;
 
 export class Draft {
@@ -43,17 +46,33 @@ export class Draft {
     return this.#history.length > 0;
   }
 
+  /** The steps `hide` with which the recipe begins. */
+  get boxes() {
+    const firstOther = this.#steps.findIndex((step) => !isBox(step));
+    return firstOther < 0 ? this.#steps : this.#steps.slice(0, firstOther);
+  }
+
+  /** The steps whose result the crop tool works on. */
+  get base() {
+    return splitGeometry(this.#steps).base;
+  }
+
+  get photoAfterBase() {
+    return photoAfter(this.photo, this.base);
+  }
+
+  /** All steps before the look, also the boxes. */
   get geometrySteps() {
     return this.#steps.slice(0, countGeometrySteps(this.#steps));
   }
 
   get geometry() {
-    return readGeometry(this.photo, this.#steps);
+    return readGeometry(this.photoAfterBase, this.#steps);
   }
 
   /** The long side in pixels of what the filters get, after the crop. */
   get side() {
-    const { width, height } = resultSize(this.photo, this.geometry);
+    const { width, height } = resultSize(this.photo, this.#steps);
     return Math.max(width, height);
   }
 
@@ -92,9 +111,19 @@ export class Draft {
    * @param {string} [gesture]
    */
   setGeometry(geometry, gesture) {
-    const [written, before] = [writeGeometry(this.photo, geometry), this.geometrySteps.length];
-    const steps = [...written, ...this.#steps.slice(before)];
-    this.set(steps, this.#selected < before ? steps.length - 1 : this.#selected - before + written.length, gesture);
+    this.replaceGeometry([...this.base.filter(isGeometry), ...writeGeometry(this.photoAfterBase, geometry)], gesture);
+  }
+
+  /**
+   * Replaces all that turns, mirrors and cuts before the look. Boxes stay on what they hide, also those that were typed later.
+   * @param {string[]} geometry
+   * @param {string} [gesture]
+   */
+  replaceGeometry(geometry, gesture) {
+    const before = this.geometrySteps.length;
+    const boxes = inEditorsOrder(fileSize(this.photo), this.#steps).filter(isBox);
+    const steps = [...boxes, ...geometry, ...this.#steps.slice(before).filter((step) => !isBox(step))];
+    this.set(steps, this.#selected < before ? steps.length - 1 : this.#selected + steps.length - this.#steps.length, gesture);
   }
 
   /** @param {number} index */

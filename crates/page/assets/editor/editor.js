@@ -4,9 +4,7 @@ import { namesOfOthers } from "../all/albums.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
-import { backgroundOf, loadBackgrounds, withBackgroundName } from "./backgrounds.js";
-import { nameInRecipe } from "./choose_photo.js";
-import { isAlgorithm } from "./names.js";
+import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @import { Api } from "../core/api.js" */
@@ -28,6 +26,7 @@ export async function openEditor({ api, me, image }) {
     mayCrop: true,
     start,
     finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(api, draft, signal) : turn(api, draft)),
+    saveAsNew: (draft, signal) => saveAsNew(api, draft, signal),
   });
   if (!saved) return false;
 
@@ -36,23 +35,6 @@ export async function openEditor({ api, me, image }) {
   const onlyHere = me && others.length > 0 && t("Saved only in {album}. The photo is unchanged in {others}.", { album: me.album, others: listed(others) });
   await change(api, saved.answer, onlyHere || saved.text);
   return saved.isOtherPicture;
-}
-
-/**
- * An edited photo is edited from its source again, so that each step can be changed and no quality is lost. That takes a recipe
- * as the editor writes them: the album keeps that of a turned photo as it applies to the file.
- * @param {Api} api
- * @param {ImageId} version
- */
-async function resume(api, version) {
-  const { image, source } = await api.get(`api/image/${version.hash}`);
-  const recipe = image.recipe ?? "";
-  const fits = source && !source.turn && !image.turn && !isAlgorithm(recipe);
-  if (!fits) return { photo: version, start: "" };
-
-  await loadBackgrounds(api, [recipe]);
-  const background = backgroundOf(recipe);
-  return { photo: source, start: background ? withBackgroundName(recipe, nameInRecipe(background)) : recipe };
 }
 
 /**
@@ -76,6 +58,32 @@ async function save(api, { photo, recipe }, closed) {
   if (!recipe) {
     return { answer: await api.run("set-top", {}, [photo]), text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
   }
+  const answer = await runFilter(api, photo, { recipe, show: true }, closed);
+  if (answer.images?.length) return { answer, text: t("Saved for everybody. The original is kept."), isOtherPicture: true };
+  await change(api, answer);
+  return null;
+}
+
+/**
+ * @param {Api} api
+ * @param {import("./draft.js").Draft} draft
+ * @param {AbortSignal} closed
+ */
+async function saveAsNew(api, { photo, recipe }, closed) {
+  const answer = await runFilter(api, photo, { recipe, separate: true }, closed);
+  const name = answer.images?.[0]?.name;
+  await change(api, answer, name && t("Saved as {name}", { name }));
+  return !!name;
+}
+
+/**
+ * Shows the progress, with a button that stops it.
+ * @param {Api} api
+ * @param {ImageId} photo
+ * @param {{recipe: string, show?: boolean, separate?: boolean}} request
+ * @param {AbortSignal} closed
+ */
+function runFilter(api, photo, request, closed) {
   const stop = new AbortController();
   closed.addEventListener("abort", () => stop.abort());
   const bar = progress(t("Saving the version"), () => {
@@ -84,8 +92,5 @@ async function save(api, { photo, recipe }, closed) {
   });
   /** @param {import("../core/types.js").Progress} report */
   const onProgress = ({ done, total }) => bar.set(done, total);
-  const answer = await api.run("filter", { recipe, show: true }, [photo], { onProgress, signal: stop.signal }).finally(bar.end);
-  if (answer.images?.length) return { answer, text: t("Saved for everybody. The original is kept."), isOtherPicture: true };
-  await change(api, answer);
-  return null;
+  return api.run("filter", request, [photo], { onProgress, signal: stop.signal }).finally(bar.end);
 }

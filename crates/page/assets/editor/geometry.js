@@ -1,5 +1,12 @@
-// Translates between what people see (mirrored, turned, straightened, framed) and the steps `flip`, `rotate` and `crop` at the
-// beginning of a recipe. These steps count the edges of the file, which the album may show turned.
+// Translates between what people see (mirrored, turned, straightened, framed) and the steps `flip`, `rotate`, `straighten` and
+// `crop`. These steps count the edges of the file, which the album may show turned.
+//
+// A recipe in the editor has this order:
+//
+//   hide + hide + unskew   +   flip + rotate + straighten + crop   +   enhance + sepia
+//   the base                   the geometry of the crop tool           the look
+
+import { isBox, isGeometry, numbersOf, sizeAfter } from "./placing.js";
 
 /** @import { Photo } from "./photo.js" */
 
@@ -18,72 +25,114 @@
 
 /** @type {Frame} */
 export const WHOLE = { x: 0, y: 0, width: 1, height: 1 };
-/** Pixels along the edge of a tilted photo that are mixed with what lies outside. */
-const SOFT_EDGE = 2;
 
 /** @type {(value: number, min: number, max: number) => number} */
 export const clamp = (value, min, max) => Math.min(Math.max(value, min), max);
 /** @type {(photo: Photo) => string} */
 const mirrorStep = (photo) => (photo.turn % 180 ? "flip:v" : "flip:h");
 
+/** @type {(photo: Photo) => import("./placing.js").Size} */
+export const fileSize = (photo) => turnSize(photo, photo.turn / 90);
+
 /**
- * How many steps at the beginning of a recipe are a geometry.
+ * How many steps at the beginning of a recipe come before its look.
  * @param {string[]} steps
  */
 export function countGeometrySteps(steps) {
-  const forms = [/^flip:[hv]$/, /^rotate:-?\d+(\.\d+)?$/, /^crop:\d+,\d+,\d+,\d+$/];
-  return forms.reduce((count, form) => count + Number(form.test(steps[count] ?? "")), 0);
+  const firstOther = steps.findIndex((step) => !isBox(step) && !isGeometry(step));
+  return firstOther < 0 ? steps.length : firstOther;
 }
 
 /**
- * @param {Photo} photo
+ * Cuts the steps before the look into the base and those of the crop tool, which takes as many as it can express.
+ * @param {string[]} steps
+ */
+export function splitGeometry(steps) {
+  const base = steps.slice(0, countGeometrySteps(steps));
+  /** @param {RegExp} form */
+  const take = (form) => (form.test(base.at(-1) ?? "") ? base.pop() : undefined);
+
+  const crop = take(/^crop/);
+  const straighten = take(/^straighten/);
+  const rotate = take(straighten ? /^rotate:(90|180|270)$/ : /^rotate/);
+  const flip = take(/^flip/);
+  return { base, flip, rotate, straighten, crop };
+}
+
+/**
+ * The photo with the size that it has after these steps.
+ * @type {(photo: Photo, steps: string[]) => Photo}
+ */
+export const photoAfter = (photo, steps) => ({ ...photo, ...turnSize(steps.reduce(sizeAfter, fileSize(photo)), photo.turn / 90) });
+
+/**
+ * @param {Photo} photo With the size that it has after the base.
  * @param {string[]} steps
  * @returns {Geometry}
  */
 export function readGeometry(photo, steps) {
-  const leading = steps.slice(0, countGeometrySteps(steps));
-  const [flip, rotate, crop] = ["flip", "rotate", "crop"].map((name) => leading.find((step) => step.startsWith(name)));
+  const { flip, rotate = "", straighten = "", crop } = splitGeometry(steps);
   // Upside down is mirrored and turned by half.
-  const degrees = Number(rotate?.split(":")[1] ?? 0) + (flip && flip !== mirrorStep(photo) ? 180 : 0);
+  const degrees = numbersOf(rotate)[0] + (flip && flip !== mirrorStep(photo) ? 180 : 0);
   const nearest = Math.round(degrees / 90);
-  const tilt = Number((degrees - nearest * 90).toFixed(3));
+  const tilt = Number((degrees - nearest * 90 + numbersOf(straighten)[0]).toFixed(3));
   const geometry = { isMirrored: !!flip, quarters: nearest & 3, tilt, frame: WHOLE };
   if (!crop) return geometry;
-  const [x, y, width, height] = crop.split(":")[1].split(",").map(Number);
-  const file = fileSize(photo, geometry);
-  const inFile = { x: x / file.width, y: y / file.height, width: width / file.width, height: height / file.height };
-  const shown = turnFrame(inFile, photo.turn / 90);
-  const inner = innerFrame(photo, geometry);
-  const frame = {
-    x: (shown.x - inner.x) / inner.width,
-    y: (shown.y - inner.y) / inner.height,
-    width: shown.width / inner.width,
-    height: shown.height / inner.height,
+
+  // If the tilt is that of `rotate`, the crop counts the empty corners too. Otherwise both sizes are the same.
+  const outer = [rotate, straighten].reduce(sizeAfter, fileSize(photo));
+  const inner = turnSize(innerSize(photo, geometry), photo.turn / 90);
+  const [x, y, width, height] = numbersOf(crop);
+  const inFile = {
+    x: (x - (outer.width - inner.width) / 2) / inner.width,
+    y: (y - (outer.height - inner.height) / 2) / inner.height,
+    width: width / inner.width,
+    height: height / inner.height,
   };
-  return { ...geometry, frame: moveInside(frame) };
+  return { ...geometry, frame: moveInside(turnFrame(inFile, photo.turn / 90)) };
 }
 
 /**
- * @param {Photo} photo
+ * @param {Photo} photo With the size that it has after the base.
  * @param {Geometry} geometry
  * @returns {string[]}
  */
 export function writeGeometry(photo, geometry) {
   const { isMirrored, quarters, tilt } = geometry;
   const steps = isMirrored ? [mirrorStep(photo)] : [];
-  if (quarters || tilt) steps.push(`rotate:${Number((quarters * 90 + tilt).toFixed(3))}`);
-  const [crop, file] = [cropInFile(photo, geometry), fileSize(photo, geometry)];
-  if (crop.width < file.width || crop.height < file.height) steps.push(`crop:${crop.x},${crop.y},${crop.width},${crop.height}`);
+  if (quarters) steps.push(`rotate:${quarters * 90}`);
+  if (tilt) steps.push(`straighten:${tilt}`);
+
+  const crop = cropInFile(photo, geometry);
+  const whole = steps.reduce(sizeAfter, fileSize(photo));
+  if (crop.width < whole.width || crop.height < whole.height) steps.push(`crop:${crop.x},${crop.y},${crop.width},${crop.height}`);
   return steps;
 }
 
 /**
- * The size of the result in pixels, as the album will show it.
- * @param {Photo} photo
- * @param {Geometry} geometry
+ * The size in pixels of what the look is applied to, as the album will show it.
+ * @type {(photo: Photo, steps: string[]) => import("./placing.js").Size}
  */
-export function resultSize(photo, geometry) {
-  return turnSize(cropInFile(photo, geometry), photo.turn / 90);
+export const resultSize = (photo, steps) => photoAfter(photo, steps.slice(0, countGeometrySteps(steps)));
+
+/**
+ * Where a pixel of the file is shown, in fractions of the photo.
+ * @type {(photo: Photo, point: number[]) => number[]}
+ */
+export function pointOnScreen(photo, [x, y]) {
+  const { width, height } = fileSize(photo);
+  const shown = turnFrame({ x: x / width, y: y / height, width: 0, height: 0 }, photo.turn / 90);
+  return [shown.x, shown.y];
+}
+
+/**
+ * The inverse of {@link pointOnScreen}. A point beside the photo is moved to its edge.
+ * @type {(photo: Photo, point: number[]) => number[]}
+ */
+export function pointOfFile(photo, [x, y]) {
+  const { width, height } = fileSize(photo);
+  const inFile = turnFrame(moveInside({ x, y, width: 0, height: 0 }), -photo.turn / 90);
+  return [Math.round(inFile.x * width), Math.round(inFile.y * height)];
 }
 
 /**
@@ -92,11 +141,7 @@ export function resultSize(photo, geometry) {
  * @param {Geometry} geometry
  */
 export function innerSize(photo, geometry) {
-  const upright = turnSize(photo, geometry.quarters);
-  if (!geometry.tilt) return upright;
-  const outer = outerSize(photo, geometry);
-  const scale = Math.min((upright.width - 2 * SOFT_EDGE) / outer.width, (upright.height - 2 * SOFT_EDGE) / outer.height);
-  return { width: Math.max(1, upright.width * scale), height: Math.max(1, upright.height * scale) };
+  return sizeAfter(turnSize(photo, geometry.quarters), `straighten:${geometry.tilt}`);
 }
 
 /**
@@ -139,52 +184,13 @@ function turnSize({ width, height }, quarters) {
 }
 
 /**
- * The size of the tilted photo with its empty corners, rounded as the filter `rotate` does it.
- * @param {Photo} photo
- * @param {Geometry} geometry
- */
-function outerSize(photo, { quarters, tilt }) {
-  const { width, height } = turnSize(photo, quarters);
-  const radians = (Math.abs(tilt) * Math.PI) / 180;
-  /** @type {(along: number, across: number) => number} */
-  const side = (along, across) => Math.ceil(along * Math.cos(radians) + across * Math.sin(radians) - 1 / 256);
-  return { width: side(width, height), height: side(height, width) };
-}
-
-/**
- * The size of what the step `crop` gets.
- * @param {Photo} photo
- * @param {Geometry} geometry
- */
-function fileSize(photo, geometry) {
-  return turnSize(outerSize(photo, geometry), photo.turn / 90);
-}
-
-/**
- * @param {Photo} photo
- * @param {Geometry} geometry
- * @returns {Frame}
- */
-function innerFrame(photo, geometry) {
-  const [inner, outer] = [innerSize(photo, geometry), outerSize(photo, geometry)];
-  const [width, height] = [inner.width / outer.width, inner.height / outer.height];
-  return { x: (1 - width) / 2, y: (1 - height) / 2, width, height };
-}
-
-/**
  * The parameters of the step `crop`.
  * @param {Photo} photo
  * @param {Geometry} geometry
  */
 function cropInFile(photo, geometry) {
-  const [{ frame }, inner, file] = [geometry, innerFrame(photo, geometry), fileSize(photo, geometry)];
-  const shown = {
-    x: inner.x + frame.x * inner.width,
-    y: inner.y + frame.y * inner.height,
-    width: frame.width * inner.width,
-    height: frame.height * inner.height,
-  };
-  const inFile = turnFrame(shown, -photo.turn / 90);
+  const file = turnSize(innerSize(photo, geometry), photo.turn / 90);
+  const inFile = turnFrame(geometry.frame, -photo.turn / 90);
   const width = clamp(Math.round(inFile.width * file.width), 1, file.width);
   const height = clamp(Math.round(inFile.height * file.height), 1, file.height);
   const x = clamp(Math.round(inFile.x * file.width), 0, file.width - width);

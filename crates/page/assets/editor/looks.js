@@ -3,10 +3,15 @@
 import { h, icon } from "../core/dom.js";
 import { toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
+import { SLIDERS } from "./adjust.js";
 import { choosePhoto } from "./choose_photo.js";
 import { STEPS_MAX } from "./draft.js";
 import { mirrored, turned } from "./geometry.js";
 import { BEHIND, filterOf, stepName } from "./names.js";
+import { hasFixedPlace, withStep } from "./order.js";
+import { TILE_SIDE } from "./pictures.js";
+import { fitsAnyPhoto } from "./placing.js";
+import { builtInLooks, recentLooks, withoutBuiltInLook } from "./presets.js";
 
 /** @import { Session } from "./workbench.js" */
 
@@ -16,25 +21,25 @@ import { BEHIND, filterOf, stepName } from "./names.js";
  * @property {string} step Only the filter's name if it takes another photo, which is chosen first.
  */
 
-export const GROUPS = [t("Filters"), t("Styles"), t("Adjust"), t("Background")];
-const [FILTERS, STYLES, ADJUST, BACKGROUND] = GROUPS;
-/** Filters that add up. Of each other kind, a new choice replaces the one before. */
-const ADJUSTMENTS = [
-  "auto", "brightness", "contrast", "saturation", "warmth", "shadows", "highlights", "sharpen", "vignette", "autolevels", "gamma",
-  "levels", "clahe", "equalize", "median", "blur", "box", "flip", "rotate", "crop", "resize",
-];
+export const GROUPS = [t("Filters"), t("Styles"), t("Background"), t("More")];
+const [FILTERS, STYLES, BACKGROUND, MORE] = GROUPS;
+/** What the editor opens on. The looks of several steps stand between these two lists. */
+const FIXES = ["enhance", "balance", "unfade"];
+const FIRST_LOOKS = ["grayscale", "sepia"];
+/** Filters that add up, as do those with a fixed place. Of each other kind, a new choice replaces the one before. */
+const ADJUSTMENTS = ["auto", "brightness", "autolevels", "gamma", "levels", "clahe", "equalize", "median", "blur", "box"];
+/** These have a tool or a slider instead of a picture. */
+const WITHOUT_PICTURE = ["crop", "straighten", "unskew", "hide", ...SLIDERS.keys()];
 const TAKE_A_PHOTO = ["transfer", "style", "background"];
 const GOOD_BEHIND = ["grayscale", "pencil", "style:starry"];
-/** Long side of the small pictures, in pixels. */
-const TILE_SIDE = 240;
 /** The long side in pixels of a photo for which the lengths in the catalog's examples look good. */
 const EXAMPLE_SIDE = 1000;
 
 /** @param {string} step */
 function groupOf(step) {
   const filter = filterOf(step);
-  if (ADJUSTMENTS.includes(filter)) return ADJUST;
-  return { style: STYLES, backdrop: BACKGROUND, background: BACKGROUND }[filter] ?? FILTERS;
+  if (FIXES.includes(filter) || FIRST_LOOKS.includes(filter)) return FILTERS;
+  return { style: STYLES, backdrop: BACKGROUND, background: BACKGROUND }[filter] ?? MORE;
 }
 
 /**
@@ -42,7 +47,8 @@ function groupOf(step) {
  * @param {string} step
  */
 function kindOf(step) {
-  return { [ADJUST]: filterOf(step), [BACKGROUND]: "behind" }[groupOf(step)] ?? "look";
+  if (hasFixedPlace(step) || !fitsAnyPhoto(step) || ADJUSTMENTS.includes(filterOf(step))) return filterOf(step);
+  return groupOf(step) === BACKGROUND ? "behind" : "look";
 }
 
 /**
@@ -61,27 +67,30 @@ function looksOf(filter) {
  * The pictures of a group.
  * @param {Session} session
  * @param {string} group
- * @param {(() => void) | null} openCrop Null if the recipe must fit photos of any size.
  */
-export function lookList(session, group, openCrop) {
-  const looks = session.catalog.filters.flatMap(looksOf).filter(({ step }) => groupOf(step) === group && (openCrop || filterOf(step) !== "crop"));
-  if (group === ADJUST) looks.sort((a, b) => ADJUSTMENTS.indexOf(a.filter.name) - ADJUSTMENTS.indexOf(b.filter.name));
-  const buttons = looks.map((look) => lookButton(session, look, openCrop));
-  return h("div", { class: "editor-looks" }, buttons);
+export function lookList(session, group) {
+  const filters = session.catalog.filters.filter(({ name }) => groupOf(name) === group && !WITHOUT_PICTURE.includes(name));
+  const buttons = filters.flatMap(looksOf).map((look) => lookButton(session, look));
+  const list = h("div", { class: "editor-looks" }, buttons);
+
+  if (group === FILTERS) {
+    buttons[FIXES.length].before(...builtInLooks(session, (step) => kindOf(step) === "look"));
+    recentLooks(session).then((recent) => list.append(...recent));
+  }
+  return list;
 }
 
 /**
  * @param {Session} session
  * @param {Look} look
- * @param {(() => void) | null} openCrop
  */
-function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openCrop) {
+function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
   const name = stepName(step);
   const takesPhoto = TAKE_A_PHOTO.includes(step);
   const picture = h("img", { alt: "", draggable: "false" });
   /** @type {(shown: string) => void} */
   const showSample = (shown) => thumbnails.add(picture, `resize:${TILE_SIDE}+${shown}`, TILE_SIDE);
-  const needsNoSample = takesPhoto || ["crop", "resize", "flip"].includes(filter.name);
+  const needsNoSample = takesPhoto || ["resize", "flip"].includes(filter.name);
   if (needsNoSample) picture.src = api.picture("small", draft.photo);
   else showSample(step);
 
@@ -90,21 +99,24 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openC
     const { steps, selected } = draft;
     const sameKind = steps.flatMap((other, index) => (kindOf(other) === kindOf(chosen) ? index : []));
     const index = sameKind.includes(selected) ? selected : sameKind.at(-1);
-    if (selected >= 0 && index !== undefined) draft.replace(index, chosen);
-    else if (steps.length < STEPS_MAX) draft.set([...steps, chosen]);
-    else toast(t("No further step can be added"));
+    const kept = selected >= 0 && kindOf(chosen) === "look" ? withoutBuiltInLook(steps) : steps;
+    if (selected >= 0 && index !== undefined && kept.length === steps.length) return draft.replace(index, chosen);
+
+    const longer = selected >= 0 && hasFixedPlace(chosen) ? withStep(kept, chosen) : [...kept, chosen];
+    if (longer.length - draft.boxes.length > STEPS_MAX) toast(t("No further step can be added"));
+    else draft.set(longer, longer.lastIndexOf(chosen));
   };
   const choose = async () => {
     const present = draft.steps.findIndex((other) => stepName(other) === name);
+    const isChosen = withoutBuiltInLook(draft.steps).includes(draft.steps[present]);
     if (takesPhoto) {
       const other = await choosePhoto(api, name);
       if (!other) return;
       put(`${step}:${other}`);
       showSample(`${step}:${other}`);
-    } else if (filter.name === "crop") openCrop?.();
-    else if (filter.name === "flip") draft.setGeometry(mirrored(draft.geometry));
+    } else if (filter.name === "flip") draft.setGeometry(mirrored(draft.geometry));
     else if (filter.name === "rotate") draft.setGeometry(turned(draft.geometry, 1));
-    else if (present >= 0 && draft.selected >= 0) draft.select(present);
+    else if (isChosen && draft.selected >= 0) draft.select(present);
     else if (filter.name === "resize") put(`resize:${Math.ceil(draft.side / 2)}`);
     else put(catalog.scale(step, Math.max(1, draft.side / EXAMPLE_SIDE)));
     // The sliders may have taken its place.
@@ -117,6 +129,6 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }, openC
     h("span", { class: "editor-sample" }, picture, takesPhoto && icon("plus")),
     takesPhoto ? `${name}…` : name,
   );
-  draft.follow(() => element.setAttribute("aria-pressed", String(draft.steps.some((other) => stepName(other) === name))));
+  draft.follow(() => element.setAttribute("aria-pressed", String(withoutBuiltInLook(draft.steps).some((other) => stepName(other) === name))));
   return element;
 }

@@ -9,6 +9,13 @@ export const BEHIND = "backdrop:";
 /** @type {Map<string, string>} */
 const NAMES = new Map(
   Object.entries({
+    enhance: t("Enhance"),
+    balance: t("White balance"),
+    exposure: t("Exposure"),
+    unfade: t("Old print"),
+    straighten: t("Straighten"),
+    unskew: t("Perspective"),
+    hide: t("Hide|a face"),
     auto: t("Auto"),
     brightness: t("Brightness"),
     contrast: t("Contrast"),
@@ -126,8 +133,14 @@ export function stepName(step) {
   return NAMES.get(filter) ?? capitalize(filter);
 }
 
-/** @type {(recipe: string) => string} */
-export const recipeName = (recipe) => stepsOf(recipe).map(stepName).join(" + ");
+/**
+ * Many boxes in a row are named once.
+ * @param {string} recipe
+ */
+export function recipeName(recipe) {
+  const steps = stepsOf(recipe).filter((step, index, all) => filterOf(step) !== "hide" || filterOf(all[index - 1] ?? "") !== "hide");
+  return steps.map(stepName).join(" + ");
+}
 
 /**
  * A stored recipe as the prompt shows it.

@@ -1,8 +1,9 @@
 // Loads filtered pictures. They are fetched and not left to an `img`, which can neither be stopped nor tell why it failed.
 
 import { ApiError } from "../core/api.js";
+import { h } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
-import { countGeometrySteps, readGeometry, resultSize } from "./geometry.js";
+import { countGeometrySteps, resultSize } from "./geometry.js";
 import { filterOf } from "./names.js";
 
 /** @import { Api } from "../core/api.js" */
@@ -10,6 +11,10 @@ import { filterOf } from "./names.js";
 
 /** Long side in pixels of the copy on which a recipe is tried first. A style takes seconds on a whole photo. */
 export const QUICK_SIDE = 900;
+/** Long side of the small pictures of looks, in pixels. */
+export const TILE_SIDE = 240;
+/** Long side of the picture on which a tool draws, in pixels; and the milliseconds for which its steps must rest. */
+const [TOOL_SIDE, TOOL_REST_MS] = [1600, 150];
 /** Small pictures that are asked for at once. Browsers have six connections to a server, and it makes two pictures at a time. */
 const REQUESTS_MAX = 2;
 
@@ -34,13 +39,52 @@ export async function fetchFiltered(api, { hash, turn }, { recipe, side, signal 
  * @param {string[]} steps
  */
 export function quickRecipe(catalog, photo, steps) {
-  const { width, height } = resultSize(photo, readGeometry(photo, steps));
+  const { width, height } = resultSize(photo, steps);
   const factor = QUICK_SIDE / Math.max(width, height);
   const count = countGeometrySteps(steps);
   if (factor >= 1 || count === steps.length) return steps.join("+");
   const filters = steps.slice(count, filterOf(steps.at(-1) ?? "") === "resize" ? -1 : undefined);
-  if (filters.some((step) => ["crop", "resize"].includes(filterOf(step)))) return null;
+  if (filters.some((step) => ["crop", "resize", "hide", "unskew"].includes(filterOf(step)))) return null;
   return [...steps.slice(0, count), `resize:${QUICK_SIDE}`, ...filters.map((step) => catalog.scale(step, factor))].join("+");
+}
+
+/**
+ * The picture on which a tool draws: the photo after some of the draft's steps. It follows them while it is in sight.
+ * @param {import("./workbench.js").Session} session
+ * @param {() => string[]} steps
+ */
+export function toolPicture({ api, draft, signal }, steps) {
+  const plain = api.picture("large", draft.photo);
+  const picture = h("img", { class: "tool-picture", src: plain, alt: draft.photo.name, draggable: "false" });
+  let wanted = "";
+  let request = new AbortController();
+
+  const follow = async () => {
+    const recipe = steps().join("+");
+    if (recipe === wanted || !picture.offsetParent) return;
+    wanted = recipe;
+    request.abort();
+    const own = (request = new AbortController());
+    picture.setAttribute("aria-busy", "true");
+
+    await new Promise((resolve) => setTimeout(resolve, TOOL_REST_MS));
+    const url = recipe && (await fetchFiltered(api, draft.photo, { recipe, side: TOOL_SIDE, signal: own.signal }).catch(() => ""));
+    if (own.signal.aborted) return URL.revokeObjectURL(url);
+
+    URL.revokeObjectURL(picture.src);
+    picture.src = url || plain;
+    picture.removeAttribute("aria-busy");
+  };
+
+  const observer = new IntersectionObserver(follow);
+  observer.observe(picture);
+  draft.follow(follow);
+  signal.addEventListener("abort", () => {
+    observer.disconnect();
+    request.abort();
+    URL.revokeObjectURL(picture.src);
+  });
+  return picture;
 }
 
 /** Fills `img` elements with filtered pictures of one photo: those that are in sight, a few at a time. */

@@ -8,7 +8,9 @@ import { onReconnect } from "../core/news.js";
 import { compareSlider } from "../viewer/compare.js";
 import { clamp, resultSize } from "./geometry.js";
 import { recipeName } from "./names.js";
+import { listenForGray } from "./pick_gray.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "./pictures.js";
+import { isGeometry } from "./placing.js";
 
 /** Milliseconds for which the draft must rest before the whole photo is filtered. */
 const REST_MS = 400;
@@ -37,6 +39,7 @@ export class Preview {
     this.#session = session;
     this.#onError = onError;
     this.#picture.src = session.api.picture("small", session.draft.photo);
+    listenForGray(session, this.#picture);
     onReconnect(() => {
       this.#tried = null;
       this.update();
@@ -76,7 +79,7 @@ export class Preview {
   /** @param {boolean} isComparing */
   compare(isComparing) {
     this.#isComparing = isComparing;
-    return this.#render(this.#session.draft.geometrySteps.join("+"));
+    return this.#render(this.#session.draft.geometrySteps.filter(isGeometry).join("+"));
   }
 
   /** @param {string} recipe */
@@ -116,7 +119,7 @@ export class Preview {
     URL.revokeObjectURL(this.#picture.src);
     this.#picture.src = url;
     this.#picture.alt = recipe ? t("{name} with {look}", { name: draft.photo.name, look: recipeName(recipe) }) : draft.photo.name;
-    await this.#render(draft.geometrySteps.join("+"));
+    await this.#render(draft.geometrySteps.filter(isGeometry).join("+"));
   }
 
   /** @param {string} recipe The geometry, so that before and after lie on each other. */
@@ -128,7 +131,7 @@ export class Preview {
       this.#before = { recipe, url };
     }
     const before = (recipe && this.#before.url) || api.picture("large", draft.photo);
-    const { width, height } = resultSize(draft.photo, draft.geometry);
+    const { width, height } = resultSize(draft.photo, draft.steps);
     this.element.style.setProperty("--ratio", String(width / height));
     if (this.#isComparing) this.element.replaceChildren(compareSlider(before, this.#picture.src));
     else if (!this.#picture.isConnected) this.element.replaceChildren(this.#picture);

@@ -9,7 +9,7 @@ import { slider } from "./slider.js";
 /** @import { Session } from "./workbench.js" */
 
 /** Filters that `backdrop` does not take. */
-const NEVER_BEHIND = ["flip", "rotate", "crop", "resize", "background"];
+const NEVER_BEHIND = ["flip", "rotate", "crop", "resize", "background", "straighten", "unskew", "hide"];
 /** Milliseconds after the last key until a typed recipe is tried. */
 const TYPING_MS = 400;
 /** The shortest long side that the slider of `resize` offers, in pixels. */
@@ -17,32 +17,38 @@ const RESIZE_MIN = 16;
 
 /**
  * @param {Session} session
- * @param {() => void} onGeometry Is called when the button of the crop is pressed.
+ * @param {{onBoxes: () => void, onGeometry: () => void, onStep: () => void}} listeners For the three kinds of button.
  */
-export function stepList({ draft }, onGeometry) {
+export function stepList({ draft }, { onBoxes, onGeometry, onStep }) {
   const list = h("div", { class: "editor-steps", role: "group", "aria-label": t("Steps") });
-  /** @type {(name: string, isSelected: boolean, onSelect: () => void, rest: string[]) => HTMLElement} */
-  const chip = (name, isSelected, onSelect, rest) =>
+  /** @type {(name: string, isSelected: boolean, onSelect: () => void, onRemove: () => void) => HTMLElement} */
+  const chip = (name, isSelected, onSelect, onRemove) =>
     h(
       "span",
       { class: "editor-step" },
       h("button", { type: "button", "aria-pressed": String(isSelected), on: { click: onSelect } }, name),
-      h("button", { type: "button", "aria-label": t("Remove {name}", { name }), on: { click: () => draft.set(rest) } }, icon("close")),
+      h("button", { type: "button", "aria-label": t("Remove {name}", { name }), on: { click: onRemove } }, icon("close")),
     );
 
   draft.follow(() => {
-    const { steps, selected, geometrySteps } = draft;
+    const { steps, selected, geometrySteps, boxes } = draft;
     const first = geometrySteps.length;
     const chips = steps.flatMap((step, index) => {
       const rest = steps.filter((_, other) => other !== index);
-      return index < first ? [] : chip(stepName(step), index === selected, () => draft.select(index), rest);
+      const select = () => {
+        draft.select(index);
+        onStep();
+      };
+      return index < first ? [] : chip(stepName(step), index === selected, select, () => draft.set(rest));
     });
     if (chips.length) {
       const toggle = () => draft.select(selected < 0 ? steps.length - 1 : -1);
       const props = { type: "button", class: "chip", "aria-pressed": String(selected < 0), on: { click: toggle } };
       chips.push(h("button", props, icon("plus"), t("Add a step")));
     }
-    if (first) chips.unshift(chip(geometrySteps.map(stepName).join(", "), false, onGeometry, steps.slice(first)));
+    const geometry = geometrySteps.slice(boxes.length);
+    if (geometry.length) chips.unshift(chip(geometry.map(stepName).join(", "), false, onGeometry, () => draft.replaceGeometry([])));
+    if (boxes.length) chips.unshift(chip(`${stepName("hide")} (${boxes.length})`, false, onBoxes, () => draft.set(steps.slice(boxes.length))));
     const focused = [...list.querySelectorAll("button")].findIndex((element) => element === document.activeElement);
     list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, t("Choose a picture to try it."))]));
     if (focused < 0) return;
@@ -78,7 +84,8 @@ export function stepSliders({ catalog, draft }) {
     behind.addEventListener("change", () => draft.replace(draft.selected, (behind.checked ? BEHIND : "") + withoutBehind(step())));
     const filter = catalog.filterFor(step());
     element.replaceChildren(...sliders.map((each) => each.element));
-    if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, t("Only behind people")));
+    if (filter?.name === "balance") element.append(h("p", null, t("Not right yet? Choose a spot in the photo that should be grey or white.")));
+    else if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, t("Only behind people")));
     if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, t("The picture that you choose next is added on top.")));
     showValues = () => {
       parameters().forEach(({ value }, index) => sliders[index].show(value));

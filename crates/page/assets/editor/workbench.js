@@ -1,14 +1,16 @@
 // The editor's window: the photo on the whole screen, the filters beside or below it, and a bar with the way out. What is done
 // with the recipe in the end is the caller's business.
 
-import { confirm } from "../core/dialogs.js";
+import { confirm, menu } from "../core/dialogs.js";
 import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
 import { errorText, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { useCompareStyle } from "../viewer/compare.js";
+import { adjustPanel } from "./adjust.js";
 import { Catalog } from "./catalog.js";
 import { cropTool } from "./crop.js";
 import { Draft } from "./draft.js";
+import { hideTool } from "./hide.js";
 import { GROUPS, lookList } from "./looks.js";
 import { stepsOf } from "./names.js";
 import { loadPhoto } from "./photo.js";
@@ -32,11 +34,13 @@ import { recipeField, stepList, stepSliders } from "./steps.js";
  * @property {string} [start] The recipe to begin with.
  * @property {(draft: Draft, signal: AbortSignal) => Promise<Result | null> | Result} finish If it gives null or fails, the editor
  *   stays open.
+ * @property {(draft: Draft, signal: AbortSignal) => Promise<boolean>} [saveAsNew] Makes a photo of its own, and says whether that
+ *   worked. The editor stays open, since a scan may have more prints.
  * @property {() => boolean} [hasMore] Whether there is work besides the draft.
  * @property {(session: Session, isReady: () => boolean) => HTMLElement} [extra] Makes what stands below the photo.
  */
 
-const CROP = t("Crop");
+const [ADJUST, CROP, HIDE] = [t("Adjust"), t("Crop"), t("Hide|a face")];
 let isOpen = false;
 
 /**
@@ -76,12 +80,15 @@ export async function openWorkbench(api, image, purpose) {
  * @param {Purpose<Result>} purpose
  * @returns {Promise<Result | null>}
  */
-function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra }) {
+function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasMore, extra }) {
   const { draft, signal } = session;
   /** @type {Result | null} */
   let result = null;
   let [isRecipeWrong, isFinishing, isComparing, isAsking] = [false, false, false, false];
   const hasWork = () => draft.recipe !== start || !!hasMore?.();
+  /** @type {string | null} */
+  let savedAsNew = null;
+  const wouldLoseWork = () => hasWork() && draft.recipe !== savedAsNew;
 
   const problem = h("p", { id: "editor-error", class: "problem", role: "alert" });
   const recipe = recipeField(session);
@@ -90,29 +97,39 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
     isRecipeWrong = error?.code === "usage";
     showButtons();
   });
-  const crop = mayCrop ? cropTool(session) : null;
-  const openCrop = crop && (() => tabs.show(CROP, true));
-  const panels = new Map(GROUPS.map((group) => [group, /** @type {HTMLElement} */ (lookList(session, group, openCrop))]));
-  if (crop) panels.set(CROP, crop.controls);
+  const tools = new Map(mayCrop ? [[CROP, cropTool(session)], [HIDE, hideTool(session)]] : []);
+  /** @type {Map<string, HTMLElement>} */
+  const panels = new Map([[GROUPS[0], lookList(session, GROUPS[0])], [ADJUST, adjustPanel(session)]]);
+  for (const [name, tool] of tools) panels.set(name, tool.controls);
+  for (const group of GROUPS.slice(1)) panels.set(group, lookList(session, group));
+
   const sliders = stepSliders(session);
-  const canvas = h("div", { class: "editor-canvas" }, preview.element, crop?.area);
-  const tabs = tabList(panels, (name) => {
-    preview.element.hidden = sliders.hidden = name === CROP;
-    if (crop) crop.area.hidden = name !== CROP;
+  const canvas = h("div", { class: "editor-canvas" }, preview.element, [...tools.values()].map((tool) => tool.area));
+  const tabs = tabList(panels, (shown) => {
+    preview.element.hidden = tools.has(shown);
+    sliders.hidden = tools.has(shown) || shown === ADJUST;
+    for (const [name, tool] of tools) tool.area.hidden = name !== shown;
     showDraft();
   });
 
   const undoButton = button({ label: t("Undo the last change"), icon: "undo", iconOnly: true, kind: "plain", onClick: () => draft.undo() });
   const compareButton = button({ label: t("Before and after"), icon: "compare", iconOnly: true, kind: "plain", onClick: toggleComparing });
   const yesButton = button({ label: yes, kind: "primary", onClick: tryFinishing });
+  const openMenu = () => menu(moreButton, [{ label: t("Save as a new photo"), icon: "plus", onClick: trySavingAsNew }]);
+  /** @type {HTMLButtonElement} */
+  const moreButton = button({ label: t("More ways to save"), icon: "more", iconOnly: true, kind: "plain", onClick: openMenu });
   const bar = h(
     "div",
     { class: "editor-bar" },
     button({ label: t("Close the editor"), icon: "close", iconOnly: true, kind: "plain", onClick: tryLeaving }),
     h("h2", null, title),
-    [undoButton, compareButton, yesButton],
+    [undoButton, compareButton, saveAsNew && moreButton, yesButton],
   );
-  const steps = stepList(session, () => openCrop?.());
+  const steps = stepList(session, {
+    onBoxes: () => mayCrop && tabs.show(HIDE, true),
+    onGeometry: () => mayCrop && tabs.show(CROP, true),
+    onStep: () => sliders.hidden && tabs.show(GROUPS[0]),
+  });
   const below = h("div", { class: "editor-below" }, sliders, steps, recipe.element, problem);
   const panel = h("div", { class: "editor-panel" }, tabs.list, tabs.panel, below);
   const main = h("div", { class: "editor-main" }, canvas, extra?.(session, () => !!draft.recipe && !isRecipeWrong));
@@ -120,6 +137,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
 
   function showButtons() {
     yesButton.disabled = !hasWork() || isRecipeWrong;
+    moreButton.disabled = !draft.recipe || isRecipeWrong;
     // Not `disabled`, which would drop the focus at the last undo.
     undoButton.setAttribute("aria-disabled", String(!draft.canUndo));
     compareButton.setAttribute("aria-pressed", String(isComparing && !preview.element.hidden));
@@ -127,7 +145,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
   }
 
   function showDraft() {
-    // The crop tool draws by itself.
+    // A tool draws by itself.
     if (!preview.element.hidden) preview.update();
     showButtons();
   }
@@ -143,21 +161,38 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
     if (isFinishing) return;
     recipe.read();
     if (yesButton.disabled) return;
+    result = await whileLocked(() => finish(draft, signal));
+    if (result !== null) element.close();
+  }
+
+  async function trySavingAsNew() {
+    if (isFinishing || !saveAsNew) return;
+    recipe.read();
+    if (await whileLocked(() => saveAsNew(draft, signal))) savedAsNew = draft.recipe;
+  }
+
+  /**
+   * Keeps the draft from changing while it is saved. Shows an error, and then gives null.
+   * @template Outcome
+   * @param {() => Promise<Outcome | null> | Outcome} work
+   */
+  async function whileLocked(work) {
     isFinishing = main.inert = panel.inert = undoButton.inert = true;
     try {
-      result = await finish(draft, signal);
+      return await work();
     } catch (error) {
       showError(error);
+      return null;
+    } finally {
+      isFinishing = main.inert = panel.inert = undoButton.inert = false;
     }
-    isFinishing = main.inert = panel.inert = undoButton.inert = false;
-    if (result !== null) element.close();
   }
 
   async function tryLeaving() {
     if (isAsking) return;
     isAsking = true;
     const text = t("What you have chosen here will be lost. The photo stays as it is.");
-    const mayLeave = !hasWork() || (await confirm({ title: t("Leave without your changes?"), text, yes: t("Leave|the editor"), danger: true }));
+    const mayLeave = !wouldLoseWork() || (await confirm({ title: t("Leave without your changes?"), text, yes: t("Leave|the editor"), danger: true }));
     isAsking = false;
     if (mayLeave) element.close();
   }
@@ -183,7 +218,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, hasMore, extra 
     if (event.cancelable) tryLeaving();
   });
   addEventListener("hashchange", () => setTimeout(tryLeaving), { signal });
-  addEventListener("beforeunload", (event) => hasWork() && event.preventDefault(), { signal });
+  addEventListener("beforeunload", (event) => wouldLoseWork() && event.preventDefault(), { signal });
   document.body.append(element);
   element.showModal();
   tabs.show(GROUPS[0], true);

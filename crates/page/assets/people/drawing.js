@@ -31,7 +31,7 @@ function boxBetween({ left, top, width, height }, from, to) {
 }
 
 /** @param {HTMLElement} frame @param {(box: Box) => unknown} onBox */
-function listenToDrags(frame, onBox) {
+export function listenToDrags(frame, onBox) {
   frame.addEventListener("pointerdown", (from) => {
     if (!from.isPrimary || from.button) return;
     const follow = (/** @type {PointerEvent} */ to) => to.isPrimary && onBox(boxBetween(frame.getBoundingClientRect(), from, to));

@@ -137,7 +137,7 @@ test("an edit among all photos names the albums in which the photo is unchanged 
   await tile(page, "c").click();
   await press(page, "Edit");
   await page.getByRole("tab", { name: "Adjust" }).click();
-  await press(page, "Warmth");
+  await page.getByRole("slider", { name: "Warmth" }).fill("130");
   await press(page, "Save");
   await expect(page.getByText(`Saved only in Lake. The photo is unchanged in ${MARKUP}.`)).toBeVisible();
 });

@@ -30,9 +30,9 @@ async function edit({ page, open }, album, name) {
 const versionsOf = async (album) => (await album.run(album.owner, "get-images")).images.filter((image) => image.version_of);
 
 /** @returns {string} a PNG of 1200 × 800 pixels whose quarters are red and green, and below them blue and black */
-function makeQuarters() {
+function makeQuarters(upperLeft = "red") {
   const path = join(newFolder(), "quarters.png");
-  const boxes = ["0:0:600:400:red", "600:0:600:400:lime", "0:400:600:400:blue"].map((box) => `,drawbox=${box}:t=fill`).join("");
+  const boxes = [`0:0:600:400:${upperLeft}`, "600:0:600:400:lime", "0:400:600:400:blue"].map((box) => `,drawbox=${box}:t=fill`).join("");
   execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", `color=black:1200x800${boxes}`, "-frames:v", "1", path]);
   return path;
 }
@@ -55,6 +55,15 @@ function cornersOf(page, screenshot) {
   }, screenshot && [...screenshot]);
 }
 
+/** @type {(page: import("@playwright/test").Page, isMobile: boolean, stroke: number[]) => Promise<void>} */
+async function drag(page, isMobile, stroke) {
+  if (isMobile) return swipe(page, stroke);
+  await page.mouse.move(stroke[0], stroke[1]);
+  await page.mouse.down();
+  await page.mouse.move(stroke[2], stroke[3], { steps: 3 });
+  await page.mouse.up();
+}
+
 test("each filter and style of the catalog is a picture, and no slider leads to a failure @desktop", async ({ page, open, alice, newAlbum }) => {
   const { filters } = await alice.run("filters");
   const [asked, pending] = [[], new Set()];
@@ -67,8 +76,8 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
   page.on("response", (response) => pending.delete(response.request()));
   const { editor, tab, filtered } = await edit({ page, open }, await newAlbum({ photos: 1 }), "photo-1.jpg");
 
-  const [offered, recipes] = [new Set(), []];
-  for (const group of ["Filters", "Styles", "Adjust", "Background"]) {
+  const [offered, recipes] = [new Set(["crop", "straighten", "unskew", "hide"]), []]; // these four have tools
+  for (const group of ["Filters", "Styles", "Adjust", "Background", "More"]) {
     expect(asked.filter((recipe) => recipe.includes("+style")).length > 0, "styles are loaded once they are in sight").toBe(offered.has("style"));
     await tab(group);
     const waiting = editor.locator("[data-state=waiting]");
@@ -77,22 +86,22 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
       .toBe(0);
     await expect(editor.locator("[data-state=failed]")).toHaveCount(0);
     await shot(page, `editor-${group.toLowerCase()}`);
-    for (const name of await editor.locator(".editor-look").evaluateAll((looks) => looks.map((look) => look.dataset.filter))) offered.add(name);
+    for (const name of await editor.locator("[data-filter]").evaluateAll((looks) => looks.map((look) => look.dataset.filter))) offered.add(name);
     // Each slider goes to both of its ends. All that happens in one task, so that the preview does not follow.
     const ends = await editor.evaluate((dialog) => {
       const field = dialog.querySelector(".editor-recipe input");
-      const looks = [...dialog.querySelectorAll(".editor-look:not([data-filter=crop])")].filter((look) => !look.textContent.endsWith("…"));
+      const looks = [...dialog.querySelectorAll("[data-filter]")].filter((look) => !look.textContent.endsWith("…"));
       return looks.flatMap((look) => {
         look.click();
-        const moved = [...dialog.querySelectorAll(".editor-sliders [type=range]")].flatMap((slider) =>
+        const moved = [...(look.control ? [look.control] : dialog.querySelectorAll(".editor-sliders [type=range]"))].flatMap((slider) =>
           [slider.max, slider.min].map((value) => {
             slider.value = value;
             slider.dispatchEvent(new Event("input"));
             return field.value;
           }),
         );
-        dialog.querySelector(".editor-step [aria-label^=Remove]").click();
-        return moved;
+        dialog.querySelector(".editor-step [aria-label^=Remove]")?.click();
+        return moved.filter(Boolean);
       });
     });
     recipes.push(...ends);
@@ -102,9 +111,9 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
   expect(asked).toEqual(expect.arrayContaining(words));
   expect(mostAtOnce).toBeLessThanOrEqual(2);
 
-  const withRanges = filters.filter(({ name, parameters }) => /\(-?\d/.test(parameters) && name !== "rotate");
+  const withRanges = filters.filter(({ name, parameters }) => /\(-?\d/.test(parameters) && !["rotate", "straighten", "balance"].includes(name));
   expect(recipes.map((recipe) => recipe.split(":")[0])).toEqual(expect.arrayContaining(withRanges.map(({ name }) => name)));
-  expect(recipes).toEqual(expect.arrayContaining(["brightness:-255", "levels:254,255,1", "oil:1,64", "sharpen:0,250", "clahe:0.1,16"]));
+  expect(recipes).toEqual(expect.arrayContaining(["brightness:-255", "levels:254,255,1", "oil:1,64", "sharpen:3", "exposure:-3", "clahe:0.1,16"]));
   for (let first = 0; first < recipes.length; first += 10) {
     const answer = await filtered(["resize:24", ...recipes.slice(first, first + 10)].join("+"));
     expect(answer.status(), await answer.text()).toBe(200);
@@ -119,10 +128,17 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   };
   await expect(editor.getByRole("tab", { name: "Filters" })).toBeFocused();
   await press("Tab", "Enter");
+  await expect(recipe).toHaveValue("enhance");
+  await press("Control+z", "Tab", "Tab", "Tab", "Enter");
+  await expect(recipe).toHaveValue("shadows:20+contrast:8+saturation:30");
+  await press("Tab", "Tab", "Tab", "Enter");
+  await expect(recipe).toHaveValue("contrast:15+grayscale+vignette:35");
+  await press("Tab", "Enter");
   await expect(recipe).toHaveValue("grayscale");
   await press("Tab", "Enter");
   await expect(recipe, "a look replaces the one before").toHaveValue("sepia");
-  await press("Shift+Tab", "Shift+Tab", "ArrowRight", "ArrowRight", "Tab", "Tab", "Enter");
+  await editor.getByRole("tab", { name: "Filters" }).press("End");
+  await press("Tab", "Tab", "Enter");
   await expect(recipe, "an adjustment is added").toHaveValue("sepia+brightness:20");
   await editor.getByRole("slider", { name: "Amount" }).press("ArrowRight");
   await press("ArrowRight");
@@ -130,7 +146,6 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await press("Control+z");
   await expect(recipe).toHaveValue("sepia+brightness:20");
   await button("Add a step").press("Enter");
-  await editor.getByRole("tab", { name: "Filters" }).press("Enter");
   await button("Oil paint").press("Enter");
   await expect(recipe).toHaveValue(/^sepia\+brightness:20\+oil:\d/);
   await settled();
@@ -176,11 +191,12 @@ test("members and guests see an edit, which can be changed and taken back", asyn
     await expectShown(version.hash);
     return version;
   };
+  await button("Enhance").click();
   await tab("Adjust");
-  for (const name of ["Auto", "Saturation", "Warmth", "Shadows", "Highlights"]) await button(name).click();
+  for (const name of ["Saturation", "Warmth", "Shadows", "Highlights"]) await editor.getByRole("slider", { name }).fill("130");
   await shot(page, "editor-adjusted");
   const first = await save();
-  expect(first.recipe).toBe("auto+saturation:30+warmth:30+shadows:40+highlights:-40");
+  expect(first.recipe, "the order is fixed").toBe("enhance+highlights:30+shadows:30+warmth:30+saturation:30");
   await expect(control("1 comment")).toBeVisible();
   await checkAccessible(page);
   await shot(page, "viewer-edited");
@@ -239,19 +255,12 @@ test("a photo that the album shows turned is cropped where the frame is", async 
   await button("Mirror").click();
   await button("Turn left").click();
   await editor.getByRole("slider", { name: "Straighten" }).fill("400");
-  await expect(recipe).toHaveValue(/^flip:v\+rotate:280\+crop:/);
+  await expect(recipe).toHaveValue("flip:v+rotate:270+straighten:10");
   await expectCorners("blue black red green");
   await editor.getByRole("button", { name: /^Remove/ }).click();
 
   const { x, y, width, height } = await editor.locator(".crop-frame").boundingBox();
-  const stroke = [x, y, x + width * 0.6, y + height * 0.25];
-  if (isMobile) await swipe(page, stroke);
-  else {
-    await page.mouse.move(x, y);
-    await page.mouse.down();
-    await page.mouse.move(stroke[2], stroke[3], { steps: 3 });
-    await page.mouse.up();
-  }
+  await drag(page, isMobile, [x, y, x + width * 0.6, y + height * 0.25]);
   await expect(recipe).toHaveValue(/^crop:(29\d|30\d),0,(89\d|90\d),(31\d|32\d)$/);
   await expectCorners("red red green green");
   await checkAccessible(page);
@@ -270,6 +279,88 @@ test("a photo that the album shows turned is cropped where the frame is", async 
   await expect(editor).toHaveCount(0);
   const [version] = await versionsOf(album);
   expect(version).toMatchObject({ recipe: "crop:93,0,533,720", width: 533, height: 720, turn: 90 });
+
+  await expect(viewerOf(page).frame.locator("img")).toHaveAttribute("src", new RegExp(version.hash));
+  await page.getByRole("button", { name: "Edit", exact: true }).click();
+  await expect(recipe, "the saved steps are resumed").toHaveValue(version.recipe);
+});
+
+test("a known face is hidden by one click, and boxes stay where they are when corners are dragged", async ({ page, open, alice, newAlbum, isMobile }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  await album.run(alice, "name-person", "Ann", "quarters.png", "--box", "0.4,0.25,0.2,0.5");
+  await album.run(alice, "turn", "quarters.png", "90");
+  const { editor, recipe, button, tab, settled } = await edit({ page, open }, album, "quarters.png");
+  const dragOnPhoto = async (...fractions) => {
+    const { x, y, width, height } = await editor.locator(".crop-bounds:visible").boundingBox();
+    await drag(page, isMobile, fractions.map((fraction, index) => (index % 2 ? y + fraction * height : x + fraction * width)));
+  };
+  const roughly = async (index) => (await recipe.inputValue()).split("+")[index].replace(/\d+/g, (pixels) => 20 * Math.round(pixels / 20));
+
+  await tab("Hide");
+  await dragOnPhoto(0.25, 0.1, 0.75, 0.2);
+  await expect.poll(() => roughly(0)).toBe("hide:120,200,120,400");
+  await settled();
+  await checkAccessible(page);
+  await shot(page, "editor-hide");
+  await button("Remove the box").click();
+  await button("Hide the face of Ann").click();
+  await expect(recipe).toHaveValue("hide:444,140,312,520");
+
+  await tab("Crop");
+  await button("Perspective").click();
+  await dragOnPhoto(0, 0, 0.6, 0.1);
+  await expect.poll(() => roughly(1)).toBe("unskew:0,0,1200,0,1200,800,120,320");
+  for (let press = 0; press < 7; press++) await button("Upper right corner").press("Shift+ArrowLeft");
+  expect(await roughly(1), "a corner stops before the shape gets a dent").toBe("unskew:0,240,1200,0,1200,800,120,320");
+  await page.keyboard.press("Control+z");
+  await settled();
+  await shot(page, "editor-corners");
+
+  await button("Square").click();
+  await button("Save").click();
+  await expect(editor).toHaveCount(0);
+  const [version] = await versionsOf(album);
+  expect(version.recipe).toMatch(/^hide:444,140,312,520\+unskew:[\d,]+\+crop:/);
+  expect(version.width).toBe(version.height);
+});
+
+test("steps that were added one by one are resumed from the original, with the boxes first @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  await album.run(alice, "filter", "quarters.png", "sepia+rotate:90+crop:100,200,600,500", "--as", "first.png");
+  await album.run(alice, "filter", "first.png", "resize:300+hide:10,20,30,40", "--as", "second.png");
+  await album.run(alice, "set-top", "second.png");
+  const { recipe, button } = await edit({ page, open }, album, "quarters.png");
+
+  await expect(recipe).toHaveValue("hide:240,620,80,60+rotate:90+crop:100,200,600,500+sepia+resize:300");
+  await expect(button("Save")).toBeDisabled();
+  await button("Remove Turn, Crop").click();
+  await expect(recipe).toHaveValue("hide:240,620,80,60+sepia+resize:300");
+});
+
+test("a click finds the white balance, a recent look is offered, and the result can be a new photo", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, files: [makeQuarters("0xc8a078")] });
+  await album.run(alice, "filter", "photo-1.jpg", "hide:1,1,9,9+crop:0,0,50,50+exposure:0.4+warmth:12");
+  const { editor, recipe, button, settled } = await edit({ page, open }, album, "quarters.png");
+
+  await button("Recent: Exposure + Warmth").click();
+  await button("White balance").click();
+  await expect(recipe).toHaveValue("balance+exposure:0.4+warmth:12");
+  await settled();
+  const picture = editor.locator(".editor-picture");
+  const { width, height } = await picture.boundingBox();
+  await picture.click({ position: { x: width / 2 + 40, y: height / 2 + 40 } });
+  await expect(page.getByText("This spot is too dark")).toBeVisible();
+  await picture.click({ position: { x: width / 2 - 40, y: height / 2 - 40 } });
+  await expect(recipe).toHaveValue(/^balance:(19[7-9]|20[0-3]),(15[7-9]|16[0-3]),(11[7-9]|12[0-3])\+exposure/);
+  await shot(page, "editor-balance");
+
+  await button("More ways to save").click();
+  await page.getByRole("menuitem", { name: "Save as a new photo" }).click();
+  await expect(page.getByText(/^Saved as quarters/)).toBeVisible();
+  await button("Close the editor").click();
+  await expect(editor).toHaveCount(0);
+  const { images } = await album.run(alice, "get-images");
+  expect(images.filter((image) => !image.version_of)).toHaveLength(3);
 });
 
 test("a turn alone makes no second image, and leaving with changes asks", async ({ page, open, alice, newAlbum }) => {
@@ -283,7 +374,7 @@ test("a turn alone makes no second image, and leaving with changes asks", async 
     await page.keyboard.press("Escape");
     await page.getByRole("dialog", { name: "Leave without your changes?" }).getByRole("button", { name: "Cancel" }).press("Escape");
     await expect(page.locator("dialog.sheet")).toHaveCount(0);
-    await expect(recipe, `after Escape ${attempt}`).toHaveValue(/^rotate:-2\+crop:/);
+    await expect(recipe, `after Escape ${attempt}`).toHaveValue(/^straighten:-2\+crop:/);
   }
   await button("Close the editor").click();
   await page.getByRole("button", { name: "Leave" }).click();
@@ -307,7 +398,7 @@ test("a recipe can be typed, and a filter can take another photo of the album @d
   await recipe.fill("vignette:30");
   await expect(editor.getByRole("slider", { name: "Amount" })).toHaveAttribute("aria-valuetext", "30");
 
-  for (const [group, look, other] of [["Styles", "Style of a photo…", "beach.jpg"], ["Filters", "Colours of a photo…", "sun+sea.jpg"], ["Background", "Other background…", "beach.jpg"]]) {
+  for (const [group, look, other] of [["Styles", "Style of a photo…", "beach.jpg"], ["More", "Colours of a photo…", "sun+sea.jpg"], ["Background", "Other background…", "beach.jpg"]]) {
     await tab(group);
     await button(look).click();
     await expect(page.getByRole("button", { name: other })).toBeVisible();
@@ -325,7 +416,8 @@ test("a recipe can be typed, and a filter can take another photo of the album @d
 
 test("the preview of a large photo skips what it cannot follow, and saving can be stopped @desktop", async ({ page, open, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
-  const { editor, recipe, button, settled } = await edit({ page, open }, album, "quarters.png");
+  const { editor, recipe, button, tab, settled } = await edit({ page, open }, album, "quarters.png");
+  await tab("More");
   await settled();
   const asked = [];
   let release;
