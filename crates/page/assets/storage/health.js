@@ -4,11 +4,13 @@ import { home } from "../core/api.js";
 import { fill, h, icon, useStyle } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
-import { dateTime, listed } from "../core/text.js";
+import { date, dateTime, listed } from "../core/text.js";
 
 /** @typedef {import("../core/types.js").Commands["health"]} Health */
 /** @typedef {Health["safety"]["risks"][number]} Risk */
 /** @typedef {Health["jobs"][number]} Job */
+/** @typedef {NonNullable<Health["cautions"]>[number]} Caution */
+/** @typedef {NonNullable<Health["household"]>[number]} Person */
 
 /** No news tells of a new copy or of a job's failure, so the page asks again after this time. */
 const ASK_AGAIN_MS = 5000;
@@ -98,6 +100,31 @@ function row(level, title, details) {
 }
 
 /**
+ * @param {Caution} caution
+ * @returns {[string, string]} A heading, and what follows from it.
+ */
+function cautionTexts({ kind, name, date: time }) {
+  const values = { name, when: time ? date(time) : "" };
+  if (kind === "new_device") return [t("The computer {name} has joined the account", values), t("It got no code from this computer. If it is not yours, somebody has your recovery words or your password.")];
+  if (kind === "words_unconfirmed") return [t("The recovery words are not confirmed"), t("If this computer is lost, they are needed to open the vault {name}.", values)];
+  if (kind === "removed") return [t("No longer a member of {name}", values), t("The copies there are not counted.")];
+  return [t("No contact with {name} since {when}", values), t("The copies there are not counted.")];
+}
+
+/**
+ * The rows about another home of the household. Only a browser on the computer itself is told of those.
+ * @param {Person} person
+ */
+function personRows({ name, safety, error, problems = [], cautions = [] }) {
+  const about = (/** @type {string} */ text) => `${name}: ${text}`;
+  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk))));
+
+  if (safety && !rows.length) rows.push(row("safe", about(safeText(safety))));
+  if (error || problems.length) rows.push(row("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
+  return [...rows, ...cautions.map((caution) => row("warning", about(cautionTexts(caution)[0])))];
+}
+
+/**
  * A card that keeps itself current until `signal` is aborted. The view does not wait for its first answer.
  * @param {AbortSignal} signal
  * @returns {Promise<HTMLElement>}
@@ -107,10 +134,11 @@ export async function libraryHealth(signal) {
   let shown = "";
 
   async function load() {
-    const { safety, jobs } = await home.run("health", {}, null, { signal });
+    const { safety, jobs, cautions = [], household = [] } = await home.run("health", {}, null, { signal });
     const risks = safety.risks.map((risk) => row("unsafe", riskText(risk), riskAdvice(risk)));
     const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
-    const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems];
+    const warnings = cautions.map((caution) => row("warning", ...cautionTexts(caution)));
+    const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems, ...warnings, ...household.flatMap(personRows)];
 
     // Drawing the same text again would end a selection in it.
     const text = rows.map((item) => item.textContent).join("\n");

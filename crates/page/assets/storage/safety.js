@@ -1,4 +1,4 @@
-// On how many machines the album's photos are, and which of them are on one only.
+// In how many places the album's photos are, and which of them are in one only. The node decides which places count.
 
 import { home } from "../core/api.js";
 import { button, fill, fillList, h, icon } from "../core/dom.js";
@@ -8,6 +8,7 @@ import { machineName } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
+import { loadVaults } from "./vaults.js";
 
 /** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null, on_this_computer?: boolean}[], vaults?: {name: string}[]}} Held */
 
@@ -19,6 +20,8 @@ const LEVELS = [
   { label: t("On two computers"), colour: "var(--twice)" },
   { label: t("On three or more"), colour: "var(--thrice)" },
 ];
+/** Their labels in an album with a vault, where not every place is a computer. */
+const PLACE_LABELS = [t("On no known computer"), t("In one place only"), t("In two places"), t("In three places or more")];
 
 /**
  * @param {number[]} counts Number of files at each level. A photo with an edited version has two.
@@ -38,6 +41,18 @@ function verdict([none, one, two, three], areAllHere, isComputerShared) {
   if (two) return [twice, t("One of them can break, and nothing is lost.")];
   if (three) return [t("Every photo is safe on three computers or more"), t("Two of them can break, and nothing is lost.")];
   return [t("No photos yet"), t("Each member’s computer keeps a copy of what is added.")];
+}
+
+/**
+ * As `verdict`, for an album with a vault.
+ * @param {number[]} counts
+ * @returns {[string, string]}
+ */
+function verdictWithVaults(counts) {
+  const [none, one, two, three] = counts;
+  if (none || one + two + three === 0) return verdict(counts, false, false);
+  if (one) return [tn(one, "{n} file is in one place only", "{n} files are in one place only"), t("A second copy needs another computer, or a vault on another disk.")];
+  return [t("Every photo is safe in two places or more"), t("One of them can break, and nothing is lost.")];
 }
 
 /** @param {{name: string, online: boolean, here: boolean}} machine */
@@ -89,14 +104,15 @@ export function safety(context) {
     const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
     /** @type {Promise<import("../core/types.js").Home>} */
     const asked = home.get("api/home", {}, signal);
-    const [none, one, two, known] = await Promise.all([atMost(0, 0), atMost(1, limit), atMost(2, 0), asked]);
+    const [none, one, two, known, vaults] = await Promise.all([atMost(0, 0), atMost(1, limit), atMost(2, 0), asked, loadVaults(api, signal)]);
+    const hasVault = vaults.some(({ state }) => state !== "unused");
     const total = two.in_album;
     // The answers are from three moments, between which copies may have arrived.
     const counts = [none.total, one.total - none.total, two.total - one.total, total - two.total].map((n) => Math.max(0, n));
     const members = known.albums.find(({ id }) => id === api.id)?.members ?? [];
     const all = members.flatMap((member) => member.machines.map((machine) => ({ ...machine, name: machineName(member.name, machine.label) })));
 
-    const levels = LEVELS.map((level, copies) => ({ ...level, photos: counts[copies] })).filter(({ photos }) => photos).reverse();
+    const levels = LEVELS.map((level, copies) => ({ ...level, label: hasVault ? PLACE_LABELS[copies] : level.label, photos: counts[copies] })).filter(({ photos }) => photos).reverse();
     let start = 0;
     const stops = levels.map(({ colour, photos }) => `${colour} ${start / total}turn ${(start += photos) / total}turn`);
     ring.style.setProperty("--parts", total ? `conic-gradient(${stops.join(", ")})` : "var(--surface)");
@@ -105,9 +121,8 @@ export function safety(context) {
     ring.classList.toggle("is-safe", total > 0 && !one.total);
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
     const isComputerShared = one.images.every(({ holders }) => holders.some((holder) => holder.on_this_computer));
-    [heading.textContent, advice.textContent] = verdict(counts, areAllHere, isComputerShared);
+    [heading.textContent, advice.textContent] = hasVault ? verdictWithVaults(counts) : verdict(counts, areAllHere, isComputerShared);
     if (one.total > 1) advice.append(" ", t("Edited versions are counted too."));
-    if (one.images.some(({ vaults }) => vaults)) advice.append(" ", t("Copies in vaults are not counted here."));
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);
     fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);

@@ -60,12 +60,18 @@ function placeFact(api, place, source) {
  * @param {import("./holders.js").Holders} known
  * @param {import("./image.js").Me} me
  */
-function safety({ local, copies: homes, computers, lost, holders }, me) {
+function safety({ local, copies: homes, computers, verdict, lost, holders, vaults }, me) {
   const copies = computers ?? homes;
+  // An older node sends no verdict.
+  const { places, safe } = verdict ?? { places: copies, safe: copies > 1 };
   const others = holders.map((holder) => holderName(holder, me) + (holder.online ? "" : ` (${ago(holder.confirmed)})`));
   const where = listed(local ? [t("This computer"), ...others] : others);
   if (lost) return fact("unsafe", t("Lost"), [t("No member has the original")]);
-  if (copies > 1) return fact("safe", tn(copies, "Safe on {n} computer", "Safe on {n} computers"), [where, !local && t("The original is not on this computer")]);
+  if (safe) {
+    const title = places > copies ? tn(places, "Safe in {n} place", "Safe in {n} places") : tn(copies, "Safe on {n} computer", "Safe on {n} computers");
+    return fact("safe", title, [where, !local && t("The original is not on this computer")]);
+  }
+  if (places > copies && vaults) return fact("unsafe", t("Only in the vault {name}", vaults[0]), [t("The original is not on this computer")]);
   if (local) return fact("unsafe", t("Only on this computer"), [t("No other computer has a copy yet")]);
   return fact("unsafe", copies ? t("Only on {where}", { where }) : t("No computer is known to have it"), [t("The original is not on this computer")]);
 }
@@ -116,7 +122,7 @@ export function factSection(subject, signal, onOverruled) {
     ];
   }
 
-  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.vaults, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
+  const draw = () => redraw([details, camera, holders?.local, holders?.lost, holders?.verdict, holders?.vaults, holders?.holders.map((it) => [it.user, it.label, it.online]), me.role], rows);
 
   async function loadMore() {
     const { image } = details;

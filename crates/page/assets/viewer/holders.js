@@ -4,7 +4,7 @@ import { t } from "../core/language.js";
 import { machineName } from "../core/people.js";
 
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
-/** @typedef {{local: boolean, copies: number, computers?: number | null, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
+/** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean}, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
 
 /**
  * @param {import("./image.js").Api} api
@@ -13,8 +13,9 @@ import { machineName } from "../core/people.js";
  * @returns {Promise<Holders>}
  */
 export async function loadHolders(api, image, signal) {
-  const { images } = await api.run("holders", {}, [image], { signal });
-  return images.find((/** @type {{hash: string}} */ { hash }) => hash === image.hash) ?? images[0];
+  const { images, verdicts } = await api.run("holders", {}, [image], { signal });
+  const position = Math.max(0, images.findIndex(({ hash }) => hash === image.hash));
+  return images[position] && { ...images[position], verdict: verdicts?.[position] };
 }
 
 /**

@@ -1,5 +1,5 @@
 // The card that says whether the photos of all albums are safe.
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { MARKUP, checkAccessible, expect, makePhotos, newFolder, shot, test } from "../harness/index.js";
@@ -15,15 +15,16 @@ test("the albums' page says what is only here, names a broken vault, and says wh
 
   await open(hana, "#/albums");
   const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
-  await expect(rows).toHaveCount(1);
-  await expect(rows).toContainText(`2 files of ${MARKUP} exist only here`);
-  await expect(rows).toContainText("A vault on the same disk helps only if");
+  await expect(rows).toHaveCount(2);
+  await expect(rows.first()).toContainText(`2 files of ${MARKUP} exist only here`);
+  await expect(rows.first()).toContainText("A vault on the same disk helps only if");
+  await expect(rows.nth(1)).toContainText("The recovery words are not confirmed");
 
   // A file in the place of the packs' folder makes the vault refuse the next photo.
   rmSync(join(vault, "packs"), { recursive: true });
   writeFileSync(join(vault, "packs"), "");
   await hana.run("add-image", ...(await makePhotos([{ name: "c.jpg" }])));
-  await expect(rows.last()).toContainText(`The vault attic needs attention (${MARKUP})`);
+  await expect(rows.nth(1)).toContainText(`The vault attic needs attention (${MARKUP})`);
   await checkAccessible(page);
   await shot(page, "health-problems");
 
@@ -38,4 +39,35 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   await bob.run("quit-album", "--album", albums[0].album_id, "--yes");
   await page.close();
   await hana.stop();
+});
+
+test("a vault on another disk counts in the album's pages too, and the household is named @desktop", async ({ page, open }, { project }) => {
+  const ines = await Member.named(`ines-${project.name}`);
+  const disk = mkdtempSync("/dev/shm/calotype-");
+  try {
+    await ines.run("create-album", "garden");
+    await ines.run("add-image", ...(await makePhotos([{ name: "a.jpg" }])));
+    await ines.run("add-vault", join(disk, "vault"), "--yes");
+    await ines.run("sync");
+    await ines.run("household", "add", `kim-${project.name}`);
+    const { albums } = await ines.run("list");
+    const { images } = await ines.run("get-images");
+
+    await open(ines, "#/albums");
+    const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
+    await expect(rows.first()).toHaveText("1 file: on a computer and in a vault");
+    await expect(rows.last()).toHaveText(`kim-${project.name}: No photos yet`);
+    await shot(page, "health-household");
+
+    await open(ines, `#/album/${albums[0].album_id}/storage`);
+    await expect(page.getByRole("heading", { name: "Every photo is safe in two places or more" })).toBeVisible();
+
+    await open(ines, `#/album/${albums[0].album_id}/photo/${images[0].hash}`);
+    await page.getByRole("button", { name: "Details" }).click();
+    await expect(page.getByText("Safe in 2 places")).toBeVisible();
+  } finally {
+    await page.close();
+    await ines.stop();
+    rmSync(disk, { recursive: true });
+  }
 });
