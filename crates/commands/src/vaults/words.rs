@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use node::household::Household;
+use node::household::{FIRST_PASSWORD, Household};
 
 use crate::entrances::GalleryFolder;
 use crate::extension::{SafetyCaution, SafetyCautionKind};
@@ -16,10 +16,12 @@ pub(crate) fn unconfirmed_words(node: &Snapshot) -> Option<SafetyCaution> {
         None => node.handle.vaults.all().first()?.name(),
     };
 
-    // From a vault for all albums, the words of the first home bring back the whole household.
     let are_kept_in = |home: &Path| GalleryFolder::of_home(home).are_words_kept();
     let home = node.home.path();
-    if are_kept_in(home) || (!libraries.is_empty() && are_kept_in(Household::of(home).first_home())) {
+
+    // From a vault for all albums, the words of the first home also bring back a person who still has their first password.
+    let is_recovered_by_first = !libraries.is_empty() && home.join(FIRST_PASSWORD).exists();
+    if are_kept_in(home) || (is_recovered_by_first && are_kept_in(Household::of(home).first_home())) {
         return None;
     }
 
