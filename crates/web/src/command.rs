@@ -15,9 +15,6 @@ use super::{Gallery, GalleryState};
 use commands::api::{PageCommand, PageFields, PageImage, PageUploads, Reply, Result, page_answer};
 use commands::sharing::Browser;
 
-/// The commands whose added keys the page reads.
-const WITH_ADDED_KEYS: &[&str] = &["health", "holders"];
-
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SentCommand {
@@ -75,10 +72,6 @@ impl SentCommand {
             is_local: false,
         };
         let sender = browser.access();
-        let mut node = gallery.node.for_sender(sender);
-        if WITH_ADDED_KEYS.contains(&command.command.as_str()) {
-            node = node.reading_keys();
-        }
-        reporter.ask(&node, command.sent_by(sender)).await
+        reporter.ask(&gallery.node.for_sender(sender), command.sent_by(sender)).await
     }
 }

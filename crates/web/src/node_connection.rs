@@ -110,9 +110,9 @@ impl NodeConnection {
 
     /// A page gets the added keys only of the commands that are listed, since others may tell more than a phone is to know.
     fn control_for(&self, request: &Request) -> Control {
-        const WITH_KEYS: [&str; 11] = [
-            "remove", "move-image", "keep-best", "purge", "undo", "answers", "published", "web-space",
-            "test-place", "info", "log",
+        const WITH_KEYS: &[&str] = &[
+            "health", "holders", "remove", "move-image", "keep-best", "purge", "undo", "answers",
+            "published", "web-space", "test-place", "info", "log",
         ];
 
         let command = match request {
