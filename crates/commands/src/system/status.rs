@@ -181,14 +181,15 @@ impl CopyCounts {
 
         for entry in album.entry_refs().filter(|entry| !twins.hides(*entry)) {
             let crdt::Outline { file, size, media, .. } = entry.outline();
-            let is_here = engine.is_here(&file);
+            let verdict = custody.verdict_of_homes(&file);
+            let is_here = verdict.is_in_this_home;
             self.only_copies += u64::from(
                 is_here
                     && !engine.held_elsewhere(&file)
                     && engine.bytes_only_here(&album.id(), &file, size) > 0,
             );
             let Some(losses) = losses else { continue };
-            match custody.verdict_of_homes(&file).households {
+            match verdict.households {
                 // An entry that was added without a file.
                 0 if media.is_none() => continue,
                 0 if has_place(&file) => self.unsafe_images += 1,

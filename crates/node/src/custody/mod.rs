@@ -55,12 +55,18 @@ impl<'a> Custody<'a> {
 
     /// All places that have said that they have a file, also those that do not count.
     pub fn places(&self, file: &BlobHash) -> impl Iterator<Item = Place> {
-        self.home_places(file).chain(self.vaults_with(file).map(Place::Vault))
+        let this_home = self.node.engine.is_here(file).then_some(Place::ThisHome);
+        let homes = this_home.into_iter().chain(self.holders(file).map(Place::Home));
+
+        homes.chain(self.vaults_with(file).map(Place::Vault))
     }
 
     /// The other homes among them.
     pub fn holders(&self, file: &BlobHash) -> impl Iterator<Item = HomePlace> {
-        let bits = if self.homes.is_empty() { 0 } else { self.copies.bits_of(file) };
+        self.homes_among(self.copies.bits_of(file))
+    }
+
+    fn homes_among(&self, bits: u128) -> impl Iterator<Item = HomePlace> {
         self.homes.iter().filter(move |(bit, _)| bits & bit != 0).map(|(_, home)| *home)
     }
 
@@ -69,13 +75,8 @@ impl<'a> Custody<'a> {
         self.vaults.iter().filter(move |(survey, _)| survey.holds(*file)).map(|(_, vault)| *vault)
     }
 
-    fn home_places(&self, file: &BlobHash) -> impl Iterator<Item = Place> {
-        let this_home = self.node.engine.is_here(file).then_some(Place::ThisHome);
-        this_home.into_iter().chain(self.holders(file).map(Place::Home))
-    }
-
     pub fn verdict(&self, file: &BlobHash) -> Verdict {
-        judge(self.places(file))
+        if self.vaults.is_empty() { self.verdict_of_homes(file) } else { judge(self.places(file)) }
     }
 
     /// The verdict if only some of the places stayed.
@@ -85,7 +86,13 @@ impl<'a> Custody<'a> {
 
     /// The verdict without the vaults, for the JSON keys that count homes.
     pub fn verdict_of_homes(&self, file: &BlobHash) -> Verdict {
-        judge(self.home_places(file))
+        let this_home = self.node.engine.is_here(file).then_some(Place::ThisHome);
+
+        // `status` asks this for each photo, so the homes are gone through only if one of them has it.
+        match self.copies.bits_of(file) {
+            0 => judge(this_home),
+            bits => judge(self.homes_among(bits).map(Place::Home).chain(this_home)),
+        }
     }
 
     /// Whether a vault has a file, from which other members can get it. A folder that the user does not trust may never leave this

@@ -85,6 +85,7 @@ impl Place {
 /// The places of a file that count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Verdict {
+    pub is_in_this_home: bool,
     /// Number of homes that have it, this one included.
     pub homes: u32,
     /// The same, with this home and the others of its household as one.
@@ -119,7 +120,10 @@ pub fn judge(places: impl IntoIterator<Item = Place>) -> Verdict {
 
     for place in places {
         let location = match place {
-            Place::ThisHome => Location::Household,
+            Place::ThisHome => {
+                verdict.is_in_this_home = true;
+                Location::Household
+            }
             Place::Home(home) if home.contact.counts() => home.location,
             Place::Vault(vault) if vault.contact.counts() => {
                 verdict.vaults += u32::from(vault.is_separate);

@@ -133,6 +133,9 @@ impl Computers {
     }
 
     /// Where a file of the album of `copies` is.
+    #[deprecated(
+        note = "it also counts places that are silent or cut off; the requests `Holders` and `Health` do not"
+    )]
     pub fn spread(&self, copies: &Copies<'_>, file: &BlobHash) -> Spread {
         let homes = copies.count(file);
         let is_in_this_home = homes > copies.count_elsewhere(file);
