@@ -2,8 +2,8 @@
 //!
 //! R,G,B is the colour that something gray or white has in the photo. Without it, the light is [estimated](estimate_light).
 //!
-//! Each pixel is divided by the light in the cone space of CAT16, in linear light. Dividing red, green and blue themselves fails
-//! under a lamp, whose blue is nearly 0.
+//! Each pixel is divided by the light, in linear light and in a space between sRGB and the eye's cones. Dividing red, green and
+//! blue themselves fails under a lamp, whose blue is nearly 0. The cones alone restore strong colours less well.
 
 use crate::filter::*;
 use crate::oklab::{linear, nearest_samples};
@@ -15,18 +15,18 @@ const ONE: i64 = 1 << 16;
 
 type Matrix = [[i64; 3]; 3];
 
-/// From linear sRGB to the cones of CAT16. Each row is scaled so that white gives 1.
-const RGB_TO_CONES: Matrix = [[20_337, 40_466, 4733], [9912, 50_120, 5504], [1688, 8933, 54_915]];
+/// From linear sRGB to the cones: 0.7 times the matrix of CAT16, scaled so that white gives 1, plus 0.3 times the identity.
+const RGB_TO_CONES: Matrix = [[33_897, 28_326, 3313], [6938, 54_745, 3853], [1182, 6253, 58_101]];
 /// The inverse of [`RGB_TO_CONES`].
-const CONES_TO_RGB: Matrix = [[348_214, -280_809, -1869], [-68_919, 142_830, -8375], [507, -14_602, 79_631]];
+const CONES_TO_RGB: Matrix = [[141_760, -72_979, -3245], [-17_899, 88_268, -4833], [-957, -8015, 74_508]];
 /// The shares of linear red, green and blue in the luminance.
 const LUMINANCE: [i64; 3] = [13_933, 46_871, 4732];
 
 /// The most that a cone is multiplied or divided by. An estimate may be wrong, so it is trusted less than a chosen colour.
-const ESTIMATED_GAIN_MAX: i64 = 3;
-const CHOSEN_GAIN_MAX: i64 = 6;
+const ESTIMATED_GAIN_MAX: i64 = 4;
+const CHOSEN_GAIN_MAX: i64 = 8;
 /// An estimate is raised to this power, since some of the colour that it finds is that of the things in the photo.
-const ESTIMATE_STRENGTH: (u32, u32) = (85, 100);
+const ESTIMATE_STRENGTH: (u32, u32) = (4, 5);
 /// A pixel with a channel this high may be clipped, and so says nothing about the light.
 const CLIPPED: i64 = 250 * LEVEL;
 
@@ -42,8 +42,8 @@ impl Filter for Balance {
         description: "white balance: takes out the colour of lamp light",
     };
     const GOLDEN: &'static [Golden] = &[
-        ("balance", [0xeb22_0c7d_4be8_bc2a, 0x6639_2ddc_9d9c_c3c1, 0x6f37_5275_74a1_1948]),
-        ("balance:200,160,110", [0x2cb8_188a_ac82_8503, 0x99ed_b484_757a_967c, 0x38a0_57b9_cb84_b1ca]),
+        ("balance", [0x1c16_cad8_1e19_13d9, 0x1e59_09bf_09bc_ec72, 0x8ae7_aac3_29e5_f7ab]),
+        ("balance:200,160,110", [0x663a_841e_d35c_bd25, 0x5380_e871_6c29_48c7, 0xeab2_088a_a237_5869]),
     ];
     /// `None` if the picture stays as it is.
     type Tables = Option<Correction>;
@@ -150,9 +150,11 @@ impl Correction {
         let near_the_top = r.max(g).max(b) - 239 * T::STEP;
         if near_the_top > 0 {
             let paleness = (r.min(g).min(b) - 175 * T::STEP).clamp(0, 64 * T::STEP);
-            let share_of_1024 = near_the_top * paleness / (T::STEP * T::STEP);
+            let share_of_pixel = near_the_top * paleness / (T::STEP * T::STEP);
             let lightest = color[0].max(color[1]).max(color[2]);
-            for sample in &mut color {
+            for (sample, before) in color.iter_mut().zip([r, g, b]) {
+                // Around the lamp only one channel is clipped. It was higher than the file says, and must not end up the weakest.
+                let share_of_1024 = share_of_pixel.max((before - 239 * T::STEP) * 64 / T::STEP);
                 *sample += (lightest - *sample).min(self.tint_of_white) * share_of_1024 / 1024;
             }
         }

@@ -1,8 +1,9 @@
-//! `hide:X,Y,W,H`: covers a face or a number plate with a smooth patch of its rough colours.
+//! `hide:X,Y,W,H`: covers a face or a number plate with a plain patch.
 //!
-//! The box is cut into 3 × 3 cells. Only their means are kept, with 4 bits for each channel, and blended bilinearly. So there is
-//! nothing to sharpen again, and no strength that could be set too low. A box that reaches over the edge ends there. One that
-//! misses the picture is an error, since it would hide nothing.
+//! Only the mean colour of the box is kept, with 4 bits for each channel. So there is nothing to sharpen again, and no strength
+//! that could be set too low. Even in a blend of 2 × 2 means, a detector still finds some faces.
+//!
+//! A box that reaches over the edge ends there. One that misses the picture is an error, since it would hide nothing.
 //!
 //! Consecutive steps run as one ([`Patches`]), so 40 faces take one pass over the picture. The pixels are the same as if the steps
 //! had run one after the other.
@@ -10,9 +11,6 @@
 use crate::crop::Crop;
 use crate::filter::*;
 use crate::thumbnail::PixelSum;
-
-/// The number 1 in the weights of the blend.
-const ONE: u64 = 1 << 12;
 
 /// The box to cover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +24,7 @@ impl Filter for Hide {
         description: "covers a face or a number plate",
     };
     const GOLDEN: &'static [Golden] =
-        &[("hide:3,2,50,70", [0xf705_bed7_05e6_9a4b, 0xd487_e17f_9891_85e1, 0xf483_c056_9ac6_9d8e])];
+        &[("hide:3,2,50,70", [0x5d2c_d9bf_08e9_1ce2, 0xb1d4_701d_2534_82b0, 0x873c_be5c_dc87_3e90])];
     type Tables = Patches;
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
@@ -51,7 +49,7 @@ impl Filter for Hide {
         Patches(vec![Patch {
             columns: x..(x + width).min(picture.source.width),
             rows: y..(y + height).min(picture.source.height),
-            sums: Default::default(),
+            sum: PixelSum::default(),
             levels: Default::default(),
         }])
     }
@@ -73,7 +71,7 @@ impl Filter for Hide {
         for (y, row) in rows.zip(out.chunks_exact_mut(source.shape.row_len())) {
             for (columns, top_patch) in spans(&patches.0, y, 0..source.shape.width) {
                 if let Some(patch) = top_patch {
-                    patch.paint(source.shape.channels, y, columns, row);
+                    patch.paint(source.shape.channels, columns, row);
                 }
             }
         }
@@ -92,7 +90,7 @@ impl Patches {
 
     /// The same boxes with nothing measured yet.
     pub fn emptied(&self) -> Patches {
-        Patches(self.0.iter().map(|patch| Patch { sums: Default::default(), ..patch.clone() }).collect())
+        Patches(self.0.iter().map(|patch| Patch { sum: PixelSum::default(), ..patch.clone() }).collect())
     }
 
     /// Surveys the source rows `rows`: each box sums up its pixels, except those that an earlier one covers.
@@ -104,7 +102,7 @@ impl Patches {
             for y in overlap(&rows, &patch.rows) {
                 for (columns, top_patch) in spans(earlier, y, patch.columns.clone()) {
                     if top_patch.is_none() {
-                        patch.measure(source.shape.channels, y, columns, source.row(y));
+                        patch.measure(source.shape.channels, columns, source.row(y));
                     }
                 }
             }
@@ -114,13 +112,11 @@ impl Patches {
     /// Adds a survey of other rows.
     pub fn merge(&mut self, other: &Patches) {
         for (patch, other) in self.0.iter_mut().zip(&other.0) {
-            for (sum, more) in patch.sums.iter_mut().zip(&other.sums) {
-                sum.merge(more);
-            }
+            patch.sum.merge(&other.sum);
         }
     }
 
-    /// After the survey: adds to each box what earlier ones paint into it, and then decides its own colours.
+    /// After the survey: adds to each box what earlier ones paint into it, and then decides its own colour.
     fn find_levels<T: Sample>(&mut self, shape: Shape) {
         let mut row = vec![T::default(); shape.row_len()];
 
@@ -131,78 +127,51 @@ impl Patches {
             for y in patch.rows.clone() {
                 for (columns, top_patch) in spans(earlier, y, patch.columns.clone()) {
                     if let Some(top_patch) = top_patch {
-                        top_patch.paint(shape.channels, y, columns.clone(), &mut row);
-                        patch.measure(shape.channels, y, columns, &row);
+                        top_patch.paint(shape.channels, columns.clone(), &mut row);
+                        patch.measure(shape.channels, columns, &row);
                     }
                 }
             }
-            patch.levels = std::array::from_fn(|cell| patch.mean_levels(cell, shape.channels, T::MAX));
+            patch.levels = patch.mean_levels(shape.channels, T::MAX);
         }
     }
 }
 
-/// One box, within the picture. Its cells are counted row by row.
+/// One box, within the picture.
 #[derive(Clone)]
 struct Patch {
     columns: Range<u32>,
     rows: Range<u32>,
-    sums: [PixelSum; 9],
-    /// For each cell the channels of its mean pixel, from 0 to 15.
-    levels: [[u64; 4]; 9],
+    sum: PixelSum,
+    /// The channels of its mean pixel, from 0 to 15.
+    levels: [u32; 4],
 }
 
 impl Patch {
-    /// The columns and the rows of a cell.
-    fn cell(&self, cell: usize) -> (Range<u32>, Range<u32>) {
-        (third(&self.columns, cell as u32 % 3), third(&self.rows, cell as u32 / 3))
-    }
-
-    /// Adds these columns of the picture's row `y` to the sums of their cells.
-    fn measure<T: Sample>(&mut self, channels: Channels, y: u32, columns: Range<u32>, row: &[T]) {
+    /// Adds these columns of a row to the sum.
+    fn measure<T: Sample>(&mut self, channels: Channels, columns: Range<u32>, row: &[T]) {
         let count = channels.count();
-        for cell in 0..9 {
-            let (cell_columns, cell_rows) = self.cell(cell);
-            let shared = overlap(&columns, &cell_columns);
-            if cell_rows.contains(&y) && !shared.is_empty() {
-                self.sums[cell].add(count, &row[shared.start as usize * count..shared.end as usize * count]);
-            }
-        }
+        self.sum.add(count, &row[columns.start as usize * count..columns.end as usize * count]);
     }
 
-    fn mean_levels(&self, cell: usize, channels: Channels, sample_max: u32) -> [u64; 4] {
-        let level = |value: u64, max: u64| (value * 15 + max / 2) / max;
+    fn mean_levels(&self, channels: Channels, sample_max: u32) -> [u32; 4] {
+        let level = |value: u64, max: u64| ((value * 15 + max / 2) / max) as u32;
 
-        // An invisible cell takes the colour of the whole box, so that it gives its neighbours no dark fringe.
-        let mut whole = PixelSum::default();
-        self.sums.iter().for_each(|sum| whole.merge(sum));
-        let color = self.sums[cell].mean().or(whole.mean()).unwrap_or_default();
-
-        let [r, g, b] = color.map(|sample| level(u64::from(sample), 65_535));
+        let [r, g, b] = self.sum.mean().unwrap_or_default().map(|sample| level(u64::from(sample), 65_535));
         let mut levels = [r, g, b, 0];
         if channels.has_alpha() {
-            let (columns, rows) = self.cell(cell);
-            let opaque = (columns.len() * rows.len()) as u64 * u64::from(sample_max);
-            levels[channels.colors()] = level(self.sums[cell].weight, opaque);
+            let opaque = (self.columns.len() * self.rows.len()) as u64 * u64::from(sample_max);
+            levels[channels.colors()] = level(self.sum.weight, opaque);
         }
         levels
     }
 
-    /// Paints these columns of the picture's row `y`.
-    fn paint<T: Sample>(&self, channels: Channels, y: u32, columns: Range<u32>, row: &mut [T]) {
-        let mix = |first: [u64; 4], second: [u64; 4], share: u64| -> [u64; 4] {
-            std::array::from_fn(|i| first[i] * (ONE - share) + second[i] * share)
-        };
-        let (upper, share) = between_cells(&self.rows, y);
-        let in_this_row =
-            [0, 1, 2].map(|i| mix(self.levels[3 * upper + i], self.levels[3 * upper + 3 + i], share));
-
-        let pixels = row.chunks_exact_mut(channels.count()).skip(columns.start as usize);
-        for (x, pixel) in columns.zip(pixels) {
-            let (left, share) = between_cells(&self.columns, x);
-            for (sample, level) in pixel.iter_mut().zip(mix(in_this_row[left], in_this_row[left + 1], share))
-            {
-                *sample = T::clamp(((level * u64::from(T::MAX / 15) + ONE * ONE / 2) / (ONE * ONE)) as i32);
-            }
+    /// Paints these columns of a row.
+    fn paint<T: Sample>(&self, channels: Channels, columns: Range<u32>, row: &mut [T]) {
+        let count = channels.count();
+        let color = self.levels.map(|level| T::clamp((level * T::MAX / 15) as i32));
+        for pixel in row.chunks_exact_mut(count).skip(columns.start as usize).take(columns.len()) {
+            pixel.copy_from_slice(&color[..count]);
         }
     }
 }
@@ -220,19 +189,6 @@ fn spans(patches: &[Patch], y: u32, columns: Range<u32>) -> Vec<(Range<u32>, Opt
 
     let top_patch = |x: u32| in_row.iter().copied().rfind(|patch| patch.columns.contains(&x));
     edges.windows(2).map(|ends| (ends[0]..ends[1], top_patch(ends[0]))).collect()
-}
-
-/// The first, second or last third of a side. It has at least one pixel, so those of a tiny box overlap.
-fn third(side: &Range<u32>, index: u32) -> Range<u32> {
-    let border = |index: u32| side.start + (side.end - side.start) * index / 3;
-    border(index)..border(index + 1).max(border(index) + 1)
-}
-
-/// Between the centres of which two cells of a side a pixel lies: the first of them, and the weight of the second.
-fn between_cells(side: &Range<u32>, position: u32) -> (usize, u64) {
-    let in_cells = (2 * u64::from(position - side.start) + 1) * 3 * ONE / (2 * side.len() as u64);
-    let from_first_centre = in_cells.saturating_sub(ONE / 2).min(2 * ONE);
-    if from_first_centre < ONE { (0, from_first_centre) } else { (1, from_first_centre - ONE) }
 }
 
 fn overlap(a: &Range<u32>, b: &Range<u32>) -> Range<u32> {

@@ -31,7 +31,7 @@ impl Filter for Unfade {
         description: "restores the colours of an old print",
     };
     const GOLDEN: &'static [Golden] =
-        &[("unfade", [0x5dc2_2013_8056_6c9e, 0x0301_972f_a9b8_d96f, 0xa67d_d269_b6ca_f4b5])];
+        &[("unfade", [0x7b3a_7e30_899b_6b1c, 0x9248_9110_9088_a173, 0x8951_931b_dff4_8022])];
     /// For each channel the new value of each sample. `None` if the picture stays as it is.
     type Tables = Option<[Vec<u16>; 3]>;
 
@@ -78,8 +78,8 @@ impl FadedChannel {
         FadedChannel { low, high: low + range, mean: sum / samples.len() as i64 }
     }
 
-    fn stretch(&self, sample: i64) -> u32 {
-        let stretched = NEW_LOW + (sample - self.low) * (NEW_HIGH - NEW_LOW) / (self.high - self.low);
+    fn stretch(&self, sample: i64, [new_low, new_high]: [i64; 2]) -> u32 {
+        let stretched = new_low + (sample - self.low) * (new_high - new_low) / (self.high - self.low);
         stretched.clamp(0, WHITE) as u32
     }
 }
@@ -87,16 +87,23 @@ impl FadedChannel {
 /// The tables for a picture with these colours, whose samples go up to `max`.
 fn measure(colors: &[Color], max: u32) -> [Vec<u16>; 3] {
     let channels = [0, 1, 2].map(|i| FadedChannel::of(colors.iter().map(|color| color[i]).collect()));
-    let common_mean = channels.iter().map(|channel| channel.stretch(channel.mean)).sum::<u32>() / 3;
+
+    // A print that still has a deep black or a pure white keeps it.
+    let [red, green, blue] = &channels;
+    let black = red.low.max(green.low).max(blue.low);
+    let white = red.high.min(green.high).min(blue.high);
+    let ends = [NEW_LOW.min(black), NEW_HIGH.max(white)];
+
+    let common_mean = channels.iter().map(|channel| channel.stretch(channel.mean, ends)).sum::<u32>() / 3;
 
     channels.map(|channel| {
         // Only half way, because a meadow is green also when nothing has faded.
-        let mean = channel.stretch(channel.mean);
+        let mean = channel.stretch(channel.mean, ends);
         let wanted_mean = mean.midpoint(common_mean);
         let error = |gamma: &u32| u32::from(bend(mean, *gamma)).abs_diff(wanted_mean);
         let gamma = GAMMAS.step_by(5).min_by_key(error).unwrap_or(1000);
 
-        tone::curve_table(max, |sample| bend(channel.stretch(i64::from(sample)), gamma))
+        tone::curve_table(max, |sample| bend(channel.stretch(i64::from(sample), ends), gamma))
     })
 }
 

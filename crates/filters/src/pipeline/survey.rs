@@ -30,7 +30,7 @@ pub(crate) enum Survey {
     Sketch(Sketch),
     /// A small copy that minds alpha, and the picture's largest sample: for `enhance`, `balance` and `unfade`.
     Thumbnail(Thumbnail, u32),
-    /// Sums over the cells of boxes: for `hide`.
+    /// Sums over boxes: for `hide`.
     Patches(Patches, Picture),
     /// For `backdrop`: the survey of its inner filter, if that needs one, and a small copy to find a person in.
     Backdrop(Box<Option<Survey>>, Sketch),

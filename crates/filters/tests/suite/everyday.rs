@@ -59,7 +59,10 @@ fn balance_makes_the_light_gray_and_keeps_a_lamp_white() {
     }
 
     let under_a_lamp = (1..24).flat_map(|n| [10 * n, 8 * n, 6 * n]);
-    assert!(strongest_tint(&row("balance", Channels::Rgb, under_a_lamp)) < 20);
+    assert!(
+        strongest_tint(&row("balance", Channels::Rgb, under_a_lamp)) < 23,
+        "a quarter of 92 is left at most"
+    );
 
     let pale_sky = row("balance:129,128,128", Channels::Rgb, [225, 240, 255]);
     assert!(strongest_tint(&pale_sky) > 27, "a slight correction bleaches nothing");
@@ -88,6 +91,7 @@ fn unfade_takes_out_the_cast_and_ignores_a_white_border() {
     let restored = row("unfade", Channels::Rgb, [255; 6].into_iter().chain(print).chain([255; 6]));
     assert!(strongest_tint(&restored) <= 1);
     assert_eq!((restored[6], restored[155]), (15, 240));
+    assert_eq!(row("unfade", Channels::Gray, [0, 100, 255]), [0, 100, 255], "nothing has faded");
 }
 
 #[test]
@@ -161,9 +165,9 @@ fn unskew_has_its_centre_where_the_diagonals_cross() {
 }
 
 #[test]
-fn hide_keeps_only_rough_means_and_nothing_outside_changes() {
+fn hide_keeps_only_a_rough_mean_and_nothing_outside_changes() {
     let hidden = row("hide:1,0,6,1", Channels::Gray, [7, 0, 200, 90, 10, 255, 150, 9]);
-    assert_eq!(hidden, [7, 102, 89, 64, 89, 166, 204, 9]);
+    assert_eq!(hidden, [7, 119, 119, 119, 119, 119, 119, 9]);
     assert_eq!(hidden, row("hide:1,0,6,1", Channels::Gray, [7, 104, 103, 0, 107, 160, 255, 9]));
 
     let source = golden::picture(Channels::Rgb, false);
