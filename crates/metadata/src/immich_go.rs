@@ -21,7 +21,8 @@ pub fn read_immich_go(bytes: &[u8]) -> Option<Words> {
     let tag_levels = texts(&json["tags"], "value").flat_map(|path| path.split('/'));
     let tags = tag_levels.chain(texts(&json["albums"], "title")).map(str::trim).filter(|tag| !tag.is_empty());
 
-    let rating = json["rating"].as_f64().filter(|stars| (1.0..=5.0).contains(stars));
+    let rating = json["rating"].as_f64().or_else(|| json["rating"].as_str()?.trim().parse().ok());
+    let rating = rating.filter(|stars| (1.0..=5.0).contains(stars));
     let is_favourite = json["favorited"] == true;
 
     let taken = json["dateTaken"].as_str().filter(|time| !time.starts_with(UNKNOWN_TIME));

@@ -22,7 +22,7 @@ impl CameFrom {
         let source = match self.source {
             Source::Member => return format!("set by {}", self.by.as_deref().unwrap_or("a member")),
             Source::File => "the file",
-            Source::Sidecar => "an XMP sidecar",
+            Source::Sidecar => "a sidecar",
             Source::Google => "Google's JSON",
             Source::Icloud => "iCloud's list",
             Source::Name => "the file's name",

@@ -125,20 +125,19 @@ impl WordsReader {
         let mut told = OfExport::default();
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(told) };
         if let Some(sidecar) = google_sidecar(&self.folders.in_all_parts(folder), name) {
-            let mut trash = Withheld::AtGoogle;
             told.google = self.read_sidecar(&sidecar, |bytes| {
                 if let Some(mut words) = metadata::read_immich_go(bytes) {
                     if words.taken.take().is_some() {
                         self.note_unreadable(&sidecar, "its date cannot be read");
                     }
-                    trash = Withheld::at_immich();
+                    told.is_of_immich = true;
                     return Ok(words);
                 }
                 told.is_dated_by_upload = metadata::is_dated_by_upload(bytes);
                 metadata::read_google(bytes)
             });
             if told.google.is_withheld {
-                return Err(trash);
+                return Err(if told.is_of_immich { Withheld::at_immich() } else { Withheld::AtGoogle });
             }
             if told.google.about.take().is_some_and(|title| is_of_another(&sidecar, &title)) {
                 self.note_unreadable(&sidecar, "its title is that of another photo");

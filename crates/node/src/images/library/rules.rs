@@ -51,6 +51,8 @@ impl OfSidecars {
 #[derive(Default)]
 pub(super) struct OfExport {
     pub(super) google: Words,
+    /// Whether `google` is really from the JSON of immich-go, which counts in the same way.
+    pub(super) is_of_immich: bool,
     pub(super) is_dated_by_upload: bool,
     pub(super) icloud: Words,
 }
@@ -70,6 +72,8 @@ pub struct FileWords {
     taken: Option<(Moment, Source)>,
     /// Whether the time in UTC may be one that its owner has set, and so counts against the file's.
     utc_mends: bool,
+    /// Where that time is from.
+    json_source: Source,
     is_film: bool,
     /// That of the camera's clock, if a sidecar has a date to compare: `+02:00`.
     zone: Option<String>,
@@ -86,12 +90,13 @@ impl FileWords {
     ) -> FileWords {
         let (xmp, google) = (sidecars.words, export.google.clone());
         let stated = xmp.taken.as_deref().and_then(stated_date).map(|(date, _)| date);
+        let json_source = if export.is_of_immich { Source::Sidecar } else { Source::Google };
         let dates = [
             (stated.or(sidecars.other_date), Source::Sidecar),
-            (google.taken_utc.and_then(local_time), Source::Google),
+            (google.taken_utc.and_then(local_time), json_source),
             (export.icloud.taken_utc.and_then(local_time), Source::Icloud),
         ];
-        let place = first([(xmp.position, Source::Sidecar), (google.position, Source::Google)]);
+        let place = first([(xmp.position, Source::Sidecar), (google.position, json_source)]);
         let utc_mends = google.taken_utc.is_some() && !export.is_dated_by_upload;
         let mut words = xmp.or(google).or(export.icloud.clone()).or(file.words.clone());
         words.cut_to(KEPT_BYTES_MAX, KEPT_ITEMS_MAX);
@@ -112,6 +117,7 @@ impl FileWords {
             dated_by: Source::File,
             taken: first(dates),
             utc_mends,
+            json_source,
             is_film,
         }
     }
@@ -149,7 +155,7 @@ impl FileWords {
         let Some((date, known_len)) = stated_date(text) else {
             let utc = self.words.taken_utc.filter(|_| self.utc_mends)?;
             let is_same = ZONES.contains(&seconds(taken, "Z")?.saturating_sub(utc));
-            return local_time(utc).filter(|_| !is_same).map(|date| (date.second, Source::Google));
+            return local_time(utc).filter(|_| !is_same).map(|date| (date.second, self.json_source));
         };
         let is_same = taken.get(..known_len) == date.second.get(..known_len)
             || self.is_same_moment(taken, &date.second, text).unwrap_or(false);
