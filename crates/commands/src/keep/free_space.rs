@@ -106,6 +106,9 @@ impl Show for FreedSpace {
             _ => format!("freed {} in {album}: {originals}\n", human::bytes(self.bytes)),
         };
         let mut notes = String::new();
+        if self.bytes == 0 && !self.freed.is_empty() {
+            notes += "another home on this computer has the same files; their room is free when it has freed them too\n";
+        }
         if !self.pinned.is_empty() {
             notes += &format!("pinned, so not freed: {}\n", human::list_names(&self.pinned, 10));
         }

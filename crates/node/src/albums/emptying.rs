@@ -161,7 +161,7 @@ impl Emptying {
             Some((permit, _)) => {
                 let deleted = keep::delete(&self.handle, permit);
                 outcome.failure = outcome.failure.or(deleted.error.map(|error| file_failure(&error)));
-                (outcome.bytes, gone) = (deleted.bytes, deleted.gone);
+                (outcome.bytes, gone) = (deleted.bytes - deleted.shared_bytes, deleted.gone);
             }
             None => outcome.failure = Some(interrupted()),
         }

@@ -18,6 +18,8 @@ pub(crate) struct Deleted {
     /// The blobs that are not on the disk now, whether they were before or not.
     pub(crate) gone: Vec<BlobHash>,
     pub(crate) bytes: u64,
+    /// The part of them that makes no room, because another home of the household links to the same files.
+    pub(crate) shared_bytes: u64,
     /// Whether a copy for another program, or the like, could not be deleted.
     pub(crate) has_copies_left: bool,
     pub(crate) error: Option<Box<dyn Error>>,
@@ -35,6 +37,9 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
     }
     for blob in permit.blobs().iter().filter(|blob| !handle.edit_turns.needs(blob)) {
         let size = store.size(&blob.0).unwrap_or(0);
+        let is_shared = store
+            .path(&blob.0)
+            .is_some_and(|path| platform::disk::name_count(&path).is_ok_and(|count| count > 1));
         let large_file = store.path(&blob.0).filter(|_| size > LARGE_BYTES).map(File::open);
         handle.parts.close(*blob);
         let removed = store
@@ -44,6 +49,7 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
             Ok(_) => {
                 deleted.gone.push(*blob);
                 deleted.bytes += size;
+                deleted.shared_bytes += if is_shared { size } else { 0 };
             }
             Err(error) => deleted.error = Some(error.into()),
         }

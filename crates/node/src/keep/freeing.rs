@@ -62,7 +62,8 @@ pub async fn free_now(
         let (mut freed, mut done) = (Freed::default(), 0u64);
         for group in groups(&spares, |spare| spare.size).take_while(|_| !progress.is_closed()) {
             let _ = progress.try_send(Progress::new("checking the other copies", done, total, "bytes"));
-            free_group(&handle, group, &mut freed).await?;
+            let shared_bytes = free_group(&handle, group, &mut freed).await?;
+            freed.bytes -= shared_bytes;
             done = group.iter().fold(done, |sum, spare| sum.saturating_add(spare.size));
         }
         let staying = spares.iter().map(|spare| spare.blob).filter(|blob| !freed.blobs.contains(blob));
@@ -103,7 +104,8 @@ pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterato
 }
 
 /// Frees what can be freed of one group. The future must not be dropped while the node runs, or its files stay marked.
-pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<(), Failure> {
+/// Returns the bytes that have left this home but not the disk.
+pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<u64, Failure> {
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
     let begin = move |node: &mut Node| {
@@ -120,11 +122,11 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
         }
         let now = node.now();
         node.engine.end_freeing(now, freeing, &deleted.gone);
-        (deleted.gone, deleted.bytes)
+        (deleted.gone, deleted.bytes, deleted.shared_bytes)
     };
-    let (gone, bytes) = handle.with(end).await?;
+    let (gone, bytes, shared_bytes) = handle.with(end).await?;
     freed.bytes += bytes;
     freed.refused.extend(group.iter().map(|spare| spare.blob).filter(|blob| !gone.contains(blob)));
     freed.blobs.extend(gone);
-    Ok(())
+    Ok(shared_bytes)
 }
