@@ -96,7 +96,7 @@ async function quit({ api, me }) {
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
-    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer for 30 days, and then deleted.")),
+    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them.")),
   ];
   if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;
   const work = progress(t("Checking the other copies"));
@@ -106,7 +106,7 @@ async function quit({ api, me }) {
   if (!report) return;
   /** @type {{name: string}[]} */
   const aside = report.set_aside;
-  const note = aside.length > 0 && t("Set aside for 30 days: {names}", { names: firstNames(aside.map(({ name }) => name)) });
+  const note = aside.length > 0 && t("Set aside: {names}", { names: firstNames(aside.map(({ name }) => name)) });
   if (await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "))) go("#/albums");
 }
 

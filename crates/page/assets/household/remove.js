@@ -24,7 +24,7 @@ async function askForCopy(title) {
 
   const element = dialog({
     title,
-    body: h("p", null, t("Their phones are disconnected, and their account is deleted here. Photos that nobody else has are set aside for 30 days, and then deleted.")),
+    body: h("p", null, t("Their phones are disconnected, and their account is deleted here. Photos that nobody else has are set aside until you delete them.")),
     buttons: [
       { label: t("Cancel") },
       { label: t("Remove without a copy"), kind: "danger", onClick: choose(false) },

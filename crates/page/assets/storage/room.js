@@ -11,7 +11,7 @@ import { legendRow } from "./safety.js";
 
 /** @typedef {{album: string, keep: string, bytes: number, originals: number, originals_here: number, original_bytes: number, preview_bytes: number, trash_bytes: number}} AlbumUse */
 /** @typedef {{bytes: number, limit: number | null, copies: number, other_bytes: number, disk_room: number, albums: AlbumUse[], set_aside: SetAside[]}} StorageUse */
-/** @typedef {{name: string, path: string, files: string[], bytes: number, days_left: number}} SetAside */
+/** @typedef {{name: string, path: string, files: string[], bytes: number}} SetAside */
 /** @typedef {import("../core/api.js").Api} Api */
 
 const GIGABYTE = 1e9;
@@ -61,9 +61,9 @@ async function freeSpace(api, copies) {
 }
 
 /** @param {SetAside} folder */
-function asideNote({ name, path, files, days_left: days }) {
+function asideNote({ name, path, files, bytes: size }) {
   const photos = tn(files.length, "{n} photo", "{n} photos");
-  const what = tn(days, "Set aside from {name}, deleted in {n} day: {photos}.", "Set aside from {name}, deleted in {n} days: {photos}.", { name, photos });
+  const what = t("Set aside from {name}: {photos}, {size}. They stay until you delete that folder.", { name, photos, size: bytes(size) });
   return h("p", { class: "muted" }, what, " ", t("To keep them, add this folder to an album: {path}", { path }));
 }
 

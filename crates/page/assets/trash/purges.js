@@ -49,12 +49,19 @@ export async function deleteForGood(api, images) {
   );
   const marked = new Set(question.overruled?.map((work) => work.hash));
   const withWork = question.images.filter((image) => marked.has(image.hash));
+  /** @type {{user: string, images: string[]}[]} */
+  const keepers = question.set_aside_by ?? [];
+  const keptLines = keepers.map(({ user, images: kept }) => {
+    const values = { who: nameOf(user), names: namesOf(kept.map((name) => ({ name }))) };
+    return h("p", null, t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values));
+  });
   const text = [
     h("p", null, t("{names} will be deleted for all members.", { names: namesOf(question.images) })),
     versions > 0 && h("p", null, tn(versions, "That includes {n} edited version.", "That includes {n} edited versions.")),
     inAlbum.length > 0 && h("p", { class: "problem" }, alsoGoing),
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
     h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
+    ...keptLines,
     question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
   const title = tn(question.images.length, "Delete {n} photo for good?", "Delete {n} photos for good?");
