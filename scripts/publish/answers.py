@@ -61,6 +61,7 @@ class Story:
         self.world = world
         self.storage = storage
         self.alice = Machine(world, "alice")
+        self.flags: list[str | Path] = []
         self.port = storage.port if isinstance(storage, Minio) else free_port()
         self.photos = make_photos(world / "photos", 6, size=2_500_000)
         self.small_photos = make_photos(world / "small", 5, pixels=(64, 48))
@@ -107,10 +108,10 @@ class Story:
 
     def begin(self) -> None:
         """an unsafe web space is refused with the setting to change, and a clock that is 40 days ahead does no harm"""
-        flags = self.set_up_minio() if isinstance(self.storage, Minio) else self.set_up_nginx()
+        self.flags = self.set_up_minio() if isinstance(self.storage, Minio) else self.set_up_nginx()
 
         self.alice.variables = fake_clock("+40d")
-        self.link = self.alice(*self.publishing(), *flags)
+        self.link = self.alice(*self.publishing(), *self.flags)
         self.alice.variables = {}
 
         self.oma = Sender(self.link["url"], MARKUP)
@@ -208,13 +209,21 @@ class Story:
         return dict(self.alice("published")["links"][0]["answers"])
 
     def changed(self) -> None:
-        """--up-to bounds what comes, and --show-answers lets it out at once"""
+        """a file beyond --up-to waits for the limit that status offers, and --show-answers lets it out at once"""
         self.alice("published", "--change", self.link["id"], "--show-answers", "--up-to", "20MB")
         small = self.oma.send_file("small.jpg", self.small_photo())
         large = self.oma.send_file("large.jpg", bytes(11_000_000))
 
         receipts = self.take_in()
-        assert (receipts[small], receipts[large]) == ("arrived", "too-large"), receipts
+        assert receipts[small] == "arrived" and large not in receipts and self.oma.offer["bytes_left"] == 0, receipts
+        [waiting] = self.alice("published")["over_limit"]
+        limit = f"{waiting['up_to'] // 1_000_000}MB"
+        assert f"--up-to {limit}" in self.alice.attempt("status").stdout
+
+        self.alice("published", "--change", self.link["id"], "--add", "--up-to", limit)
+        assert self.take_in()[large] == "no-picture" and not self.status()["error"]
+        assert self.alice("answers")["refused_answers"][-1]["name"] == "large.jpg"
+        assert (self.alice.folder / "home/set-aside/trip-answers/large.jpg").read_bytes() == bytes(11_000_000)
         assert set(Visit(self.link["url"]).items) == {"lake.jpg", "small.jpg"}
 
     def flooded(self) -> None:
@@ -306,6 +315,26 @@ class Story:
         with raises(HTTPError):
             self.oma.read_offer()
 
+    def right_lost(self) -> None:
+        """when the maker may no longer add to the album, what waits is set aside"""
+        self.link = self.alice(*self.publishing(), *self.flags)
+        oma = Sender(self.link["url"], "Oma")
+        lock_file = self.alice.folder / f"home/gallery/published-{self.link['id']}.answers-lock"
+
+        # The lock keeps the node from taking the answers in while it still may.
+        with lock_file.open("a") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            oma.send_file("late.jpg", self.photos[0].read_bytes())
+            oma.send_words("lake.jpg", text="too late")
+            with self.alice.up():
+                self.alice("delete-album", "trip")
+                lock.close()
+                until(lambda: not list(self.alice.folder.glob("home/gallery/published-*.answers")))
+
+        aside = self.alice.folder / "home/set-aside/trip-answers"
+        assert (aside / "late.jpg").read_bytes() == self.photos[0].read_bytes() and not self.pieces()
+        assert (aside / "comments.txt").read_text() == "Oma: too late\n"
+
 
 def play(kind: str) -> None:
     begun = time.monotonic()
@@ -313,7 +342,8 @@ def play(kind: str) -> None:
         world = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         story = Story(world, KINDS[kind](world, stack))
         changes = story.changed, story.switched, story.new_password
-        for step in story.begin, story.amid_bad_input, story.in_charge, story.killed, *changes, story.flooded, story.reported, story.restored, story.end:
+        endings = story.restored, story.end, story.right_lost
+        for step in story.begin, story.amid_bad_input, story.in_charge, story.killed, *changes, story.flooded, story.reported, *endings:
             step()
             print(f"  ok: {step.__doc__}", flush=True)
     print(f"{kind}: all held in {time.monotonic() - begun:.0f} s")

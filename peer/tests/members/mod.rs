@@ -24,6 +24,7 @@ mod published_changes;
 mod published_state;
 mod quitting;
 mod roles;
+mod set_aside;
 mod swarm;
 mod vault_bad_days;
 mod vault_library;

@@ -1,6 +1,7 @@
 //! The house's walls: how files open, how long they are, what the pure crates may stand on.
 
 mod counting;
+mod deleting;
 mod effects;
 mod floors;
 mod groups;

@@ -234,7 +234,12 @@ impl Family {
         let (image, trash) = (album.images().nth(choice % album.image_count().max(1)), album.gone());
         let is_owner = album.owner() == Some(user);
         let (facts, removes) = match command {
-            Command::Add => return self.add(at, id, &format!("{}.jpg", self.story.len())),
+            Command::Add => {
+                let name = format!("{}.jpg", self.story.len());
+                self.add(at, id, &name)?;
+                self.model.claims.insert(people::blob(&name), (user, id));
+                return Some(());
+            }
             Command::Copy | Command::Move => {
                 let view = image.filter(|view| self.holds(at, &view.image.hash))?;
                 self.open_album(at, other)
@@ -243,9 +248,14 @@ impl Family {
                 if command == Command::Copy {
                     return Some(());
                 }
+                self.model.give_up(user, |file| *file == view.image.hash);
                 (Vec::new(), vec![view.id])
             }
-            Command::Remove => (Vec::new(), vec![image?.id]),
+            Command::Remove => {
+                let view = image?;
+                self.model.give_up(user, |file| *file == view.image.hash);
+                (Vec::new(), vec![view.id])
+            }
             Command::DeleteAlbum if is_owner => {
                 (vec![Note::of_album(Field::Deleted, Some(YES.to_owned()), people::AT).into()], Vec::new())
             }
@@ -259,6 +269,7 @@ impl Family {
                 };
                 plans.first().filter(|plan| plan.is_allowed)?;
                 let draft = draft(album, &user, &plans, people::AT, false);
+                self.model.give_up(user, |file| plans.iter().any(|plan| plan.file == *file));
                 (draft.facts, draft.removes)
             }
             Command::Restore | Command::Undo | Command::CallBack => {
@@ -267,6 +278,9 @@ impl Family {
                     Command::Undo => album.undo(&user, &key, None).ok()?.revision,
                     _ => album.call_back(&album.purges())?,
                 };
+
+                // The model does not follow which files an undo takes out.
+                self.model.give_up(user, |_| command == Command::Undo);
                 return self
                     .world
                     .with_engine(at, |engine, now| engine.revise(now, id, &revision))
@@ -318,6 +332,7 @@ impl Family {
 fn no_photo_goes_without_a_word_and_no_count_is_too_high() {
     let seeds = std::env::var("LOSSES_SEEDS").map_or(200, |text| text.parse().unwrap());
     let (mut failures, mut freed, mut named, mut counts) = (Vec::new(), 0, 0, 0);
+    let mut set_aside = 0;
     for seed in 0..seeds {
         let mut family = Family::new(seed as u64, if seed % 4 == 0 { &[2] } else { &[] });
         family.model.excuses_released_quits = true;
@@ -326,12 +341,15 @@ fn no_photo_goes_without_a_word_and_no_count_is_too_high() {
             failures.push(format!("seed {seed}, after {} commands: {fault}", family.story.len()));
         }
         let model = family.model;
+        set_aside += model.set_aside_count;
         (freed, named, counts) =
             (freed + model.freed_count, named + model.named.len(), counts + model.counts_checked);
     }
-    println!("{freed} copies freed, {named} photos named, {counts} counts checked");
+    println!(
+        "{freed} copies freed, {named} photos named, {set_aside} kept from a purge, {counts} counts checked"
+    );
     assert!(failures.is_empty(), "{failures:#?}");
-    assert!(freed > seeds && named > seeds / 4 && counts > 10 * seeds, "little was tested");
+    assert!(freed > seeds && set_aside > 0 && named > seeds / 4 && counts > 10 * seeds, "little was tested");
 }
 
 #[test]

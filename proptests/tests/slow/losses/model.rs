@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash, HeaderHash};
-use engine::quit_lines;
+use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
+use engine::{Engine, quit_lines};
 use proptests::world::{PeerIndex, people};
 
 use super::shell::Quit;
@@ -17,6 +17,8 @@ pub struct Model {
     /// Each with its name, and the op that added it.
     owed: BTreeMap<Photo, (String, HeaderHash)>,
     purged: BTreeSet<Photo>,
+    /// Who brought each file into the family, and by which album, unless they have removed or purged it since.
+    pub claims: BTreeMap<BlobHash, (UserId, AlbumId)>,
     /// A quit has said that nobody proved them.
     pub named: BTreeSet<Photo>,
     /// A released program loses photos when it quits, which no other machine can prevent.
@@ -25,12 +27,29 @@ pub struct Model {
     restored: BTreeSet<PeerIndex>,
     fault: Option<String>,
     pub freed_count: usize,
+    pub set_aside_count: usize,
     pub counts_checked: usize,
 }
 
 impl Model {
     pub fn add(&mut self, album: AlbumId, name: &str, op: HeaderHash) {
         self.owed.insert((album, people::blob(name)), (name.to_owned(), op));
+    }
+
+    pub fn give_up(&mut self, user: UserId, is_meant: impl Fn(&BlobHash) -> bool) {
+        self.claims.retain(|file, (adder, _)| *adder != user || !is_meant(file));
+    }
+
+    /// A purge deletes no file on a machine of the user who has a claim to it, unless that machine has set it aside.
+    pub fn check_purged(&mut self, engine: &Engine, user: UserId, file: BlobHash, is_set_aside: bool) {
+        let Some((_, album)) = self.claims.get(&file).filter(|(adder, _)| *adder == user) else { return };
+        let is_purged_there =
+            engine.album(album).is_some_and(|album| album.purges().iter().any(|purge| purge.file == file));
+
+        self.set_aside_count += usize::from(is_set_aside);
+        if is_purged_there && !is_set_aside {
+            self.fault = Some(format!("somebody else's purge has deleted {file:?} at its first adder"));
+        }
     }
 }
 

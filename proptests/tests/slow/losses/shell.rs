@@ -26,6 +26,8 @@ pub struct Stored {
     pub quits: BTreeMap<AlbumId, Quit>,
     receipts: BTreeMap<Vec<u8>, Vec<u8>>,
     timers: Timers,
+    /// The files that were set aside because somebody else has purged them.
+    pub set_aside: BTreeSet<BlobHash>,
 }
 
 #[derive(Default)]
@@ -118,7 +120,26 @@ impl Family {
             purger.check_plan(self.world.engine(at), Some(key));
         }
         stored.timers = purger.timers().clone();
-        let blobs = purger.permit(self.world.engine(at), &sweep.blobs).blobs().to_vec();
+
+        // Setting aside takes time and may fail, so here it works only in each third second.
+        let engine = self.world.engine(at);
+        if (self.world.now / 1000).is_multiple_of(3) {
+            let photos = purger.to_set_aside(engine).map(|(_, photo)| (photo.image.hash, photo.purge));
+            for (file, purge) in photos.filter(|(file, _)| engine.is_here(file)).collect::<Vec<_>>() {
+                stored.set_aside.insert(file);
+                purger.note_set_aside(file, purge);
+            }
+        }
+
+        let blobs = purger.permit(engine, &sweep.blobs).blobs().to_vec();
+        for blob in blobs.iter().filter(|blob| engine.is_here(blob)) {
+            self.model.check_purged(
+                engine,
+                self.world.peers[at].user(),
+                *blob,
+                stored.set_aside.contains(blob),
+            );
+        }
         for blob in &blobs {
             self.world.peers[at].disk.free(blob);
             purger.note_deleted(*blob);
