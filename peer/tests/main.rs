@@ -4,6 +4,7 @@
 //! The other files in these folders belong to `slow.rs`. There are only two programs, because linking each file by itself takes a minute.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod contract {
     mod bad;

@@ -2,6 +2,7 @@
 //! `cargo test --test slow` runs them. Each folder's `mod.rs` lists its files; `main.rs` has the quick tests.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod contract;
 mod doors;

@@ -184,6 +184,7 @@ pub fn assert_unzips_to(archive: &Path, files: &[(String, Vec<u8>)]) {
     for (name, bytes) in files {
         assert!(std::fs::read(folder.join(name)).is_ok_and(|found| found == *bytes), "{name}");
     }
+    #[allow(clippy::disallowed_methods, reason = "tests delete their own files")]
     std::fs::remove_dir_all(folder).expect("it is ours");
 }
 

@@ -1,6 +1,7 @@
 //! Tests the central from outside, over loopback.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod accounts;
 mod albums;

@@ -1,6 +1,7 @@
 //! Tests of the service and its workers as real processes on this machine, some with a real PostgreSQL.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod album;
 mod algorithms;

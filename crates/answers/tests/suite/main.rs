@@ -1,6 +1,7 @@
 //! A mailbox in a folder, with hostile pieces, failures and old files. `scripts/publish/answers.py` tries real servers.
 
 #![allow(clippy::unwrap_used)]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,6 +1,7 @@
 //! A share with a real folder, asked without a network. Real clients are in `peer/tests/doors/gallery/connections`.
 
 #![allow(clippy::unwrap_used)]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod bad_input;
 mod batches;

@@ -1,6 +1,7 @@
 //! Stores against folders, real servers, and a mock for what those do only on bad days.
 
 #![allow(clippy::unwrap_used)]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod addresses;
 mod bad_days;

@@ -1,6 +1,7 @@
 //! The store from outside: real files, killed processes, full and torn disks.
 
 #![allow(clippy::unwrap_used, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 #![expect(deprecated, reason = "`Blobs::remove` is tested here")]
 
 mod aside;

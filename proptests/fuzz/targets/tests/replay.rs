@@ -9,6 +9,7 @@
 
 // To measure memory the test needs its own allocator, and that cannot be written without unsafe code.
 #![allow(unsafe_code, clippy::unwrap_used)]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
