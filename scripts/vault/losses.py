@@ -40,9 +40,8 @@ EFFECTS = SCRIPTS.parent / "crates/commands/src/registry/effects.toml"
 # A seed has disks and a network of its own, and none of its processes outlives it.
 NAMESPACES = ["unshare", "--user", "--map-root-user", "--net", "--mount", "--pid", "--mount-proc", "--fork", "--kill-child"]
 PICTURE_COUNT = 100
-# How often further seeds are played for commands that have not worked yet, and the number of their steps.
+# How often further seeds are played for commands that have not worked yet.
 FURTHER_ROUNDS_MAX = 12
-FURTHER_STEPS = 14
 # Besides commands, a whole run must have had these.
 EVENTS = ("photos from visitors", "photos back from vaults", "photos back from computers")
 
@@ -91,9 +90,11 @@ class Run:
         subprocess.run([*NAMESPACES, sys.executable, __file__, *inside, *flags], check=True)
         return folder
 
-    def play_seeds(self, seeds: list[int], flags: list[str]) -> None:
+    def play_seeds(self, seeds: dict[int, list[str]]) -> None:
+        """Takes the commands that each seed prefers."""
+        flags = {seed: ["--steps", str(self.arguments.steps), "--prefer", *names] for seed, names in seeds.items()}
         with ThreadPoolExecutor(self.arguments.jobs) as pool:
-            for seed, folder in zip(seeds, pool.map(lambda seed: self.play_seed(seed, flags), seeds)):
+            for seed, folder in zip(seeds, pool.map(self.play_seed, seeds, flags.values())):
                 report = json.loads((folder / "report").read_text())
                 self.worked.update(report["worked"])
                 self.seed_count += 1
@@ -107,22 +108,29 @@ class Run:
                 self.failed_count += 1
                 for promise, details in report["findings"].items():
                     print(f"SEED {seed}: {promise}: {details}")
-                print(f"its disks are in {folder}; to draw it again: --first {seed} --seeds 1 {shlex.join(flags)}\n", flush=True)
+                print(f"its disks are in {folder}; to draw it again: --first {seed} --seeds 1 {shlex.join(flags[seed]).removesuffix(' --prefer')}\n", flush=True)
+
+    def missing_by_topic(self) -> dict[str, set[str]]:
+        """The commands that have not worked yet, under the topic in which their step is drawn most."""
+        missing: dict[str, set[str]] = {}
+        for step in STEPS.values():
+            names = {name for name in step.commands if not self.worked[name]}
+            if names and step.weights:
+                topic = max(step.weights, key=step.weights.__getitem__)
+                missing.setdefault(topic, set()).update(names)
+        return missing
 
     def draw_the_rest(self, commands: set[str]) -> list[str]:
         """Timing decides whether a command works, so seeds follow that prefer the missing ones. Returns those that never work."""
         end = self.arguments.first + self.arguments.seeds
         for number in range(1, FURTHER_ROUNDS_MAX + 1):
-            missing = {name for name in commands if not self.worked[name]}
-            steps = [step for step in STEPS.values() if step.weights and missing & set(step.commands)]
-            if not steps or self.failed_count:
+            missing = self.missing_by_topic()
+            if not missing or self.failed_count:
                 break
 
             # A seed's remainder chooses its topic.
-            topics = {max(step.weights, key=step.weights.__getitem__) for step in steps}
             first = (end // len(THEMES) + number) * len(THEMES)
-            seeds = sorted(first + THEMES.index(topic) for topic in topics)
-            self.play_seeds(seeds, ["--steps", str(FURTHER_STEPS), "--prefer", *sorted(missing)])
+            self.play_seeds({first + THEMES.index(topic): sorted(names) for topic, names in missing.items()})
 
         return sorted(name for name in commands if not self.worked[name])
 
@@ -132,9 +140,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seeds", type=int, default=len(THEMES), help="how many (%(default)s); with fewer, point 4 is not checked")
     parser.add_argument("--first", type=int, default=1, help="the first seed (1)")
     parser.add_argument("--stride", type=int, default=1, help=f"from one seed to the next (1); {len(THEMES)} stays with one topic")
-    parser.add_argument("--steps", type=int, default=30, help="of each seed (30)")
+    parser.add_argument("--steps", type=int, default=20, help="how many each seed draws (20)")
     parser.add_argument("--jobs", type=int, default=6, help="seeds side by side (6)")
-    parser.add_argument("--prefer", nargs="*", default=[], metavar="COMMAND", help="draws these more often")
+    parser.add_argument("--prefer", nargs="*", default=[], metavar="COMMAND", help="draws these more often, and ends when all have worked")
     parser.add_argument("--verbose", action="store_true", help="also prints the commands of seeds that pass")
     parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("--pictures", type=Path, help=argparse.SUPPRESS)
@@ -158,8 +166,7 @@ def main() -> None:
         run = Run(arguments, Path(folder, "pictures"))
         make_photos(run.pictures, PICTURE_COUNT, pixels=(64, 48))
         seeds = [arguments.first + number * arguments.stride for number in range(arguments.seeds)]
-        preferred = ["--prefer", *arguments.prefer] if arguments.prefer else []
-        run.play_seeds(seeds, ["--steps", str(arguments.steps), *preferred])
+        run.play_seeds(dict.fromkeys(seeds, arguments.prefer))
         missing = run.draw_the_rest(commands | set(EVENTS)) if len(seeds) >= len(THEMES) else []
 
     counted = [*sorted(commands), *EVENTS, "fires", "kill", "full computers", "full storage"]

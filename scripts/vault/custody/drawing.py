@@ -14,7 +14,7 @@ TOPICS = ("household", "links", "members", "trash", "backups", "vaults", "phones
 # How much a step's weight counts in the seed's second topic, and the weight of steps of neither topic.
 SECOND_TOPIC_SHARE = 0.2
 STRAY_WEIGHT = 0.03
-WANTED_WEIGHT = 6
+WANTED_WEIGHT = 20
 
 # Faults in a vault's upkeep need even longer chains. Some seeds therefore go round one of these, and jump within it now and then.
 ROUNDS = (
@@ -65,16 +65,15 @@ def go_round(chance: random.Random, names: list[str]) -> Iterator[str]:
         position += 1
 
 
-def draw_by_topic(chance: random.Random, topic: str, wanted: set[str]) -> Iterator[str]:
-    """Prefers the steps that give one of the `wanted` commands."""
-    second_topic = chance.choice(TOPICS)
+def draw_by_topic(world: World, topic: str, wanted: set[str]) -> Iterator[str]:
+    """Prefers the steps for the `wanted` commands until these have worked, and ends then."""
+    second_topic = world.pick(TOPICS)
     names = sorted(STEPS)
 
-    weights = []
-    for name in names:
-        step = STEPS[name]
-        weight = step.weights.get(topic, 0) + SECOND_TOPIC_SHARE * step.weights.get(second_topic, 0) + STRAY_WEIGHT
-        weights.append(WANTED_WEIGHT if wanted & set(step.commands) else weight)
+    def weight_of(step: Step) -> float:
+        if any(not world.worked[command] for command in wanted & set(step.commands)):
+            return WANTED_WEIGHT
+        return step.weights.get(topic, 0) + SECOND_TOPIC_SHARE * step.weights.get(second_topic, 0) + STRAY_WEIGHT
 
-    while True:
-        yield from chance.choices(names, weights)
+    while not wanted or not all(world.worked[command] for command in wanted):
+        yield from world.chance.choices(names, [weight_of(STEPS[name]) for name in names])

@@ -10,7 +10,7 @@ from .rescue import (
     get_back_from_vaults,
     repair_storages,
 )
-from .rules import check_nothing_is_lost
+from .rules import check_nothing_is_lost, check_status
 from .steps import account, mishaps
 from .things import Broken, NotPossible
 from .world import World
@@ -18,10 +18,12 @@ from .world import World
 DISTURBANCE_CHANCE = 0.12
 # Most draws for each step that is taken. A step that lacks what it needs costs nothing, and does not count.
 DRAWS_PER_STEP = 30
+# A step of at least this weight in the seed's topic is tried at the end, if it was not drawn before.
+MAIN_STEP_WEIGHT = 1.5
 # What a topic is about is there from the start.
 OPENINGS = {
-    "household": ["switch_on", "add_person"],
-    "links": ["new_member", "publish"],
+    "household": ["switch_on", "add_person", "add"],
+    "links": ["new_member", "publish", "publish"],
     "members": ["new_member", "switch_on", "switch_on"],
     "trash": ["new_member", "switch_on", "switch_on"],
     "backups": ["switch_on"],
@@ -74,19 +76,40 @@ def get_all_back(world: World) -> None:
     check_nothing_is_lost(world, "getting all back")
 
 
+def play_round(world: World, theme: str, step_count: int) -> None:
+    # Many of a round's steps lack what they need, so it gets half as many again.
+    for name in islice(go_round(world.chance, theme.split()), step_count * 3 // 2):
+        take(world, name)
+
+
+def play_topic(world: World, topic: str, step_count: int, wanted: set[str]) -> None:
+    taken: list[str] = []
+    for name in islice(draw_by_topic(world, topic, wanted), step_count * DRAWS_PER_STEP):
+        if take(world, name, DISTURBANCE_CHANCE):
+            taken.append(name)
+        if len(taken) == step_count:
+            break
+    if wanted:
+        return
+
+    left_out = [name for name in sorted(STEPS) if name not in taken and STEPS[name].weights.get(topic, 0) >= MAIN_STEP_WEIGHT]
+    world.chance.shuffle(left_out)
+    for name in left_out:
+        take(world, name)
+
+    take(world, "forty_days_pass")
+    if len(world.computers) > 1:
+        for computer in world.computers:
+            check_status(world, computer)
+    take(world, "check_vaults")
+    take(world, "fire_if_safe")
+
+
 def play(world: World, seed: int, step_count: int, wanted: set[str]) -> None:
     theme = THEMES[seed % len(THEMES)]
     begin(world, theme)
-
-    is_round = theme in ROUNDS
-    names = go_round(world.chance, theme.split()) if is_round else draw_by_topic(world.chance, theme, wanted)
-    taken_count = 0
-    for name in islice(names, step_count if is_round else step_count * DRAWS_PER_STEP):
-        taken_count += take(world, name, 0 if is_round else DISTURBANCE_CHANCE)
-        if taken_count == step_count:
-            break
-
-    if not is_round:
-        take(world, "forty_days_pass")
-        take(world, "fire_if_safe")
+    if theme in ROUNDS:
+        play_round(world, theme, step_count)
+    else:
+        play_topic(world, theme, step_count, wanted)
     get_all_back(world)

@@ -22,7 +22,8 @@ class NotPossible(Exception):
 
 def files_below(folder: Path) -> list[Path]:
     """Also works while a node adds and deletes files there."""
-    return sorted(Path(parent, name) for parent, _, names in os.walk(folder) for name in names)
+    paths = sorted(f"{parent}/{name}" for parent, _, names in os.walk(folder) for name in names)
+    return [Path(path) for path in paths]
 
 
 class Disk:
@@ -60,6 +61,7 @@ class Album:
     # Somebody has quit or deleted it, or has lost a role in it. The model then does not know who can still open it.
     has_lost_members: bool = False
     removed_users: set[str] = field(default_factory=set)
+    is_deleted: bool = False
     has_expiring_trash: bool = False
 
 

@@ -111,7 +111,8 @@ class World(Processes):
         return self.pick(self.memberships())
 
     def any_own_album(self) -> tuple[Home, Album]:
-        return self.pick((home, album) for home, album in self.memberships() if album.owner == home.user)
+        """The albums of a household's people stay private."""
+        return self.pick((home, album) for home in self.first_homes() for album in home.albums if album.owner == home.user)
 
     def any_photo(self) -> tuple[Home, Album, Photo]:
         photos = [photo for photo in self.photos.values() if not photo.purges]

@@ -1,11 +1,13 @@
 """Checking a home, backing it up, and restoring it."""
 
 from contextlib import suppress
+from urllib.error import HTTPError
 
 from ..drawing import draws
 from ..processes import comes_true
 from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_below
 from ..world import World
+from .links import send_photo
 
 
 def has_rotten_file(world: World, computer: Computer) -> bool:
@@ -55,8 +57,12 @@ def back_up(world: World) -> None:
 
 
 def check_link_works_again(world: World, link: Link) -> None:
-    if link.has_limit or link.album.has_lost_members:
+    may_add = link.home.user == link.album.owner or not link.album.has_lost_members
+    if link.has_limit or link.album.is_deleted or not may_add:
         return
+
+    with suppress(NotPossible, HTTPError):
+        send_photo(world, link)
 
     def waiting() -> list[Photo]:
         return [photo for photo in link.sent if photo.is_on_web_space()]

@@ -5,7 +5,7 @@ from storages import Words
 from ..drawing import draws
 from ..things import Backup, Home
 from ..world import World
-from .photos import create_album_in
+from .photos import add_photos, create_album_in
 
 HOMES_MAX = 3
 
@@ -29,6 +29,7 @@ def add_person(world: World) -> None:
         world.rescuer_of[user] = first.user
         home.albums.append(album)
         create_album_in(world, home)
+        add_photos(world, home, home.albums[-1], 1)
 
 
 @draws("household code", household=0.5)
@@ -37,7 +38,7 @@ def new_code(world: World) -> None:
     world.do(home.computer.homes[0], "household", "code", home.user)
 
 
-@draws("household remove", may_be_disturbed=True, household=1.5, phones=0.5)
+@draws("household remove", may_be_disturbed=True, household=1.2, phones=0.5)
 def remove_person(world: World) -> None:
     home = any_person(world)
     first = home.computer.homes[0]
@@ -61,7 +62,7 @@ def remove_person(world: World) -> None:
         world.require_none(world.named(stale), "a removed home still counts as a copy")
 
 
-@draws(household=0.3, backups=1)
+@draws(household=0.1, backups=1)
 def move_home_and_leave_a_link(world: World) -> None:
     home = world.pick(home for home in world.homes() if not home.is_first and not home.path.is_symlink())
     target = home.computer.disk.folder / f"moved-{home.user}"

@@ -9,8 +9,6 @@ from ..things import Link, NotPossible
 from ..world import PHOTO_BYTES, SMALL_LIMIT, World
 from .photos import run_removing
 
-LINKS_MAX = 2
-
 
 def any_link(world: World) -> Link:
     return world.pick(link for link in world.links if (link.home, link.album) in world.memberships())
@@ -18,9 +16,8 @@ def any_link(world: World) -> Link:
 
 @draws("web-space", "publish", links=3, backups=0.7, household=0.2)
 def publish(world: World) -> None:
-    if sum(link.home in world.homes() for link in world.links) >= LINKS_MAX:
-        raise NotPossible
-    home, album = world.any_album()
+    publishers = [link.home for link in world.links]
+    home, album = world.pick((home, album) for home, album in world.memberships() if home not in publishers)
     limit = ["--up-to", SMALL_LIMIT] if world.happens(0.3) else []
 
     world.do(home, "web-space", world.web_space.folder, "--url", world.web_space.url)
@@ -51,6 +48,10 @@ def send_photo(world: World, link: Link) -> None:
 @draws(links=6, backups=3, household=1)
 def visitors_send(world: World) -> None:
     link = world.pick(world.links)
+    # A running node takes photos in at once, which leaves nothing to go wrong.
+    if link.home in world.homes() and world.happens(0.7):
+        world.switch_off(link.home.computer)
+
     try:
         for _ in range(world.chance.randint(1, 2)):
             send_photo(world, link)

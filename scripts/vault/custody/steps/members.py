@@ -40,7 +40,7 @@ def share_album(world: World) -> None:
     let_in(world, owner, album, world.pick(home for home in outsiders if home.user != owner.user))
 
 
-@draws("enter-album", members=1.5, links=2, trash=1, account=1)
+@draws("enter-album", members=1.5, links=0.7, trash=1, account=1)
 def meet(world: World) -> None:
     host = world.pick(world.homes())
     guest = world.pick(home for home in world.homes() if home.computer is not host.computer)
@@ -117,6 +117,7 @@ def quit_album(world: World) -> None:
     album.has_lost_members = True
     home.may_free = True
     if album.owner == home.user:
+        album.is_deleted = True
         world.run(home, "delete-album", album.name, "--yes")
 
     world.do(home, "quit-album", album.name, "--yes")

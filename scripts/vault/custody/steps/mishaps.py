@@ -21,12 +21,12 @@ from ..world import World
 # Power and time
 
 
-@draws("up", household=4, members=3, trash=3, phones=5, backups=3, account=3, vaults=2, links=1.5)
+@draws("up", household=4, members=3, trash=3, phones=5, backups=3, account=3, vaults=2, links=4)
 def switch_on(world: World) -> None:
     world.switch_on(world.pick(computer for computer in world.computers if not computer.node))
 
 
-@draws(household=0.3, members=1, trash=0.7, phones=1, links=1.5, account=0.5)
+@draws(household=0.3, members=1, trash=0.7, phones=1, links=0.5, account=0.5)
 def switch_off_or_kill(world: World) -> None:
     computer = world.pick(computer for computer in world.computers if computer.node)
     world.pick([world.switch_off, world.kill])(computer)
@@ -134,7 +134,14 @@ def rot(world: World) -> None:
 # Storage
 
 
-@draws(vaults=1.5, household=0.7, account=0.5)
+@draws(vaults=6)
+def plug_in(world: World) -> None:
+    stick = world.pick(storage for storage in world.storages if not storage.is_plugged)
+    stick.set_plugged(True)
+    world.tell(f"{stick.name} is plugged in")
+
+
+@draws(vaults=1, household=0.7, account=0.5)
 def plug_or_unplug(world: World) -> None:
     stick = world.pick(storage for storage in world.storages if storage.disk and storage.vault_folders())
     stick.set_plugged(not stick.is_plugged)

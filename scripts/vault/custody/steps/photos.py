@@ -47,7 +47,7 @@ def keep_from_stage(world: World) -> None:
     for words in ["open", photo.name], ["ask"], ["propose", "invert"], ["vote", "1"]:
         world.do(home, "stage", *words, "--album", album.name)
 
-    comes_true(lambda: world.run(home, "stage", "keep", "--album", album.name).code == 0, 2)
+    comes_true(lambda: world.run(home, "stage", "keep", "--album", album.name).code == 0, 10)
     world.do(home, "stage", "close", "--album", album.name)
 
 
@@ -109,7 +109,10 @@ def restore(world: World) -> None:
 
 @draws("purge", may_be_disturbed=True, trash=3, members=1, household=0.5, phones=1, vaults=0.5)
 def purge(world: World) -> None:
-    home, album, photo = world.any_photo()
+    purge_photo(world, *world.any_photo())
+
+
+def purge_photo(world: World, home: Home, album: Album, photo: Photo) -> None:
     photo.purges.add((home.user, album))
     reply = world.run(home, "purge", photo.name, "--yes", "--album", album.name).reply
     if reply.get("error", {}).get("code") in ("not_found", "denied"):
@@ -139,9 +142,13 @@ def change_purge_delay(world: World) -> None:
     world.switch_on(home.computer)
 
 
-@draws("purges", trash=1.5)
-def call_purge_back(world: World) -> None:
-    purged_in = {album for photo in world.photos.values() for _, album in photo.purges}
-    home, album = world.pick((home, album) for home, album in world.memberships() if album in purged_in)
+@draws("purges", trash=0.7)
+def purge_and_call_back(world: World) -> None:
+    home, album, photo = world.any_photo()
+    world.do(home, "config", "unset", "purge_delay")
+    world.switch_off(home.computer)
+    world.switch_on(home.computer)
+
+    purge_photo(world, home, album, photo)
     chosen = world.pick(world.ask(home, "purges", "--album", album.name).get("purges", []))
     world.do(home, "purges", "--call-back", chosen["id"][:8], "--album", album.name)

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import signal
 from hashlib import sha256
 from http.client import HTTPException
@@ -30,9 +31,6 @@ class Client:
         request = Request(urljoin(self.url, path), body, {**self.headers, "Content-Type": kind}, method=method)
         try:
             with self.opener.open(request, timeout=PATIENCE_S) as response:
-                if not path:
-                    # The page may have sent the browser on.
-                    self.url = response.url
                 return bytes(response.read())
         except (OSError, HTTPException) as error:
             raise NotPossible from error
@@ -90,7 +88,9 @@ def disconnect_phone(world: World) -> None:
 
 def upload_in_page(world: World, url: str, photo: Photo) -> None:
     browser = Client(url)
-    browser.send("GET", "")
+    # The page that pairs a browser sends it on to the gallery.
+    if onward := re.search('url=([^"]+)"', browser.send("GET", "").decode()):
+        browser.url = urljoin(url, onward[1])
     word = json.loads(browser.send("GET", "api/me"))["word"]
     browser.headers = {"Calotype-Word": word, "Origin": urljoin(url, "/").removesuffix("/")}
 

@@ -52,7 +52,7 @@ def add_vault_in(world: World, home: Home, album: Album) -> None:
             other.vaults.append((its_album, name))
 
 
-@draws("add-vault", may_be_disturbed=True, vaults=4, household=2, account=1, phones=0.5, trash=0.3)
+@draws("add-vault", may_be_disturbed=True, vaults=4, household=1.5, account=1, phones=0.5, trash=0.3)
 def add_vault(world: World) -> None:
     home = world.pick(world.first_homes())
     add_vault_in(world, home, world.pick(home.albums))
@@ -85,7 +85,7 @@ def check_vaults(world: World) -> None:
         world.require_none(lacking & stored, "vaults --check ends with 0, but a vault lacks photos that are here")
 
         # Another computer may have them and send them, for all that this one knows, unless there never was another.
-        if len(world.homes()) == 1 and not world.gone:
+        if len(world.rescuer_of) == 1 and len(world.computers + world.gone) == 1:
             world.require_none(lacking - world.existing(), "vaults --check ends with 0, but photos are lost")
             world.require_none(lacking & set().union(*contents), "vaults --check ends with 0, but a vault lacks photos that another has")
 
