@@ -563,10 +563,10 @@ def play(seed: int, steps: int, is_released: bool) -> bool:
     with tempfile.TemporaryDirectory() as world:
         alice, bob = (Machine(Path(world), name) for name in ("alice", "bob"))
         for member in alice, bob:
-            member.command = [*member.command, "--central-dir", Path(world) / "central"]
+            member.variables["CALOTYPE_CENTRAL_DIR"] = f"{world}/central"
             member.register()
 
-        with alice.up(), bob.up():
+        with alice.up(**alice.variables), bob.up(**bob.variables):
             game = Play(alice, bob, seed, is_released)
             opening = game.rare_steps() if seed == 0 else []
             for step in (opening + [game.take_step] * steps)[:steps]:
