@@ -140,7 +140,7 @@ fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
     assert_eq!(names_in(&view()["photos"]), ["b.bmp"]);
 
     // None of these is a choice between the two.
-    refuses(&alice, "filter --all grayscale --show", "/setTop crop.webp");
+    refuses(&alice, "filter --all grayscale --show", "set-top crop.webp");
     run(&alice, "set-top a.inv*");
     run(&alice, "create-album best");
     run(&alice, "enter-album trip");
