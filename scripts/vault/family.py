@@ -57,7 +57,7 @@ class Story:
         self.stack = stack
         self.world = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.disk = Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
-        self.photos = make_photos(self.world / "photos", 4, pixels=(64, 48))
+        self.photos = make_photos(self.world / "photos", 4, size=300_000, pixels=(64, 48))
 
         self.alice = Machine(self.world, "alice")
         (self.world / "words").write_text(self.alice.register())
@@ -70,8 +70,11 @@ class Story:
             self.alice("add-image", *shared)
             for person, photo in private.items():
                 self.alice("household", "add", person, "--album", "trip")
-                home_of(self.alice, person).script(["/sync --album trip", "/createAlbum camera", f"/addImage {photo}"])
-            until(lambda: all(len(copies_of(photo, self.alice.folder)) == 1 + len(PEOPLE) for photo in shared))
+                home_of(self.alice, person).script(["/createAlbum camera", f"/addImage {photo}"])
+
+            home = self.alice.folder / "home"
+            stored = [path.relative_to(home) for path in home.glob("blobs/*/*")]
+            until(lambda: all((home / "household" / person / path).exists() for person in PEOPLE for path in stored))
         return private
 
     def recover(self, name: str, place: Path) -> tuple[Machine, dict[str, Any]]:
@@ -96,7 +99,7 @@ class Story:
         new, reply = self.recover("new", self.disk)
         assert reply["recovered_people"] == ["cy", "mia"] and reply["vault"]["unopened"] == 1, reply
         assert has(home_of(new, "mia"), "camera", private["mia"]) and not copies_of(private["ben"], new.folder)
-        assert "the home is missing" in new.attempt("status").stdout
+        assert [person["name"] for person in new("status")["household"] if person["error"]] == ["ben"]
 
         _, _, home, *command = shlex.split(reply["people_to_recover"]["ben"])
         assert Path(home) == new.folder / "home/household/ben"
@@ -110,7 +113,8 @@ class Story:
 
     def room(self) -> None:
         """a shared album takes its room once, also after a move to another disk, which names the phones"""
-        shared = make_photos(self.world / "shared", 12, size=8_000_000, pixels=(96, 64))
+        # Whole homes are measured, and each has 4 MB of reserve even if it is empty.
+        shared = make_photos(self.world / "shared", 25, size=8_000_000, pixels=(96, 64))
         self.add_people(shared)
         phone = home_of(self.alice, "mia")("connect", "phone", "--label", "Pixel")["id"]
 
