@@ -22,8 +22,8 @@ const RATINGS_MAX: usize = 1024;
 pub(super) struct Finder<'a> {
     album: &'a Album,
     imports: Imports<'a>,
-    /// The valid ops that removed entries of each file.
-    removals: OnceCell<BTreeMap<BlobHash, Vec<OpNumber>>>,
+    /// For each file, the valid ops that removed an entry of it, with that entry.
+    removals: OnceCell<BTreeMap<BlobHash, Vec<(OpNumber, FactPosition)>>>,
     /// The files that have an entry on hold.
     held_files: OnceCell<BTreeSet<BlobHash>>,
 }
@@ -60,7 +60,7 @@ impl<'a> Finder<'a> {
 
         // Whoever removes a photo gives up the work on it that they have seen.
         let has_seen = |removal: OpNumber, op: OpNumber| removal == op || album.graph.sees(removal, op);
-        if removals.iter().any(|removal| has_seen(*removal, fact.op)) {
+        if removals.iter().any(|removal| has_seen(*removal, fact.op)) || self.shows_on_source(fact) {
             return None;
         }
         let removal = removals.into_iter().find(|removal| album.graph.are_apart(*removal, fact.op))?;
@@ -165,21 +165,38 @@ impl<'a> Finder<'a> {
         }
     }
 
-    /// The last ops that removed or purged a file, the newest first.
-    fn removals_of(&self, file: &BlobHash) -> Vec<OpNumber> {
+    /// Whether this is a note about a removed version, and its source shows the same. A photo's date or tag is written for its
+    /// versions too, and is not missed there.
+    fn shows_on_source(&self, fact: FactPosition) -> bool {
         let (album, graph) = (self.album, &self.album.graph);
+        let Some(keys) = graph.packed(fact).note_keys() else { return false };
+
+        let source = self.removed_entries(&keys.file).first().and_then(|(_, entry)| source_of(graph, *entry));
+        source.is_some_and(|source| {
+            album.shows_file(&source)
+                && album.live.notes.value(graph, source, keys.field, keys.key) == keys.value
+        })
+    }
+
+    fn removed_entries(&self, file: &BlobHash) -> &[(OpNumber, FactPosition)] {
+        let graph = &self.album.graph;
         let by_file = self.removals.get_or_init(|| {
-            let mut by_file: BTreeMap<BlobHash, Vec<OpNumber>> = BTreeMap::new();
+            let mut by_file: BTreeMap<BlobHash, Vec<_>> = BTreeMap::new();
             for op in graph.numbers().filter(|op| graph.node(*op).valid) {
                 let removed = graph.node(op).removed_facts().iter();
-                for entry in removed.filter_map(|fact| graph.packed(*fact).image_keys()) {
-                    by_file.entry(entry.hash).or_default().push(op);
+                for entry in removed.filter(|fact| graph.packed(**fact).class() == Class::Image) {
+                    by_file.entry(graph.packed(*entry).file()).or_default().push((op, *entry));
                 }
             }
             by_file
         });
+        by_file.get(file).map_or(&[], Vec::as_slice)
+    }
 
-        let removals = by_file.get(file).into_iter().flatten().copied().rev().take(RIVALS_MAX);
+    /// The last ops that removed or purged a file, the newest first.
+    fn removals_of(&self, file: &BlobHash) -> Vec<OpNumber> {
+        let (album, graph) = (self.album, &self.album.graph);
+        let removals = self.removed_entries(file).iter().map(|(op, _)| *op).rev().take(RIVALS_MAX);
         let purges = album.purges.of_file(file).take(RIVALS_MAX).filter(|purge| album.is_live(*purge));
         let mut ops: Vec<OpNumber> = removals.chain(purges.map(|purge| purge.op)).collect();
         ops.sort_unstable_by_key(|op| std::cmp::Reverse(graph.op_order(*op)));

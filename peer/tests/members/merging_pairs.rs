@@ -175,6 +175,11 @@ impl Merged {
             Some(info.get(key).unwrap_or(&info["image"][key]).to_string())
         };
 
+        // A hidden person keeps their photos, but `info` does not name them.
+        if place == "names" && self.others["hidden"].contains(text) {
+            return true;
+        }
+
         let shown = self.others.get(place).cloned().or_else(at_photo);
         shown.is_some_and(|shown| shown.contains(text) == (verb == "has"))
     }
