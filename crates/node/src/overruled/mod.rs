@@ -136,7 +136,7 @@ async fn wait_for_end_of_sync(handle: &Handle, wake: &Notify) -> Result<(), Fail
 }
 
 /// Reads the albums in which something may have been overruled or settled, and writes the turns that versions have missed. Returns
-/// whether it wrote any.
+/// whether it wrote to an album.
 pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     let outdated_albums = |node: &mut Node| {
         let mut ids = album_ids(node);
@@ -162,13 +162,16 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     Ok(has_written)
 }
 
-/// Returns whether it wrote turns.
+/// Returns whether it wrote to the album.
 fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) -> bool {
     let Some(album) = node.engine.album(&id).filter(|_| !albums::has_quit(node, &id)) else {
         return false;
     };
     let is_current = album.received() == findings.op_count;
     let needs_turns = !turns.is_empty() && !album.is_deleted();
+
+    // Members fetch a held op only if a valid one builds on it. Without this empty one, no curator might ever get to accept it.
+    let has_passed_on = record_of(node, id).lacks_held_work_of(&findings) && write(node, id, Vec::new());
 
     // Two readers may finish in the wrong order.
     let record = record_of(node, id);
@@ -179,14 +182,19 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact
     if !is_current {
         // Somebody may have turned a version meanwhile, and a later note would replace that.
         node.overruled.read_soon(id);
-        return false;
+        return has_passed_on;
     }
     node.overruled.to_read.remove(&id);
 
     // A user who may not edit any more is refused, and leaves the turns to the other device.
     turns.truncate(TURNS_AT_ONCE);
-    let draft = Draft { facts: turns, removes: Vec::new() };
-    let has_written = needs_turns && node.write_draft(Origin::Background, id, &draft).is_ok();
+    (needs_turns && write(node, id, turns)) || has_passed_on
+}
+
+/// Returns false if the user lacks the right.
+fn write(node: &mut Node, id: AlbumId, facts: Vec<Fact>) -> bool {
+    let draft = Draft { facts, removes: Vec::new() };
+    let has_written = node.write_draft(Origin::Background, id, &draft).is_ok();
     if has_written {
         node.overruled.read_soon(id);
         node.carry_out();

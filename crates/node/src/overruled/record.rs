@@ -95,6 +95,11 @@ impl Record {
         self.findings = findings;
     }
 
+    /// Whether these findings have work on hold, and something that was not known.
+    pub(super) fn lacks_held_work_of(&self, findings: &Findings) -> bool {
+        findings.on_hold > 0 && !findings.facts.is_subset(&self.findings.facts)
+    }
+
     pub(super) fn is_due(&self, channel: Channel) -> bool {
         self.due.contains(&channel)
     }
