@@ -85,6 +85,9 @@ pub(crate) async fn add_and_show(
     let stacks = read_stacks(node, id).await?;
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
+        let edits = crate::outsiders::cuts::Edits::of(album);
+        versions.iter().try_for_each(|(_, version)| edits.check_hide_counts(version))?;
+
         let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
         let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
         let mut notes = crate::notes::set_top::notes_to_show(album, &stacks, shown);

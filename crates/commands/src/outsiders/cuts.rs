@@ -5,7 +5,7 @@
 
 use std::sync::OnceLock;
 
-use crdt::fact::Version;
+use crdt::fact::{Image, Version};
 use crdt::note::Field;
 use node::stacks::{Reach, Stacks};
 
@@ -112,6 +112,23 @@ impl<'a> Edits<'a> {
 
     pub fn hides(&self, file: BlobHash) -> bool {
         self.lineage(file).is_none_or(|lineage| lineage.steps.iter().any(|step| has_hide(step)))
+    }
+
+    /// Refuses to show a new version with a `hide` if the album has the same file under a recipe without one, as when the box lies
+    /// outside a crop. The album would not know of the `hide`, and guests could still get the original.
+    pub fn check_hide_counts(&self, picture: &Image) -> Result<()> {
+        let is_meant_to_hide = picture.version.as_ref().is_some_and(|version| has_hide(&version.recipe));
+        let Some(same) = self.album.images_of_blob(&picture.hash).pop() else { return Ok(()) };
+
+        if is_meant_to_hide && !self.hides(picture.hash) {
+            let why = format!("the result is the same file as {}, in which nothing is hidden", same.name);
+            return Err(Failure::new(
+                Code::Exists,
+                why,
+                "move the box into the picture, or change the crop a little",
+            ));
+        }
+        Ok(())
     }
 
     /// The pictures that members chose for a photo, and that nobody has replaced knowingly. The first one counts.

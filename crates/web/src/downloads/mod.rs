@@ -153,12 +153,8 @@ impl Download {
         mask: NameMask,
     ) -> Result<Arc<Download>> {
         let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
-        let (mut originals, mut finishings) = if wish.finished {
-            let list = FinishedList::try_from(gallery.node.ask(ListFinished(request).into()).await?)?;
-            (list.stored, list.finishings)
-        } else {
-            (OriginalFiles::try_from(gallery.node.ask(request.into()).await?)?, BTreeMap::new())
-        };
+        let FinishedList { stored: mut originals, mut finishings } =
+            list_files(gallery, request, wish.finished).await?;
 
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
         originals.missing.extend(false_ones.map(|file| file.name));
@@ -291,6 +287,19 @@ impl Download {
         }
         Ok(*self.crcs[index].get_or_init(|| hasher.finalize()))
     }
+}
+
+async fn list_files(gallery: &Gallery, request: Originals, wants_finished: bool) -> Result<FinishedList> {
+    if wants_finished {
+        match gallery.node.ask(ListFinished(request.clone()).into()).await {
+            // Above an older node the files are given as they are stored, as in that release.
+            Err(failure) if commands::control::was_not_understood(&failure) => {}
+            reply => return reply?.try_into(),
+        }
+    }
+
+    let stored = gallery.node.ask(request.into()).await?.try_into()?;
+    Ok(FinishedList { stored, finishings: BTreeMap::new() })
 }
 
 /// Whether the ending of a file's name fits its content. Systems choose the program for a file by its ending, and any member

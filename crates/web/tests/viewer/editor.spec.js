@@ -212,7 +212,7 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await control("More").press("Enter");
   await shot(page, "viewer-menu");
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download" }).click()]);
-  expect(download.suggestedFilename()).toBe(original.name);
+  expect(download.suggestedFilename()).toBe("photo-1.jpg");
 
   await control("See the original").press("Enter");
   await expectPicture(frame, original);

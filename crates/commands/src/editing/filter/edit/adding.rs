@@ -106,7 +106,10 @@ impl<'a> Addition<'a> {
         }
 
         match jobs.kind {
-            EditKind::Show => self.show(job, file)?,
+            EditKind::Show => {
+                self.edits.check_hide_counts(&picture)?;
+                self.show(job, file)?;
+            }
             EditKind::Separate => {
                 picture.version = None;
                 if is_new {
