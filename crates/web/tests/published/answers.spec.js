@@ -59,7 +59,7 @@ test("a photo, a film and a comment are sent with the node stopped, and reach a 
   await expect(gallery.getByRole("dialog", { name: "Senders" })).toContainText("<i>Oma</i>");
   await shot(gallery, "answers-senders");
   await gallery.keyboard.press("Escape");
-  await gallery.getByRole("button", { name: "Choose all" }).click();
+  await gallery.getByRole("button", { name: "Choose all", exact: true }).click();
   await gallery.getByRole("button", { name: "Let out" }).click();
   await until("the link shows them", async () => (await alice.run("published")).links[0].images === 3);
 });

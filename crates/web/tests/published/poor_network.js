@@ -27,11 +27,12 @@ export async function poorNetwork(target) {
     if (fault === "stall") return request.resume().on("end", () => proxy.stalled++);
     if (typeof fault === "number") return request.resume().on("end", () => response.writeHead(fault).end(fault === 400 ? TIMEOUT : ""));
 
-    const onward = send(target + request.url, { method: request.method, headers: request.headers, agent: false }, (answer) => {
+    const onward = send(target + request.url, { method: request.method, headers: { ...request.headers, connection: "keep-alive" }, agent: false }, (answer) => {
       if (fault === "lose") return answer.resume().on("end", () => request.socket.destroy());
       answer.pipe(response.writeHead(answer.statusCode, { ...answer.headers, connection: "close" }));
     });
-    onward.on("error", () => request.socket.destroy());
+    // A web space may hang up after a refusal, which still has to be passed on.
+    onward.on("error", () => response.headersSent || request.socket.destroy());
     request.pipe(onward);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -22,6 +22,12 @@ async function send(page, url, paths) {
   await listOf(page).getByRole("button", { name: "Close" }).click();
 }
 
+/** Takes the answers in, and gives them to all members. */
+async function takeIn(album, publisher) {
+  await album.run(publisher, "published", "--update");
+  await album.sync();
+}
+
 async function openShare(page) {
   await page.getByRole("button", { name: "More", exact: true }).click();
   await page.getByRole("menuitem", { name: "Share" }).click();
@@ -176,7 +182,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
   const visitor = await newPage();
   await send(visitor, url, photos);
   await shot(visitor, "wedding-visitor");
-  await album.sync();
+  await takeIn(album, alice);
   await until("status counts them", async () => (await bob.run("status")).waiting_photos?.[0].photos === 3);
 
   await open(bob, `#/album/${album.id}`);
@@ -187,7 +193,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
   await expect(page.getByRole("heading", { name: "3 photos wait" })).toBeVisible();
   await checkAccessible(page);
   await shot(page, "wedding-waiting");
-  await page.getByRole("button", { name: "Choose all" }).click();
+  await page.getByRole("button", { name: "Choose all", exact: true }).click();
 
   // A fourth is dropped on the visitor's page meanwhile.
   await visitor.evaluate((base64) => {
@@ -196,17 +202,17 @@ test("only the waiting photos that were chosen are let out, and a removal says t
     document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
   }, readFileSync(late, "base64"));
   await expect(rowOf(visitor, "4.jpg")).toContainText(/Stored|Arrived/);
-  await album.sync();
+  await takeIn(album, alice);
   await expect(page.locator(".tile")).toHaveCount(4);
   await shot(page, "wedding-chosen");
 
   await page.getByRole("button", { name: "Let out" }).click();
   await expect(page.getByRole("heading", { name: "1 photo waits" })).toBeVisible();
-  await album.sync();
+  await takeIn(album, alice);
   expect(await shownBy(alice, id)).toEqual(["5.jpg", "6.jpg", "7.jpg", "photo-1.jpg"]);
 
   await alice.stop();
-  await page.getByRole("button", { name: "Choose all" }).click();
+  await page.getByRole("button", { name: "Choose all", exact: true }).click();
   await page.getByRole("button", { name: "Move to the trash" }).click();
   await expect(page.getByText("Moved 4.jpg to the trash", { exact: true })).toBeVisible();
   expect((await album.run(bob, "remove-image", "5.jpg")).still_shown).toMatchObject([{ link: id, by: "alice", computer: expect.any(String) }]);
@@ -229,7 +235,7 @@ test("a selection shows its own answers, which join no other photo, and what was
   const [undated, copy] = await makePhotos([{ name: "cake.jpg", taken: null, picture: 5 }, { name: "copy.jpg", taken, picture: 0 }]);
   utimesSync(undated, new Date(), new Date("2023-05-06T12:00:00Z"));
   await send(page, url, [undated, await makeFilm({ name: "IMG_1.mov", taken, seconds: 1, picture: 7 })]);
-  await album.sync();
+  await takeIn(album, alice);
   const shown = ["IMG_1.jpg", "IMG_1.mov", "cake.jpg"];
   expect(await shownBy(alice, id)).toEqual(shown);
   expect((await album.run(alice, "get-images", "--name", "cake.jpg")).images[0].taken).toMatch(/^2023-05-0/);
@@ -237,7 +243,7 @@ test("a selection shows its own answers, which join no other photo, and what was
   await alice.run("published", "--change", id, "--hold-answers");
   await choose(page, [copy]);
   await expect(rowOf(page, "copy.jpg")).toContainText(/Stored|Arrived/);
-  await album.sync();
+  await takeIn(album, alice);
   expect((await album.run(alice, "keep-best", "--keep", "IMG_1.jpg")).groups[0].removed).toMatchObject([{ name: "copy.jpg" }]);
   expect(await shownBy(alice, id)).toEqual(shown);
 
