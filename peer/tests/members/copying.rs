@@ -45,7 +45,8 @@ fn a_copy_takes_no_room_stays_a_version_and_reaches_the_other_members() {
     );
     assert_eq!(images["images"][0]["rating"], json!({"mean": 4.0, "count": 1, "mine": null}));
     let again = alice.json(&["copy-image", "--to", "Best of all", "a.bmp"]);
-    assert_eq!((&again["id"], &again["already"][0]["name"]), (&Value::Null, &json!("a.bmp")));
+    assert_eq!((&again["copied"], &again["already"][0]["name"]), (&json!([]), &json!("a.bmp")));
+    assert!(again["id"].is_string(), "it gets a new entry, since a member may be removing the old one");
 
     let file_count = files_in(&world.path("bob/blobs"));
     bob.ok(&["create-album", "mine"]);
