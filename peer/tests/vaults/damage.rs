@@ -196,3 +196,25 @@ fn a_folder_that_a_sync_program_has_renamed_costs_nothing() {
         assert!(lacking.is_empty(), "{folder:?} cost {lacking:?}");
     }
 }
+
+#[test]
+fn a_check_fails_for_a_photo_that_was_lost_before_it_reached_the_vault() {
+    let world = World::new();
+    let photo = bitmap(160, 150);
+    fs::write(world.path("lake.bmp"), &photo).unwrap();
+
+    let alice = world.home("alice");
+    alice.ok(&["register", "alice", "--password-file", "pw"]);
+    alice.ok(&["create-album", "holidays"]);
+    alice.ok(&["add-image", "lake.bmp"]);
+
+    let hash = blake3::hash(&photo).to_hex();
+    fs::remove_file(world.path("alice").join("blobs").join(&hash[..2]).join(hash.as_str())).unwrap();
+    alice.ok(&["add-vault", "vault"]);
+
+    let run = alice.run(&["vaults", "--check"], "");
+    assert!(run.code == EXIT_PARTIAL && run.err.contains("lake.bmp"), "{run:?}");
+
+    alice.ok(&["add-image", "lake.bmp"]);
+    alice.ok(&["vaults", "--check"]);
+}

@@ -1,9 +1,13 @@
 //! `vaults`: shows how an album's vaults stand, checks them, and tidies them.
 
+use node::custody::{Custody, Losses};
 use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
 
 use crate::prelude::*;
+
+/// Most lost photos that an error names.
+const LOST_NAMED: usize = 5;
 
 /// Show the album's vaults: what each lacks, and who has read it
 ///
@@ -73,8 +77,14 @@ impl Command for Vaults {
         }
 
         let mut list = VaultList { album: String::new(), vaults: Vec::new() };
+        let mut loss = None;
         for (name, album) in albums {
-            for (id, status) in super::statuses(node, album).await? {
+            let statuses = super::statuses(node, album).await?;
+            if self.check && loss.is_none() && !statuses.is_empty() {
+                loss = node.read_snapshot(move |node| loss_in(node, album)).await?;
+            }
+
+            for (id, status) in statuses {
                 let counts = results.get(&(album, id)).cloned().and_then(Result::ok);
                 let (damaged, tidied) = counts.unwrap_or_default();
                 let album = self.all_albums.then(|| name.clone());
@@ -86,7 +96,7 @@ impl Command for Vaults {
         }
 
         let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
-        match results.into_values().find_map(Result::err).or(unrepaired) {
+        match results.into_values().find_map(Result::err).or(unrepaired).or(loss) {
             Some(failure) => Err(Failure { reply: Reply::Vaults(list).for_failure(), ..failure }),
             None => Ok(Reply::Vaults(list)),
         }
@@ -161,6 +171,29 @@ fn unrepaired(vault: &VaultStatus) -> Option<Failure> {
             hint,
         )
     })
+}
+
+/// The error for an album's lost photos. A vault does not miss a photo that was lost before it could be sent.
+fn loss_in(node: &Snapshot, album: AlbumId) -> Option<Failure> {
+    let album = node.engine.album(&album)?;
+    let custody = Custody::of(node, album);
+    let losses = Losses::new(&node.engine, &node.known_devices, album);
+
+    let mut names = Vec::new();
+    for entry in album.entry_refs() {
+        let crdt::Outline { file, media, .. } = entry.outline();
+        if media.is_some() && custody.places(&file).next().is_none() {
+            names.extend(entry.view().filter(|view| losses.is_lost(view)).map(|view| view.name));
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    let originals = human::count(names.len() as u64, "original", "originals");
+    let names = human::list_names(&names, LOST_NAMED);
+    let message = format!("no vault or computer has {originals} of {}: {names}", album.name());
+    Some(Failure::new(Code::Partial, message, "add the files again, from a memory card or a backup"))
 }
 
 /// `2 originals: a.jpg and b.jpg`
