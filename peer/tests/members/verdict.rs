@@ -37,7 +37,14 @@ fn a_computer_and_a_vault_stop_counting_after_180_silent_days_and_are_named() {
     alice.ok(&["add-image", "a.bmp"]);
     alice.ok(&["add-vault", stick.to_str().unwrap(), "--name", "stick"]);
     wait_for_verdict(&alice, "1 photo: on 2 computers and in a vault");
-    assert_eq!(alice.json(&["holders"])["verdicts"], json!([{"places": 3, "safe": true}]));
+
+    // A second vault on the same stick is no further place.
+    alice.ok(&["add-vault", disk.path().join("twin").to_str().unwrap(), "--name", "twin"]);
+    alice.ok(&["sync"]);
+    let holders = alice.json(&["holders"]);
+    assert_eq!(holders["images"][0]["vaults"].as_array().unwrap().len(), 2);
+    assert_eq!(holders["verdicts"], json!([{"places": 3, "safe": true}]));
+    alice.ok(&["remove-vault", "twin", "--yes"]);
 
     peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
     fs::rename(&stick, &drawer).unwrap();
@@ -152,6 +159,7 @@ fn the_first_home_speaks_for_the_household() {
 
     let status = alice.ok(&["status"]);
     assert!(status.contains("mia: 2 photos of camera and holidays exist only here"), "{status}");
+    assert!(alice.run(&[], "/status\n").out.contains("mia: 2 photos"), "also in a script");
     let own = fs::read(world.path("own.bmp")).unwrap();
     assert!(alice.json(&["storage"])["household"][0]["bytes"].as_u64().unwrap() > own.len() as u64);
     assert!(alice.ok(&["fsck"]).contains("mia: checked"));

@@ -47,8 +47,7 @@ impl<'a> Custody<'a> {
         let now = clock_ms();
 
         let homes = home_places(node, &copies, is_removed, now);
-        let vaults = node.handle.vaults.of(album.id());
-        let vaults = vaults.iter().filter_map(|vault| vault.as_place(album, is_removed, now)).collect();
+        let vaults = vault_places(node, album, is_removed, now);
 
         Custody { node, album, copies, homes, vaults }
     }
@@ -139,6 +138,25 @@ pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     let album_says_so = album.role_of(&me) == Role::None && album.members().any(|member| member.user == me);
 
     album_says_so || node.uninvited(album).is_some()
+}
+
+fn vault_places(
+    node: &Snapshot,
+    album: &Album,
+    is_removed: bool,
+    now: u64,
+) -> Vec<(Arc<Survey>, VaultPlace)> {
+    let vaults = node.handle.vaults.of(album.id());
+
+    let mut places = Vec::new();
+    for (position, vault) in vaults.iter().enumerate() {
+        // A disk gets the position of its first vault as its number.
+        let first_there = vaults[..position].iter().position(|other| other.shares_disk_with(vault));
+        let disk = first_there.unwrap_or(position).min(u128::BITS as usize - 1) as u8;
+
+        places.extend(vault.as_place(album, disk, is_removed, now));
+    }
+    places
 }
 
 fn home_places(node: &Snapshot, copies: &Copies<'_>, is_removed: bool, now: u64) -> Vec<(u128, HomePlace)> {

@@ -38,6 +38,8 @@ pub enum Location {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VaultPlace {
     pub id: VaultId,
+    /// Vaults on one disk have the same number, which is below 128.
+    pub disk: u8,
     /// Whether it is on a server, or on another disk than this home.
     pub is_separate: bool,
     pub is_folder: bool,
@@ -93,7 +95,7 @@ pub struct Verdict {
     /// Number of computers on which those homes are, and whether this computer is one of them.
     pub computers: u32,
     pub is_on_this_computer: bool,
-    /// Number of vaults that have it and would outlast this computer's disk.
+    /// Number of vaults that have it and would outlast this computer's disk. Those on one disk count once.
     pub vaults: u32,
     pub is_in_vault_on_own_disk: bool,
 }
@@ -115,8 +117,9 @@ pub enum Level {
 pub fn judge(places: impl IntoIterator<Item = Place>) -> Verdict {
     let mut verdict = Verdict::default();
     let mut is_in_household = false;
-    // One bit for each computer's number.
+    // One bit for each computer's number, and for each disk's.
     let mut other_computers = 0_u128;
+    let mut other_disks = 0_u128;
 
     for place in places {
         let location = match place {
@@ -126,7 +129,7 @@ pub fn judge(places: impl IntoIterator<Item = Place>) -> Verdict {
             }
             Place::Home(home) if home.contact.counts() => home.location,
             Place::Vault(vault) if vault.contact.counts() => {
-                verdict.vaults += u32::from(vault.is_separate);
+                other_disks |= u128::from(vault.is_separate) << vault.disk;
                 verdict.is_in_vault_on_own_disk |= !vault.is_separate;
                 continue;
             }
@@ -142,6 +145,7 @@ pub fn judge(places: impl IntoIterator<Item = Place>) -> Verdict {
         }
     }
 
+    verdict.vaults = other_disks.count_ones();
     verdict.households += u32::from(is_in_household);
     verdict.is_on_this_computer |= is_in_household;
     verdict.computers = other_computers.count_ones() + u32::from(verdict.is_on_this_computer);
@@ -205,6 +209,7 @@ mod tests {
         let id = VaultId([1; 16]);
         Place::Vault(VaultPlace {
             id,
+            disk: 0,
             is_separate,
             is_folder: true,
             is_trusted: true,
@@ -227,6 +232,8 @@ mod tests {
             (vec![own_disk, laptop], Level::Safe),
             (vec![own_disk, stick], Level::Safe),
             (vec![stick], Level::OnlyInVault),
+            (vec![stick, stick], Level::OnlyInVault),
+            (vec![stick, Place::Vault(VaultPlace { disk: 1, ..*stick.vault().unwrap() })], Level::Safe),
             (vec![laptop, laptop], Level::OnlyElsewhere),
             (vec![laptop, home(OtherComputer(127), FRESH)], Level::Safe),
             (vec![HERE, home(OtherComputer(0), NEARLY_SILENT)], Level::Safe),

@@ -1,5 +1,8 @@
 //! Remembers how a vault has fared, across restarts. Most people run one command at a time, so a day of failure spans many runs.
 
+use std::collections::BTreeSet;
+
+use crdt::id::VaultId;
 use engine::Engine;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
@@ -11,6 +14,8 @@ use crate::run::clock_ms;
 
 /// For so long an incomplete log file may be an upload that is still going on.
 const ARRIVAL_MS: u64 = 10 * 60_000;
+/// How long it may take to find out on which disks the vaults of an album are.
+const DISK_WAIT: std::time::Duration = std::time::Duration::from_secs(10);
 /// How many of the lost originals are named.
 const LOST_NAMED: usize = 20;
 
@@ -44,6 +49,8 @@ pub(super) struct Record {
     incomplete_since: Option<u64>,
     /// Whether it was on another disk than the home when it was last seen.
     is_separate: bool,
+    /// The album's other vaults that were on its disk then.
+    on_same_disk: BTreeSet<VaultId>,
     /// Whether its server has last answered that it is not there.
     pub is_gone: bool,
 }
@@ -71,7 +78,7 @@ impl Record {
             )
         };
 
-        essence(self) != essence(old) || self.is_gone != old.is_gone
+        essence(self) != essence(old) || self.is_gone != old.is_gone || self.on_same_disk != old.on_same_disk
     }
 }
 
@@ -115,6 +122,12 @@ impl State {
 
         (lost.count() as u64, names.collect())
     }
+}
+
+/// The number that the system has for a folder's disk now. Blocks.
+fn disk_of(folder: &std::path::Path) -> Option<u64> {
+    let real_path = platform::dirs::canonical(folder).ok()?;
+    platform::disk::file_id(&real_path).ok().map(|(disk, _)| disk)
 }
 
 fn damaged_log_failure(paths: &[String]) -> Option<Failure> {
@@ -166,6 +179,35 @@ impl Vault {
         !self.place().is_folder() || self.handle.vaults.record_of((self.album, self.id)).is_separate
     }
 
+    /// Whether one of the two has seen the other on its own disk. This asks no storage.
+    pub(crate) fn shares_disk_with(&self, other: &Vault) -> bool {
+        let has_seen = |one: &Vault, other: &Vault| {
+            self.handle.vaults.record_of((one.album, one.id)).on_same_disk.contains(&other.id)
+        };
+        has_seen(self, other) || has_seen(other, self)
+    }
+
+    /// Disks are compared only while both are there, since sticks that take turns in one port get the same number.
+    async fn find_vaults_on_same_disk(&self) -> BTreeSet<VaultId> {
+        let folder_of = |vault: &Vault| match vault.place().address {
+            remote::Address::Folder(folder) => Some(folder),
+            _ => None,
+        };
+        let Some(own_folder) = folder_of(self) else { return BTreeSet::new() };
+
+        let others = self.handle.vaults.of(self.album).into_iter().filter(|other| other.id != self.id);
+        let others: Vec<_> = others.filter_map(|other| Some((other.id, folder_of(&other)?))).collect();
+        let compare = move || {
+            let own_disk = disk_of(&own_folder);
+            let same =
+                others.into_iter().filter(|(_, folder)| own_disk.is_some() && disk_of(folder) == own_disk);
+            same.map(|(id, _)| id).collect::<BTreeSet<_>>()
+        };
+
+        // Another vault may be on a share that hangs, which must not stop this one.
+        tokio::time::timeout(DISK_WAIT, crate::blobs::blocking(compare)).await.unwrap_or_default()
+    }
+
     /// The failure that names the log files of which no copy is whole, if there are any.
     pub fn damaged_log(&self) -> Option<Failure> {
         damaged_log_failure(&self.state().damaged_log_paths())
@@ -185,6 +227,7 @@ impl Vault {
         };
         if may_look_at_disk {
             new.is_separate = self.is_on_own_disk().await == Ok(false);
+            new.on_same_disk = self.find_vaults_on_same_disk().await;
         }
 
         {

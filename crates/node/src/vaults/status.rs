@@ -168,6 +168,7 @@ impl Vault {
     pub(crate) fn as_place(
         &self,
         album: &Album,
+        disk: u8,
         is_removed: bool,
         now: u64,
     ) -> Option<(Arc<Survey>, VaultPlace)> {
@@ -186,6 +187,7 @@ impl Vault {
         let heard_ms = state.progress.read_at.or(read_earlier).unwrap_or(now);
         let place = VaultPlace {
             id: self.id,
+            disk,
             is_separate,
             is_folder: state.settings.place.is_folder(),
             is_trusted: state.settings.is_trusted,
