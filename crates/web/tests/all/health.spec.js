@@ -12,6 +12,7 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   const vault = join(newFolder(), "vault");
   await hana.run("add-vault", vault, "--name", "attic", "--yes");
   await hana.run("sync");
+  rmSync(join(hana.home, "gallery/words-kept"));
 
   await open(hana, "#/albums");
   const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
