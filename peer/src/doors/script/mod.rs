@@ -200,6 +200,16 @@ impl<'a> Script<'a> {
                     Err(failure) => return report_failure(ui, &failure),
                 },
             };
+
+            // The homes end with this line, which is too early for a command that gives them something to send.
+            let mut people = household::Gathering::default();
+            if matches!(task, DoorTask::Ask(Request::Status | Request::Doctor)) {
+                people = tokio::select! {
+                    people = Box::pin(household::Gathering::for_task(&task, settings)) => people,
+                    () = self.interrupt.pressed() => return CANCELLED,
+                };
+            }
+
             let control = host.control.with_flags(flags);
             let result = tokio::select! {
                 // An answer that has arrived counts, even if the node has ended.
@@ -207,6 +217,7 @@ impl<'a> Script<'a> {
                 result = run_until_interrupt(task.clone(), &control, ui, &mut self.interrupt) => result,
                 ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
             };
+            Box::pin(people.leave()).await;
 
             if self.is_first_run
                 && let Some(Err(error)) = &result

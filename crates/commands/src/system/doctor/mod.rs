@@ -63,6 +63,7 @@ impl Command for Doctor {
         let central_deadline = Instant::now() + CENTRAL_WAIT;
         let members_deadline = central_deadline + MEMBERS_WAIT;
         report_step("asking the central server", 0);
+        people::wait_for_links(node).await?;
         let (mut facts, own_node) = node.with(collect_facts).await?;
         // Without an account, it also listens for centrals in the local network. That takes as long as all the rest together,
         // and has a time limit of its own.

@@ -11,6 +11,27 @@ use crate::prelude::*;
 /// How long a home has to answer. `doctor` takes ten seconds at most.
 const ANSWER_WAIT: Duration = Duration::from_secs(9);
 
+/// How long homes that have just been started get to connect with this one.
+const LINK_WAIT: Duration = Duration::from_millis(1500);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Waits a moment for the homes that were started for this command. Until they are connected, they seem to be offline.
+pub(crate) async fn wait_for_links(node: &Handle) -> Result<()> {
+    let is_any_awaited = |node: &mut Node| {
+        let is_awaited = |user: UserId| {
+            node::custody::is_housemate(node, &user) && node.engine.linked().all(|(_, linked)| linked != user)
+        };
+        let mut members = node.engine.albums().flat_map(Album::members);
+        members.any(|member| member.role > Role::None && is_awaited(member.user))
+    };
+
+    let deadline = tokio::time::Instant::now() + LINK_WAIT;
+    while tokio::time::Instant::now() < deadline && node.with(is_any_awaited).await? {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}
+
 /// One report for each person; none outside a first home. A home that does not answer is reported as that.
 pub(crate) async fn reports(node: &Handle) -> Vec<PersonsReport> {
     match covering::people_of(node).await {
