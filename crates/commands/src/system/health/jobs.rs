@@ -126,7 +126,10 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
         JobKind::Vault if is_damaged => format!("/vaults --check{in_album} repairs what it can"),
         JobKind::Vault => format!("/sync{in_album} tries again"),
         JobKind::Link => {
-            format!("/published --update tries again; /published --end {} --forget gives it up", job.id)
+            format!(
+                "/published --update tries again; /published --end {} --forget gives it up, with any answers that cannot be fetched",
+                job.id
+            )
         }
         JobKind::Phone => {
             // The job of a warning has the warning's topic behind the id of its connection.
