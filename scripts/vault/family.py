@@ -85,7 +85,12 @@ class Story:
         """the owner's words bring back each person, until that person has confirmed their own"""
         private = self.add_people([self.photos.pop()])
         self.alice("add-vault", self.disk, "--all-albums")
+
+        marker = (self.disk / "calotype.txt").rename(self.disk / "away")
         self.alice("household", "add", "cy")
+        assert "the key of cy is not in the vault" in self.alice.attempt("status").stdout
+        marker.rename(self.disk / "calotype.txt")
+        self.alice("add-vault", self.disk, "--all-albums")
 
         ben = home_of(self.alice, "ben")
         bens_words = self.world / "ben.words"
@@ -99,7 +104,9 @@ class Story:
         new, reply = self.recover("new", self.disk)
         assert reply["recovered_people"] == ["cy", "mia"] and reply["vault"]["unopened"] == 1, reply
         assert has(home_of(new, "mia"), "camera", private["mia"]) and not copies_of(private["ben"], new.folder)
-        assert [person["name"] for person in new("status")["household"] if person["error"]] == ["ben"]
+        status = new("status")
+        assert "is not in the vault" not in str(status)
+        assert [person["name"] for person in status["household"] if person["error"]] == ["ben"]
 
         _, _, home, *command = shlex.split(reply["people_to_recover"]["ben"])
         assert Path(home) == new.folder / "home/household/ben"
@@ -155,8 +162,8 @@ class Story:
         assert reply["given_back"] == [shared.name] and reply["kept"] == 0, reply
         assert has(self.alice, "trip", shared)
 
-        for path in "household/ben", "set-aside":
-            (home / path).symlink_to((home / path).rename(self.world / Path(path).name))
+        for path in Path("household/ben"), Path("set-aside"):
+            (home / path).symlink_to((home / path).rename(self.world / path.name))
         reply = json.loads(refused(7, self.alice, "backup", self.disk))
         assert [file["name"] for file in reply["lacking"]] == ["set-aside"] and "symbolic link" in reply["error"]["message"], reply
 

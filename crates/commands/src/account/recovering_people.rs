@@ -69,6 +69,9 @@ pub(super) async fn bring_all(
             }
         }
     }
+
+    // This notes in the new homes that the vault has their keys.
+    crate::vaults::for_household::wait_for_keys(node, Duration::from_secs(10)).await;
     Ok(keys)
 }
 

@@ -86,8 +86,7 @@ impl Show for RestoreReport {
             notes += "each of their phones needs a new code: calotype household code NAME\n";
         }
         if self.user.is_some() {
-            notes +=
-                "published links go on; phones, browsers, TVs and guest links have to be connected anew\n";
+            notes += "published links in the backup go on; phones, browsers, TVs and guest links have to be connected anew\n";
         }
         if let Some(folder) = &self.other_central {
             notes += &format!(

@@ -120,12 +120,12 @@ pub(crate) async fn wait_for_keys(node: &Handle, wait: Duration) {
 }
 
 /// A failing job for each library in which the people's keys are not up to date.
-pub(crate) fn reports_of_keys(node: &Handle) -> Vec<(Job, JobHealth)> {
+pub(crate) fn reports_of_keys(node: &Node) -> Vec<(Job, JobHealth)> {
     let report = |library: Library| {
-        let failure = library.spare_key_failure(node)?;
+        let failure = library.spare_key_failure(&node.handle, node.home.path())?;
         let message = format!("your words may not bring the household back: {}", failure.message);
         let job = Job { name: library.name, ..Job::new(JobKind::Vault, &library.id.hex()) };
         Some((job, JobHealth::failed(Failure::new(Code::Denied, message, failure.hint))))
     };
-    node.vaults.libraries().into_iter().filter_map(report).collect()
+    node.handle.vaults.libraries().into_iter().filter_map(report).collect()
 }

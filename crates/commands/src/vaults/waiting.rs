@@ -54,7 +54,11 @@ pub(crate) async fn exchange(
     }
 
     let mut all = exchange_all(node, albums, until, progress_sender).await?;
-    super::for_household::wait_for_keys(node, FIRST_LOOK_WAIT).await;
+    let wait = match until {
+        Until::Time(deadline) => deadline.saturating_duration_since(Instant::now()),
+        Until::Sent | Until::Fetched => FIRST_LOOK_WAIT,
+    };
+    super::for_household::wait_for_keys(node, wait).await;
 
     let mut vaults = all.remove(&album).unwrap_or_default();
     for (other_album, statuses) in all {

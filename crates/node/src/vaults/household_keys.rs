@@ -114,10 +114,27 @@ fn report(handle: &Handle, library: &Library, result: Result<()>) {
 }
 
 impl Library {
-    /// Why the keys of the household could not be brought up to date in it.
+    /// Why the keys of the household may not be up to date in it. `home` is this node's.
     #[doc(hidden)]
-    pub fn spare_key_failure(&self, handle: &Handle) -> Option<Failure> {
-        lock(&handle.vaults.0).key_failures.get(&self.id).cloned()
+    pub fn spare_key_failure(&self, handle: &Handle, home: &Path) -> Option<Failure> {
+        let failure = lock(&handle.vaults.0).key_failures.get(&self.id).cloned();
+        if failure.is_some() || Household::person_of(home).is_some() {
+            return failure;
+        }
+
+        // An earlier release may have filled the library, which has been away since.
+        let mut people = Household::of(home).people().unwrap_or_default();
+        people
+            .retain(|person| person.path.join(FIRST_PASSWORD).exists() && !are_words_confirmed(&person.path));
+        let person = people.iter().find(|person| !self.receipt_in(&person.path).exists())?;
+
+        let message = format!("the key of {} is not in the vault yet", person.name);
+        Some(Failure::new(Code::NotFound, message, "plug it in, or go online"))
+    }
+
+    /// An empty file in a person's home, once this library has had their key.
+    fn receipt_in(&self, home: &Path) -> PathBuf {
+        home.join(format!("key-in-vault-{}", self.id.hex()))
     }
 
     async fn update_spare_keys(&self, handle: &Handle, people: &People) -> Result<()> {
@@ -146,6 +163,7 @@ impl Library {
     #[doc(hidden)]
     pub async fn keep_spare_key(&self, handle: &Handle, home: &Path) -> Result<()> {
         let owner = own_account(handle).await?;
+        let receipt = self.receipt_in(home);
         let home = home.to_owned();
         let read = move || {
             let password = std::fs::read_to_string(home.join(FIRST_PASSWORD)).ok();
@@ -180,6 +198,11 @@ impl Library {
 
         for path in wrong_paths {
             store.put(&path, file.clone().into()).await?;
+        }
+
+        if check(&file).is_some_and(|(has_key, _)| has_key) {
+            // If this fails, `status` goes on warning.
+            let _ = platform::private::file().create(true).truncate(false).open(receipt);
         }
         Ok(())
     }

@@ -43,7 +43,7 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
             |album: AlbumId| node.engine.album(&album).is_some() && !node::albums::has_quit(node, &album);
         let vaults = node.handle.vaults.all().into_iter().filter(|vault| is_here(vault.album()));
         let mut reports: Vec<_> = vaults.map(|vault| report_of_vault(&vault, &node.engine)).collect();
-        reports.extend(crate::vaults::for_household::reports_of_keys(&node.handle));
+        reports.extend(crate::vaults::for_household::reports_of_keys(node));
 
         let jobs = node.handle.jobs();
         jobs.replace(JobKind::Vault, reports);
