@@ -98,7 +98,7 @@ function secondKeyOf({ sending }) {
     const [user, secret] = fields.map((field) => field.querySelector("input")?.value.trim() ?? "");
     return { user, secret };
   }
-  return { fields: sending?.secondKey ? fields : [], key, sending: () => ({ answer_key: key().user ? key() : null }) };
+  return { fields: sending?.secondKey ? fields : [], key, sending: () => ({ answer_key: key().user ? key() : undefined }) };
 }
 
 /** Only the steps for sending, for a web space that is set up already. @param {import("../../replies.js").WebSpaceReport} space */
