@@ -2,6 +2,7 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
+use crate::extension::links::{SendingResult, StillShown};
 
 const AT: &str = "2026-11-21T08:30:00Z";
 const LATER: &str = "2026-11-28T08:30:00Z";
@@ -189,6 +190,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 ended: vec!["2c26b46b".into()],
             }),
         ),
+        ("removed, but still on links", still_on_links()),
+        ("web space that takes no answers", without_sending()),
         ("tv address", Reply::TvAddress(tv_address)),
         ("tv", Reply::Tv(tv)),
         ("tv album", Reply::TvAlbum(TvAlbum { name: HOSTILE_TEXT.into(), mark: "12".into() })),
@@ -238,4 +241,38 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ),
         ("album folder", Reply::AlbumFolder(FolderEntries { album_id: HASH.into(), entries: vec![entry] })),
     ]
+}
+
+fn still_on_links() -> Reply {
+    let elsewhere = StillShown {
+        link: "3f2a9c1b".into(),
+        by: "alice".into(),
+        host: "example.org".into(),
+        is_here: false,
+        computer: Some(HOSTILE_TEXT.into()),
+        is_certain: false,
+    };
+    let here = StillShown { is_here: true, computer: None, is_certain: true, ..elsewhere.clone() };
+
+    let removed = RemovedImage {
+        album: "trip".into(),
+        name: "sunset.jpg".into(),
+        hash: HASH.into(),
+        with: Vec::new(),
+        left: Vec::new(),
+    };
+    Reply::Removed(removed).change_keys(|keys| keys.still_shown = vec![elsewhere, here])
+}
+
+fn without_sending() -> Reply {
+    let report = WebSpaceReport {
+        place: Some("s3://family/web".into()),
+        url: Some("https://example.org/".into()),
+        tested: true,
+        ..WebSpaceReport::default()
+    };
+    let problem = Some(Failure::new(Code::Usage, "it answers with 403", "check the key for answers"));
+
+    Reply::WebSpace(Box::new(report))
+        .change_keys(|keys| keys.sending = Some(Box::new(SendingResult { problem })))
 }
