@@ -89,7 +89,10 @@ test("a film goes on after a lost network and a closed tab, and no piece is sent
   allowed = 5;
   await barReaches(5);
 
+  // The requests of a page that is closing are not routed, and so would not be counted.
+  await context.setOffline(true);
   await page.close();
+  await context.setOffline(false);
   allowed = Infinity;
   const again = await context.newPage();
   await again.goto(url);

@@ -33,7 +33,7 @@ async function openShare(page) {
   await page.getByRole("menuitem", { name: "Share" }).click();
 }
 
-test("20 photos go through a proxy that drops, stalls and refuses, and all arrive once @phone @devtools", async ({ page, alice, newAlbum, space, consoleErrors }) => {
+test("20 photos go through a proxy that drops, stalls and refuses, and all arrive once @phone @devtools", async ({ page, context, alice, newAlbum, space, consoleErrors }) => {
   test.slow();
   consoleErrors.allow(/net::ERR_|status of [45]\d\d/);
   const proxy = await poorNetwork(space.endpoint);
@@ -56,7 +56,7 @@ test("20 photos go through a proxy that drops, stalls and refuses, and all arriv
     let afterwards = 403;
     proxy.faultFor = ({ method, url }) => {
       if (!/\/(in\/|answers\/offer)/.test(url)) return null;
-      if (faults[method].length > 0) return faults[method].shift();
+      if (faults[method]?.length > 0) return faults[method].shift();
       return method === "PUT" ? afterwards : null;
     };
 
@@ -83,11 +83,12 @@ test("20 photos go through a proxy that drops, stalls and refuses, and all arriv
 
     // The chosen files outlast even the page.
     afterwards = null;
-    page.on("dialog", (question) => question.accept());
-    await page.reload();
+    await page.close();
+    page = await context.newPage();
+    await page.goto(url);
     await page.getByRole("button", { name: "What you have sent" }).click();
-    await again.click();
-    await expect(status).toContainText("You can close this page", { timeout: 60_000 });
+    await page.getByRole("button", { name: "Try again" }).click();
+    await expect(listOf(page)).toContainText("You can close this page", { timeout: 60_000 });
     await expect(rowOf(page, "Stored")).toHaveCount(20);
     await page.goto("about:blank");
 
