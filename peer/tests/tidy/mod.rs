@@ -299,7 +299,7 @@ fn every_command_is_written_with_its_origin() {
     assert_eq!(&paths - &without_commands.into(), ["run/origin.rs"].into());
 }
 
-/// The program's crates deny the lint, so `Blobs::remove` compiles only where that is lifted.
+/// The program's crates deny the lint, so `Blobs::remove` does not compile there. `Blobs::remove_with` has one caller among them.
 #[test]
 fn only_one_function_can_delete_an_original() {
     let code = shipped_code();
@@ -311,5 +311,8 @@ fn only_one_function_can_delete_an_original() {
     for folder in ["crates/node", "crates/commands", "crates/household", "crates/web", "peer"] {
         assert!(denying.contains(&*format!("{folder}/src/lib.rs")), "{folder}");
     }
-    assert_eq!(&files_with("(deprecated") - &denying, ["crates/node/src/keep/deleting.rs"].into());
+    assert_eq!(&files_with("(deprecated") - &denying, BTreeSet::new());
+
+    let deleting = ["crates/node/src/keep/deleting.rs", "crates/store/src/blobs/mod.rs"];
+    assert_eq!(files_with("remove_with("), deleting.into());
 }
