@@ -161,9 +161,16 @@ async function copy(targets) {
   if (!album) return;
   const lacking = images.filter((image) => !image.album_ids?.includes(album.id));
   const groups = byOwnAlbum({ ...targets, images: lacking });
-  const work = withProgress(t("Working…"), (options) => inEach(groups, (group) => group.api.run("copy-image", { to: album.id }, group.images, options)));
-  return change(groups[0]?.api ?? api, work, ({ commands, done }) => {
-    if (!commands.length) return t("{album} has them already", { album: album.name });
+
+  // A photo that is there already may get a new entry, so a command alone does not mean that anything was copied.
+  const work = withProgress(t("Working…"), (options) =>
+    inEach(groups, async (group) => {
+      const answer = await group.api.run("copy-image", { to: album.id }, group.images, options);
+      return { ...answer, done: answer.copied.length ? group.images.length : 0 };
+    }),
+  );
+  return change(groups[0]?.api ?? api, work, ({ done }) => {
+    if (!done) return t("{album} has them already", { album: album.name });
     return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
   });
 }
