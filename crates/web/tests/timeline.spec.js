@@ -183,6 +183,9 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await expect(page.getByText("Made 2 versions")).toBeVisible();
 
   // The archive has the two edits under the names of their photos, once in front of each and once in its directory.
+  await expect(chosen(page)).toBeHidden();
+  await tile(page, "c.jpg").click({ modifiers: ["Control"] });
+  await tile(page, "f.jpg").click();
   const [edits] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
   const archive = readFileSync(await edits.path(), "latin1");
   expect(archive.match(/[cf](\.sepia)?\.jpg/g).sort()).toEqual(["c.jpg", "c.jpg", "f.jpg", "f.jpg"]);
