@@ -29,6 +29,10 @@ pub struct Algorithm {
     words: Vec<String>,
 }
 
+/// Released workers took these names, so they must still start with them. Such an algorithm is called as `algorithm:NAME`.
+const SHARED_WITH_FILTERS: [&str; 7] =
+    ["balance", "enhance", "exposure", "hide", "straighten", "unfade", "unskew"];
+
 impl Algorithm {
     /// Reads `NAME=COMMAND`.
     pub fn parse(option: &str) -> std::result::Result<Algorithm, String> {
@@ -38,7 +42,8 @@ impl Algorithm {
             .ok_or("write it as NAME=COMMAND")?;
         let name =
             AlgorithmCall::parse(name).map_err(|wrong| format!("{}: {}", wrong.message, wrong.hint))?.name;
-        if name == "algorithm" || filters::catalog().iter().any(|filter| filter.name == name) {
+        let is_filter = filters::catalog().iter().any(|filter| filter.name == name);
+        if name == "algorithm" || (is_filter && !SHARED_WITH_FILTERS.contains(&name.as_str())) {
             return Err(format!("{name} is the name of a filter; choose another one"));
         }
         let mut words = shlex::split(command).ok_or("a quote in the command is not closed")?;
@@ -183,6 +188,7 @@ mod tests {
         ] {
             assert!(Algorithm::parse(option).unwrap_err().contains(said), "{option}");
         }
+        assert!(Algorithm::parse("enhance=sh {input} {output}").is_ok());
         assert!(Algorithm::parse(r#"a=sh -c 'echo "$1" > {output}' sh {text}"#).is_ok());
     }
 
