@@ -40,6 +40,8 @@ fn the_files_are_those_of_the_whole_picture() {
             ("blur:2+grayscale", "out.jpg", Media::Jpeg, "2"),
             ("sepia+resize:700", "out.png", Media::Png, "3"),
             ("crop:5,30,90,200", "out.jpg", Media::Jpeg, "1"),
+            ("enhance+crop:5,30,90,200", "out.jpg", Media::Jpeg, "2"),
+            ("hide:5,30,90,900+hide:0,0,9,9", "out.png", Media::Png, "2"),
             // These two cannot be made in rows.
             ("equalize", "out.jpg", Media::Jpeg, "2"),
             ("invert", "out.webp", Media::Webp, "2"),

@@ -106,19 +106,27 @@ pub(crate) fn curve_table(max: u32, curve: impl Fn(u32) -> u16) -> Vec<u16> {
 
 /// Like [`map_colors`], for a `map` that mostly reads tables. That cannot be vectorised, so splitting the channels would only
 /// cost time.
+#[inline(always)]
 pub(crate) fn look_up_colors<T: Sample>(
     channels: Channels,
     map: impl Fn([T; 3]) -> [T; 3],
     source: &[T],
     out: &mut [T],
 ) {
+    // Nearly all photos take this loop, in which the compiler knows the size of a pixel.
+    if channels == Channels::Rgb {
+        for (to, from) in out.as_chunks_mut::<3>().0.iter_mut().zip(source.as_chunks::<3>().0) {
+            *to = map(*from);
+        }
+        return;
+    }
+
     let count = channels.count();
     let is_gray = count < 3;
     if channels.has_alpha() {
         out.copy_from_slice(source);
     }
 
-    // `map` is called in one place only, so that the compiler inlines it.
     for (to, from) in out.chunks_exact_mut(count).zip(source.chunks_exact(count)) {
         let color = map(if is_gray { [from[0]; 3] } else { [from[0], from[1], from[2]] });
         to[0] = color[0];

@@ -10,6 +10,9 @@
 //! | dropped: no row to come needs them | held in `source` | not here yet |
 //! 0                                    `first_held()`     `arrived`
 //! ```
+//!
+//! A first step such as `enhance` has to measure the whole picture. It does so as the rows arrive, and all of them are held; only
+//! the result is then made in pieces.
 
 use std::ops::{ControlFlow, Range};
 
@@ -19,6 +22,7 @@ use crate::plan::Plan;
 use crate::raster::Shape;
 use crate::recipe::Recipe;
 use crate::stripes::{self, Cut};
+use crate::survey::{Survey, add_fast};
 use crate::view::View;
 
 /// Fewest source rows that one thread works on at a time. Those of all threads should fit the processor's last cache.
@@ -31,6 +35,8 @@ const STRIPE_HALOS_MIN: u32 = if cfg!(test) { 0 } else { 8 };
 pub struct RowFilter {
     /// The steps of the recipe, prepared for the picture.
     plans: Vec<Plan>,
+    /// What the first step has measured so far, while it waits for the last row.
+    survey: Option<Survey>,
     /// How a piece is divided among the threads.
     cut: Cut,
     /// Height of a piece in rows.
@@ -56,7 +62,13 @@ impl Recipe {
     pub fn for_rows(&self, source: Shape, band_rows: Option<u32>) -> Result<Option<RowFilter>, FilterError> {
         source.check()?;
         let plans = self.plans(source, 8)?;
-        if !plans.iter().all(Plan::can_stream) {
+
+        // These surveys look at each row by itself.
+        let survey = plans[0]
+            .new_survey()
+            .filter(|survey| matches!(survey, Survey::Thumbnail(..) | Survey::Patches(..)));
+        let other_plans = if survey.is_some() { &plans[1..] } else { &plans[..] };
+        if !other_plans.iter().all(Plan::can_stream) {
             return Ok(None);
         }
         let threads = rayon::current_num_threads() as u32;
@@ -70,6 +82,7 @@ impl Recipe {
             cut: Cut { band_rows: stripes::band_rows(&plans, band_rows), stripe_rows },
             piece_rows: stripe_rows.saturating_mul(threads),
             plans,
+            survey,
             source: Vec::new(),
             arrived: 0,
             rows_done: 0,
@@ -89,6 +102,10 @@ impl RowFilter {
 
     /// Takes the next samples of the picture, in any number. Call [`RowFilter::next_piece`] afterwards until it has none.
     pub fn add(&mut self, samples: &[u8]) {
+        if let Some(survey) = self.survey.take() {
+            return self.add_and_measure(survey, samples);
+        }
+
         // Nothing is kept of rows that the result does not show, such as those around a crop.
         let needed = self.needed_samples(self.rows_done..self.result_shape().height);
         let unneeded_held = needed.start.saturating_sub(self.first_held()).min(self.source.len());
@@ -98,6 +115,29 @@ impl RowFilter {
             self.source.extend_from_slice(&samples[unneeded_new..]);
         }
         self.arrived += samples.len();
+    }
+
+    /// Measures the rows that these samples complete, while they are in the processor's cache.
+    fn add_and_measure(&mut self, mut survey: Survey, samples: &[u8]) {
+        let shape = self.plans[0].source_shape();
+        let all_samples = shape.row_len() * shape.height as usize;
+        let measured_rows = self.arrived / shape.row_len();
+
+        self.source.reserve_exact(all_samples - self.arrived);
+        self.source.extend_from_slice(samples);
+        self.arrived += samples.len();
+
+        let complete_rows = self.arrived.min(all_samples) / shape.row_len();
+        if complete_rows > measured_rows {
+            let view = View::new(shape, 0, &self.source[..complete_rows * shape.row_len()]);
+            add_fast(&mut survey, &view, measured_rows as u32..complete_rows as u32);
+        }
+
+        if self.arrived < all_samples {
+            self.survey = Some(survey);
+        } else {
+            self.plans[0].complete_tables(&survey);
+        }
     }
 
     /// Makes the next rows of the result. `None` if their source has not arrived yet, or if all rows are made. `progress` is called
@@ -112,7 +152,7 @@ impl RowFilter {
         let result = self.result_shape();
         let rows = self.rows_done..result.height.min(self.rows_done.saturating_add(self.piece_rows));
         let needed = self.needed_samples(rows.clone());
-        if rows.is_empty() || needed.end > self.arrived {
+        if self.survey.is_some() || rows.is_empty() || needed.end > self.arrived {
             return Ok(None);
         }
         let (source, first_held) = (self.plans[0].source_shape(), self.first_held());
