@@ -74,7 +74,7 @@ class World(Processes):
 
         # All photos that somebody was told were added or stored, by their size.
         self.photos: dict[int, Photo] = {}
-        # Those that existed after the last step, or were added since.
+        # Those of them whose last copy neither a mishap nor `delete-set-aside` has taken.
         self.expected: set[Photo] = set()
 
     def complain(self, promise: str, details: str = "") -> None:

@@ -5,6 +5,7 @@ from ..processes import SYNC
 from ..rescue import accept_held
 from ..things import Album, Home, NotPossible
 from ..world import World
+from .keeping import delete_set_aside
 from .photos import add_photos
 
 
@@ -122,3 +123,9 @@ def quit_album(world: World) -> None:
 
     world.do(home, "quit-album", album.name, "--yes")
     home.albums.remove(album)
+
+
+@draws("delete-set-aside", members=0.2)
+def quit_and_make_room(world: World) -> None:
+    quit_album(world)
+    delete_set_aside(world)
