@@ -81,6 +81,36 @@ fn a_purge_by_somebody_else_takes_only_what_its_adder_has_given_up() {
 }
 
 #[test]
+fn whoever_purges_a_photo_that_its_adder_has_freed_sets_it_aside() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let mut peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+    let photo = bitmap(64, 48);
+    fs::write(world.path("lake.bmp"), &photo).unwrap();
+    bob.ok(&["add-image", "lake.bmp"]);
+    world.sync(&users);
+    bob.ok(&["free-space"]);
+    wait_for("alice to hear of it", || (!alice.ok(&["holders"]).contains("bob")).then_some(()));
+
+    let purged = alice.json(&["purge", "lake.bmp", "--yes"]);
+    assert_eq!(purged["set_aside_by"][0]["here"], json!(["lake.bmp"]));
+    assert_eq!(purged["last_copies"], 0);
+    let aside = world.path("alice/set-aside/trip-purged/lake.bmp");
+    assert_eq!(fs::read(&aside).unwrap(), photo);
+
+    peers.remove(0).kill();
+    let _up = alice.up(&[]);
+    wait_for("the state kept", || {
+        (alice.json(&["purges"])["purges"][0]["devices"][0]["state"] == "kept").then_some(())
+    });
+
+    assert!(alice.ok(&["undo"]).contains("brought back lake.bmp"));
+    assert_eq!(fs::read(stored_file(&world, "alice", &photo)).unwrap(), photo);
+    wait_for("the copy to go", || (!aside.exists()).then_some(()));
+}
+
+#[test]
 fn a_purged_photo_that_only_the_vault_has_is_set_aside_from_there() {
     let world = World::new();
     let alice = super::vaults::begin(&world);

@@ -8,6 +8,8 @@ use crate::prelude::*;
 
 /// How long a reply waits for the linked members to say whether they have the files.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
+/// How long it waits for files that are set aside to go back into the store.
+const TAKE_BACK_WAIT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Names of images that have come back, and of whose originals no copy is known.
@@ -46,6 +48,10 @@ pub(crate) async fn ask_members(node: &Handle, id: AlbumId, images: &mut [ImageE
     if files.is_empty() {
         return Ok(());
     }
+
+    // A copy may be set aside here. If it does not get back in time, the node goes on trying.
+    let _ = tokio::time::timeout(TAKE_BACK_WAIT, Box::pin(node::keep::aside::take_back(node))).await;
+
     // A member denies a file as long as its album does not name it.
     node.with(move |node| {
         let now = node.now();

@@ -13,15 +13,26 @@ const NAME_COLUMNS: usize = 40;
 pub struct KeptByAdder {
     pub user: String,
     pub images: Vec<String>,
+    /// Those that none of their computers is known to have, and that this one sets aside for them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub here: Vec<String>,
 }
 
 impl KeptByAdder {
     pub(super) fn line(&self) -> String {
         let user = shorten(&self.user, NAME_COLUMNS);
         let images = human::list_names(&self.images, 5);
-        format!(
+        let mut text = format!(
             "{user} first added {images}, and is told: what their computers or vaults have of that is set aside, not deleted\n"
-        )
+        );
+
+        if !self.here.is_empty() {
+            let names = human::list_names(&self.here, 5);
+            text += &format!(
+                "{user} may have no copy of {names}, so this computer sets one aside, until you delete it\n"
+            );
+        }
+        text
     }
 }
 

@@ -1,11 +1,13 @@
 //! `purge`: deletes images for good. Without `--yes` the node first answers with a [`PurgeQuestion`]; the door asks it, and sends
 //! the request again.
 
+use crdt::fact::Image;
 use crdt::purge::{PurgePlan, PurgedEntry};
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use engine::purge::{Progress, draft, plans_for_trash};
 use node::custody::{Custody, Place};
+use node::purge::for_adders;
 use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -133,8 +135,8 @@ impl Purge {
         Self { consent: Consent::Listed(question.fingerprint.clone()), ..self }
     }
 
-    /// Returns the reply without its id and its devices, and what is to be written.
-    fn plan(self, node: &Snapshot) -> Result<(Reply, AlbumId, Wish)> {
+    /// Returns the reply without its id and its devices, the images to set aside first, and what is to be written.
+    fn plan(self, node: &Snapshot) -> Result<((Reply, Vec<Image>), AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -152,10 +154,11 @@ impl Purge {
         let fingerprint = fingerprint.finalize().to_hex().to_string();
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
         let custody = Custody::of(node, album);
-        let keys =
-            AddedKeys { set_aside_by: kept_by_adders(node, album, &user, &images), ..AddedKeys::default() };
+        let (set_aside_by, kept_here) = kept_by_adders(node, album, &user, &plans);
+        let keys = AddedKeys { set_aside_by, ..AddedKeys::default() };
         let last_copies = plans
             .iter()
+            .filter(|plan| !kept_here.contains_key(&plan.file))
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
             .count() as u64;
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
@@ -164,13 +167,9 @@ impl Purge {
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
-                return Ok((
-                    Reply::PurgeQuestion(PurgeQuestion { album, images, last_copies, delay, fingerprint })
-                        .with_keys(keys)
-                        .with_overruled(overruled),
-                    id,
-                    Wish::draft(Vec::new(), Vec::new()),
-                ));
+                let question = PurgeQuestion { album, images, last_copies, delay, fingerprint };
+                let reply = Reply::PurgeQuestion(question).with_keys(keys).with_overruled(overruled);
+                return Ok(((reply, Vec::new()), id, Wish::draft(Vec::new(), Vec::new())));
             }
             Consent::Listed(listed) if listed != fingerprint => {
                 let message = "these images changed while you were asked; nothing was deleted";
@@ -180,7 +179,8 @@ impl Purge {
         }
         let purged =
             PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
-        Ok((Reply::Purged(purged).with_keys(keys), id, Wish::Draft(draft)))
+        let reply = Reply::Purged(purged).with_keys(keys);
+        Ok(((reply, kept_here.into_values().collect()), id, Wish::Draft(draft)))
     }
 }
 
@@ -192,10 +192,11 @@ impl Command for Purge {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let ((reply, kept_here), edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
         let keys = reply.added_keys();
         let mut reply = reply.without_keys();
 
+        Box::pin(for_adders::set_aside(node, edit.album(), kept_here)).await?;
         let (album, command) = (edit.album(), edit.write(node).await?);
         if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
             purged.id = Some(command.hex());
@@ -382,19 +383,37 @@ fn list_images<'a>(
     images.into_values().collect()
 }
 
-/// The other members who first added some of these images, and have not removed them.
-fn kept_by_adders(node: &Snapshot, album: &Album, me: &UserId, images: &[PurgedImage]) -> Vec<KeptByAdder> {
-    let names: BTreeMap<BlobHash, &String> =
-        images.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, &image.name))).collect();
-    let mut keepers = album.keepers_after_purge(&names.keys().copied().collect());
+/// The other members who first added some of these images and have not removed them, and the images that this computer sets aside
+/// for them.
+fn kept_by_adders(
+    node: &Snapshot,
+    album: &Album,
+    me: &UserId,
+    plans: &[PurgePlan],
+) -> (Vec<KeptByAdder>, BTreeMap<BlobHash, Image>) {
+    let entries = plans.iter().flat_map(|plan| &plan.entries);
+    let images: BTreeMap<BlobHash, &Image> = entries.map(|entry| (entry.image.hash, &entry.image)).collect();
+    let sorted_names = |files: &BTreeSet<BlobHash>| {
+        let mut names: Vec<String> = files.iter().map(|file| images[file].name.clone()).collect();
+        names.sort();
+        names
+    };
+
+    let mut keepers = album.keepers_after_purge(&images.keys().copied().collect());
     keepers.remove(me);
 
-    let describe = |(user, files): (UserId, BTreeSet<BlobHash>)| {
-        let mut images: Vec<String> = files.iter().map(|file| names[file].clone()).collect();
-        images.sort();
-        KeptByAdder { user: node.name_of(&user), images }
-    };
-    keepers.into_iter().map(describe).collect()
+    let mut adders = Vec::new();
+    let mut kept_here = BTreeMap::new();
+    for (user, files) in keepers {
+        let lacked = for_adders::lacked_by(node, album, user, &files);
+        kept_here.extend(lacked.iter().map(|file| (*file, images[file].clone())));
+        adders.push(KeptByAdder {
+            user: node.name_of(&user),
+            images: sorted_names(&files),
+            here: sorted_names(&lacked),
+        });
+    }
+    (adders, kept_here)
 }
 
 fn names_of(images: &[PurgedImage], is_named: impl Fn(&PurgedImage) -> bool) -> Vec<String> {

@@ -1,9 +1,11 @@
 //! Deletes the files of purged images. `engine::purge` decides which, and when; this file gives it its turns, stores its timers
 //! and deletes. `index_rows` takes them out of the index, and `reports` asks other devices how far they are.
-//! `own_photos` keeps what others have purged of the user's photos.
+//! `own_photos` keeps what others have purged of the user's photos, and `for_adders` what the user purges of theirs.
 //!
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
+#[doc(hidden)]
+pub mod for_adders;
 mod index_rows;
 pub(crate) mod own_photos;
 mod removed_files;
@@ -50,6 +52,8 @@ pub(crate) struct Purging {
     reports: reports::Reports,
     index_rows: index_rows::IndexRows,
     removed_files: removed_files::RemovedFiles,
+    /// The files that were set aside here for the members who first added them.
+    kept_for_adders: Shared<BTreeSet<BlobHash>>,
     has_had_turn: bool,
     /// What is left to delete of the last step's blobs.
     left: Shared<Vec<BlobHash>>,
@@ -117,7 +121,12 @@ impl Purging {
             purger.set_user(user);
         }
         own_photos::load(db, &mut purger);
-        Purging { purger: purger.into(), reports: reports::Reports::load(db), ..Purging::default() }
+        Purging {
+            purger: purger.into(),
+            reports: reports::Reports::load(db),
+            kept_for_adders: for_adders::load(db).into(),
+            ..Purging::default()
+        }
     }
 
     pub(crate) fn set_delay(&mut self, delay: Duration) {
@@ -154,8 +163,18 @@ impl Purging {
     fn progress(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> Progress {
         match self.purger.progress(engine, album, op) {
             Progress::Deleted if self.index_rows.is_any_due() => Progress::Hidden,
+            Progress::Deleted if self.has_kept_for_adder(engine, album, op) => Progress::Kept,
             progress => progress,
         }
+    }
+
+    fn has_kept_for_adder(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> bool {
+        let Some(album) = engine.album(album).filter(|_| !self.kept_for_adders.is_empty()) else {
+            return false;
+        };
+
+        let purges = album.purges_in(&BTreeSet::from([*op]));
+        purges.iter().any(|purge| self.kept_for_adders.contains(&purge.file))
     }
 
     /// Returns whether more is to be deleted at once.

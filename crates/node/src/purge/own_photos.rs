@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use crdt::fact::Image;
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
 use crdt::purge::PurgedUnasked;
 use decoder::explain::ExplainedError as _;
@@ -46,10 +47,15 @@ pub(super) fn load(db: &Db, purger: &mut Purger) {
 
 /// Forgets durably that a file was set aside, so that the next purge does that again.
 pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failure> {
-    let (purges, db) =
-        handle.with(move |node| (node.purging.purger.forget_set_aside(&file), node.db().clone())).await?;
+    let forget_in_memory = move |node: &mut Node| {
+        node.purging.kept_for_adders.remove(&file);
+        (node.purging.purger.forget_set_aside(&file), node.db().clone())
+    };
+    let (purges, db) = handle.with(forget_in_memory).await?;
+
     let writes =
         purges.into_iter().map(move |purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
+    let writes = writes.chain([Write::Delete { space: super::for_adders::SPACE, key: file.0.to_vec() }]);
 
     blocking(move || db.commit_wait(writes.collect())).await.map_err(|error| error.failure())
 }
@@ -67,29 +73,41 @@ impl OwnPhoto {
 
     /// Sets it aside from the store, or from a temporary file that has its bytes.
     pub(crate) async fn set_aside(&self, handle: &Handle, source: Option<PathBuf>) -> Result<(), Failure> {
-        let photo = self.clone();
-        let describe = move |node: &Snapshot| {
-            let album = node.engine.album(&photo.album)?;
-            let mut words = crate::library::album_words(node, album, &photo.purged.image);
-
-            // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
-            words.people.iter_mut().for_each(|person| person.area = None);
-            Some((format!("{}-purged", album.name()), metadata::write_xmp(&words)))
-        };
-        let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(()) };
+        if !copy_aside(handle, self.album, self.purged.image.clone(), source).await? {
+            return Ok(());
+        }
 
         let (file, purge) = (self.file(), self.purged.purge);
-        let name = self.purged.image.name.clone();
-        let blobs = handle.blobs.clone();
-        let keep = move || blobs.aside().keep(&file.0, source.as_deref(), &folder, &name, Some(&sidecar));
-        blocking(keep).await.map_err(aside::failure)?;
-
         let note = move |node: &mut Node| {
             node.purging.purger.note_set_aside(file, purge);
             node.put(SET_ASIDE, &key_of(file, purge), Vec::new());
         };
         handle.with(note).await
     }
+}
+
+/// Puts a photo and its sidecar into the album's folder of purged photos. Returns false if the album is not here.
+pub(super) async fn copy_aside(
+    handle: &Handle,
+    album: AlbumId,
+    image: Image,
+    source: Option<PathBuf>,
+) -> Result<bool, Failure> {
+    let (file, name) = (image.hash, image.name.clone());
+    let describe = move |node: &Snapshot| {
+        let album = node.engine.album(&album)?;
+        let mut words = crate::library::album_words(node, album, &image);
+
+        // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
+        words.people.iter_mut().for_each(|person| person.area = None);
+        Some((format!("{}-purged", album.name()), metadata::write_xmp(&words)))
+    };
+    let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(false) };
+
+    let blobs = handle.blobs.clone();
+    let keep = move || blobs.aside().keep(&file.0, source.as_deref(), &folder, &name, Some(&sidecar));
+    blocking(keep).await.map_err(aside::failure)?;
+    Ok(true)
 }
 
 /// Works for one round on the photos that are in the store. Returns whether it has set any aside.
