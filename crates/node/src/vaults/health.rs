@@ -179,8 +179,12 @@ impl Vault {
         !self.place().is_folder() || self.handle.vaults.record_of((self.album, self.id)).is_separate
     }
 
-    /// Whether one of the two has seen the other on its own disk. This asks no storage.
+    /// Whether the two are on one server, or one has seen the other on its own disk. This asks no storage.
     pub(crate) fn shares_disk_with(&self, other: &Vault) -> bool {
+        if let Some(server) = self.place().address.server_key() {
+            return other.place().address.server_key() == Some(server);
+        }
+
         let has_seen = |one: &Vault, other: &Vault| {
             self.handle.vaults.record_of((one.album, one.id)).on_same_disk.contains(&other.id)
         };
