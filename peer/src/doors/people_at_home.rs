@@ -107,7 +107,9 @@ async fn remove(
         text += "The account stays at the central server, so nobody can be added under this name again.\n";
         text += match backup {
             Some(_) => "The account and all originals are first put into the folder that you have named.\n",
-            None => "With --to DIR they would take their account and their photos along.\n",
+            None => {
+                "Any links that they have published end. With --to DIR they would take their account, photos and links along.\n"
+            }
         };
         if !run_blocking(move || password::is_confirmed(&text, "Remove the home? Type yes: ")).await? {
             ui.print_message("nothing was changed\n");

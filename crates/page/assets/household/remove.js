@@ -24,7 +24,10 @@ async function askForCopy(title) {
 
   const element = dialog({
     title,
-    body: h("p", null, t("Their phones are disconnected, and their account is deleted here. Photos that nobody else has are set aside until you delete them.")),
+    body: [
+      h("p", null, t("Their phones are disconnected, and their account is deleted here. Photos that nobody else has are set aside until you delete them.")),
+      h("p", null, t("Without a copy, any links that they have published end.")),
+    ],
     buttons: [
       { label: t("Cancel") },
       { label: t("Remove without a copy"), kind: "danger", onClick: choose(false) },
