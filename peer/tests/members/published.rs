@@ -70,6 +70,21 @@ fn members_see_a_link_fill_it_and_end_it() {
 }
 
 #[test]
+fn recovering_from_a_vault_names_the_links_that_stay_behind() {
+    let world = World::new();
+    let alice = begin(&world);
+    publish(&alice, &[]);
+    alice.ok(&["add-vault", "stick"]);
+
+    let recover = ["recover", "alice", "--vault", "stick", "--words-file", "words", "--password-file", "pw"];
+    let run = world.home("new").run(&recover, "");
+    assert!(
+        run.code == 0 && run.err.contains("does not bring published links back: alice's link"),
+        "{run:?}"
+    );
+}
+
+#[test]
 fn while_offline_a_link_is_not_updated_but_can_be_ended() {
     let world = World::new();
     let alice = begin(&world);

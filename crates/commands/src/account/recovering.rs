@@ -6,6 +6,7 @@ use messages::Progress;
 use node::vaults::{Library, Place, Search, Site, SpareKey, patiently};
 
 use crate::account::new_device::RecoveredAccount;
+use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 use crate::vaults::add_library::free_name;
 use crate::vaults::waiting::{self, Until};
@@ -175,7 +176,8 @@ impl FoundVaults {
 
         let bring_people =
             super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
-        let keys = Box::pin(bring_people).await?;
+        let mut keys = Box::pin(bring_people).await?;
+        keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
 
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
@@ -194,10 +196,24 @@ impl FoundVaults {
         let reply = Reply::Recovered(reply.await??);
 
         match shortfall {
-            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+            Some(mut failure) => {
+                failure.hint.extend(keys.links_warning().map(|warning| format!("; also, {warning}")));
+                Err(Failure { reply: reply.for_failure(), ..failure })
+            }
             None => Ok(reply.with_keys(keys)),
         }
     }
+}
+
+/// The links that the albums know this user to have published, in words.
+fn published_links(node: &Snapshot) -> Vec<String> {
+    let own_name = node.user().map(|user| node.name_of(&user));
+    let links = node.engine.albums().flat_map(|album| Publication::all_of(album, |user| node.name_of(user)));
+
+    links
+        .filter(|link| !link.is_guest_link && Some(&link.by) == own_name.as_ref())
+        .map(|link| format!("{} to {}", link.short_text(), link.album))
+        .collect()
 }
 
 /// The people of the household that these libraries know of, by name.

@@ -56,7 +56,10 @@ pub(super) async fn bring_all(
 
         match key.root() {
             Some(root) => match bring(node, &person, root, place, progress_sender).await {
-                Ok(()) => keys.recovered_people.push(person.name),
+                Ok(reply) => {
+                    keys.recovered_people.push(person.name);
+                    keys.links_left_behind.extend(reply.added_keys().links_left_behind);
+                }
                 Err(failure) => problems.push(format!("{}: {}", person.name, failure.message)),
             },
             None if has_account => {}
@@ -82,7 +85,7 @@ fn bring<'a>(
     root: KeyPair,
     place: &'a Place,
     progress_sender: &'a ProgressSender,
-) -> Pin<Box<dyn Future<Output = Result<()>> + Send + 'a>> {
+) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>> {
     Box::pin(async move {
         let own_person = person.clone();
         let _lock = blocking(move || lock_home(&own_person)).await.map_err(|error| disk_failure(&error))?;
@@ -108,7 +111,7 @@ fn bring<'a>(
                 vault: Some(Box::new(place.clone())),
                 host: None,
             };
-            covering::ask(person, request.into(), progress_sender).await.map(drop)
+            covering::ask_through(person, Control::reading_keys, request.into(), progress_sender).await
         };
         let result = recover.await;
 

@@ -39,8 +39,18 @@ pub(crate) async fn ask(
     request: Request,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
+    ask_through(person, Control::clone, request, progress_sender).await
+}
+
+/// As [`ask`], with a connection that `prepare` has changed.
+pub(crate) async fn ask_through(
+    person: &PersonsHome,
+    prepare: fn(&Control) -> Control,
+    request: Request,
+    progress_sender: &ProgressSender,
+) -> Result<Reply> {
     person.require_present()?;
-    let Some(control) = Control::attach(&person.path).await else {
+    let Some(control) = Control::attach(&person.path).await.as_ref().map(prepare) else {
         return Err(Failure::new(Code::Unreachable, "the home is not running", HINT));
     };
     if let Some(process_id) = control.suspended_process().await {

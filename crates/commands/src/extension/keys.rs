@@ -55,6 +55,9 @@ pub struct AddedKeys {
     /// Of `recover --vault`: the people who need their own words, each with the command that brings them back.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub people_to_recover: std::collections::BTreeMap<String, String>,
+    /// Of `recover --vault`: the published links of the recovered accounts, in words. A vault does not have their keys.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub links_left_behind: Vec<String>,
     /// Of `info`, `log`, `trash`, `held` and the question of `purge`: changes that do not show because of something done apart.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub overruled: Vec<OverruledWork>,
@@ -96,6 +99,20 @@ pub(crate) fn nobody_note(photos: &[String]) -> String {
 }
 
 impl AddedKeys {
+    /// What people read for [`AddedKeys::links_left_behind`].
+    pub(crate) fn links_warning(&self) -> Option<String> {
+        if self.links_left_behind.is_empty() {
+            return None;
+        }
+
+        let links = self.links_left_behind.join("; ");
+        Some(format!(
+            "a vault does not bring published links back: {}. If their computer is lost, they stay online, and nobody \
+             gets what visitors send: restore a backup, or delete their folders on the web space",
+            terminal::clean::clean_uncut(&links)
+        ))
+    }
+
     /// Changes the page of the reply, so that people read what these keys say.
     fn amend(&self, page: &mut Page) {
         if self.offline {
@@ -118,6 +135,8 @@ impl AddedKeys {
             let command = terminal::clean::clean_uncut(command);
             page.notes += &format!("only their own words bring {} back: {command}\n", terminal::clean(name));
         }
+
+        page.notes.extend(self.links_warning().map(|warning| format!("warning: {warning}\n")));
 
         if !self.nobody_found.is_empty() {
             page.notes.push_str(&format!("{}\n", nobody_note(&self.nobody_found)));
