@@ -133,6 +133,11 @@ def check_outsiders(alice: Machine, finished: dict[str, bytes]) -> None:
         assert sum(b"Acme" in piece for piece in pieces) == 3
         assert not any(map(has_preview, pieces))
 
+        for name, finished_name in EDITED.items():
+            download = visit.read(visit.items[name]["original"])
+            assert upright(download).tobytes() == upright(finished[finished_name]).tobytes(), f"a visitor's {name} is not upright"
+            assert Image.open(io.BytesIO(download)).get_format_mimetype() == visit.items[name]["media"], name
+
 
 def check_loose_files(alice: Machine, originals: dict[str, bytes]) -> None:
     for name in EDITED:

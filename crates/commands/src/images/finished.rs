@@ -38,6 +38,15 @@ fn media_of(image: &Image) -> Option<Media> {
     Media::from_mime(&image.shape.as_ref()?.media)
 }
 
+fn media_after_turn(stored: Media) -> Option<Media> {
+    match stored {
+        Media::Gif => None,
+        Media::Webp => Some(Media::Webp),
+        Media::Png | Media::Tiff | Media::Bmp => Some(Media::Png),
+        _ => Some(Media::Jpeg),
+    }
+}
+
 impl Finishing {
     /// For a picture in the stack of `photo`. `None` if the stored file is finished, or nothing can be done with it, as with a film.
     pub(crate) fn of(album: &Album, picture: &Image, photo: &Image) -> Option<Self> {
@@ -58,10 +67,8 @@ impl Finishing {
 
         let stored = media_of(picture)?;
         let media = match stored {
-            Media::Gif => return None,
-            Media::Webp if media_of(photo) == Some(Media::Webp) => Media::Webp,
-            Media::Webp | Media::Png | Media::Tiff | Media::Bmp => Media::Png,
-            _ => Media::Jpeg,
+            Media::Webp if media_of(photo) != Some(Media::Webp) => Media::Png,
+            _ => media_after_turn(stored)?,
         };
         let original = picture.version.as_ref().map(|_| photo.hash.hex());
         Some(Finishing {
@@ -70,6 +77,37 @@ impl Finishing {
             media: media.mime().to_owned(),
             changes_format: media != stored,
             dots_per_inch: None,
+        })
+    }
+
+    /// The format in which a published link gives a picture that the album shows turned. `None` if it gives the stored file.
+    pub(crate) fn turned_media(picture: &Image) -> Option<Media> {
+        let limits = codec::Limits::default();
+        let shape = picture.shape.as_ref()?;
+        let stored = media_of(picture)?;
+
+        // A link has one file for each photo, and the JPEG inside a RAW is no substitute for the RAW.
+        if node::stacks::is_raw(picture) || picture.size > limits.file_bytes_max {
+            return None;
+        }
+
+        let can_be_decoded = u64::from(shape.width) * u64::from(shape.height) <= limits.pixels_max;
+        media_after_turn(stored).filter(|_| can_be_decoded || stored == Media::Jpeg)
+    }
+
+    /// Only turns this file, into the format that [`Finishing::turned_media`] names.
+    pub(crate) fn turning(file: &[u8], turn: u16) -> Option<Self> {
+        let stored = Media::sniff(file).ok()?;
+        let media = media_after_turn(stored)?;
+        let resolution =
+            Resolution::read(std::io::Cursor::new(file)).filter(|resolution| !resolution.is_default());
+
+        Some(Finishing {
+            turn,
+            original: None,
+            media: media.mime().to_owned(),
+            changes_format: media != stored,
+            dots_per_inch: resolution.map(|resolution| resolution.0),
         })
     }
 

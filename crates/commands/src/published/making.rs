@@ -14,19 +14,17 @@ use rand::rngs::OsRng;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::Mutex;
 
+use super::edition::Edition;
 use super::space::WebSpace;
 use crate::common::transfers;
 use crate::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
+use crate::images::finished::Finishing;
 use crate::images::turning::turned;
 use crate::prelude::*;
 
 /// Pictures with more pixels are decoded one at a time in the whole process, and shrunk while they arrive.
 const MANY_PIXELS: u64 = 3_000_000;
 static LARGE_DECODING: Mutex<()> = Mutex::const_new(());
-
-/// This bit in the edition of a downloadable file says that it is an edit, and goes out without second pictures. Earlier releases
-/// sent edits with them and without the bit, so such a file is replaced at the next update.
-pub(super) const EDITION_OF_EDIT: u16 = 1 << 15;
 
 pub(super) struct Maker {
     node: Handle,
@@ -92,9 +90,12 @@ impl Maker {
                 self.jpegs(path, turn, 0, &[SMALL_SIDE]).await
             }
             Step::Original { with_names, edition, .. } => {
-                let is_edit = edition & EDITION_OF_EDIT != 0;
+                let edition = Edition(edition);
                 let source = path.clone();
-                match blocking(move || mask_of(&source, is_edit, with_names)).await {
+                match blocking(move || mask_of(&source, edition.is_edit(), with_names)).await {
+                    Ok(mask) if edition.turn() != 0 => {
+                        return Box::pin(self.send_turned(path, mask, edition.turn())).await;
+                    }
                     Ok(mask) => return self.send_file(&path, PIECE_BYTES, mask, None).await,
                     Err(error) => {
                         Err(Failure::new(Code::Damaged, format!("the original may tell names: {error}"), ""))
@@ -128,13 +129,29 @@ impl Maker {
         let content = tokio::fs::File::open(path).await.map_err(disk_failure)?;
         let size = content.metadata().await.map_err(disk_failure)?.len();
         let file = Sealed::new(size, piece, &mut OsRng);
-        match self.send(file, content, mask, duration_ms).await {
-            // A server that takes no files of this size still gets the pictures.
-            Err(Failure { code: Code::Usage, message, hint, .. }) => {
-                Ok(Err(Failure::new(Code::TooLarge, format!("{message}; {hint}"), "")))
-            }
-            sent => sent.map(|made| Ok(vec![made])),
-        }
+        unless_too_large(self.send(file, content, mask, duration_ms).await)
+    }
+
+    async fn send_turned(&self, path: PathBuf, mask: NameMask, turn: u16) -> Result<Result<Vec<Made>>> {
+        let bytes = match self.turned_file(path, mask, turn).await {
+            Ok(bytes) => bytes,
+            Err(failure) => return Ok(Err(failure)),
+        };
+
+        let file = Sealed::new(bytes.len() as u64, PIECE_BYTES, &mut OsRng);
+        unless_too_large(self.send(file, bytes.as_slice(), NameMask::default(), None).await)
+    }
+
+    async fn turned_file(&self, path: PathBuf, mask: NameMask, turn: u16) -> Result<Vec<u8>> {
+        let _alone = LARGE_DECODING.lock().await;
+        let bytes_max = self.node.decoder.limits().codec.file_bytes_max;
+        let mut bytes = blocking(move || explain::read_picture_file(&path, bytes_max)).await?;
+
+        // The mask has positions in the stored file, so it comes first.
+        mask.apply(0, &mut bytes);
+
+        let Some(finishing) = Finishing::turning(&bytes, turn) else { return Ok(bytes) };
+        Ok(finishing.finish(&self.node.decoder, bytes).await?.bytes)
     }
 
     /// Seals and sends content, with one piece in memory.
@@ -234,6 +251,16 @@ impl Maker {
             Ok((shrunk.map_err(|error| error.failure())?, metadata.icc))
         })
         .await
+    }
+}
+
+/// A server that takes no files of this size still gets the pictures, so its refusal becomes the file's own failure.
+fn unless_too_large(sent: Result<Made>) -> Result<Result<Vec<Made>>> {
+    match sent {
+        Err(Failure { code: Code::Usage, message, hint, .. }) => {
+            Ok(Err(Failure::new(Code::TooLarge, format!("{message}; {hint}"), "")))
+        }
+        sent => sent.map(|made| Ok(vec![made])),
     }
 }
 

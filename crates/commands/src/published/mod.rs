@@ -9,6 +9,7 @@ pub(crate) mod answering;
 mod cautions;
 pub(crate) mod change_link;
 mod destination;
+mod edition;
 pub(crate) mod keeper;
 mod link;
 pub(crate) mod list_published;

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use codec::UndecodedMedia;
 use publish::{About, Contents, Heading, Step, Wish};
 
+use super::edition::Edition;
 use super::link::Link;
-use super::making::EDITION_OF_EDIT;
 use super::selection::Selection;
 use super::view_link::WithheldPhoto;
 use crate::entrances::announcements::has_permit;
 use crate::entrances::shared_album::shared_album;
+use crate::images::finished::Finishing;
 use crate::outsiders::left_out::{LeftOut, undecoded_kind};
 use crate::outsiders::{OutgoingPhoto, Outside};
 use crate::prelude::*;
@@ -164,7 +165,7 @@ impl Outgoing {
 }
 
 fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Step>) {
-    let about = about(photo, link.keys.item_id(&photo.file()));
+    let mut about = about(photo, link.keys.item_id(&photo.file()));
     let image = &photo.view.image;
     let turn = photo.turn;
     let pixels = u64::from(about.width) * u64::from(about.height);
@@ -172,8 +173,15 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
     let is_decoded = undecoded_kind(&photo.view).is_none();
     let is_renewed = !is_decoded && node::find::index::renewed_preview(node, &image.hash).is_some();
     let film = photo.film.as_ref().and_then(|film| Some((film.image.hash, undecoded_kind(film)?)));
-    let edit_mark = if image.version.is_some() { EDITION_OF_EDIT } else { 0 };
-    let edition = (link.changes.of_names & !EDITION_OF_EDIT) | edit_mark;
+
+    let turned_media = Finishing::turned_media(image).filter(|_| turn != 0 && photo.original().is_some());
+    if let Some(media) = turned_media {
+        // The page takes the ending of a download from this.
+        media.mime().clone_into(&mut about.media);
+    }
+    let turn_of_file = if turned_media.is_some() { turn } else { 0 };
+    let Edition(edition) = Edition::new(link.changes.of_names, image.version.is_some(), turn_of_file);
+
     let steps = [
         is_decoded.then_some(Step::Pictures { file: image.hash, turn, pixels }),
         is_renewed.then_some(Step::RenewedPreview { file: image.hash, turn }),

@@ -3,7 +3,7 @@
 import { progress, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
-import { fileNameOf } from "./file_name.js";
+import { fileNameOf, withEndingOf } from "./file_name.js";
 
 /** @import { Action, Targets } from "../timeline/actions.js" */
 
@@ -30,8 +30,13 @@ async function saveOriginals({ api, me, images }, { signal, onProgress }) {
     signal?.throwIfAborted();
     const report = (/** @type {number} */ share) => onProgress?.({ done: index + share, total: images.length });
     const address = api.url(`original/${hash}`);
-    if (me.published) saveBlob(await sources.blob(address, { signal, onProgress: ({ done, total }) => report(done / total) }), name);
-    else download(`${address}?finished`);
+    if (me.published) {
+      const { image } = await api.get(`api/image/${hash}`);
+      const blob = await sources.blob(address, { signal, onProgress: ({ done, total }) => report(done / total) });
+      saveBlob(blob, withEndingOf(image.media, fileNameOf(name)));
+    } else {
+      download(`${address}?finished`);
+    }
     report(1);
   }
 }

@@ -5,7 +5,7 @@ import { h } from "../core/dom.js";
 import { progress, toast } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { bytes } from "../core/text.js";
-import { fileNameOf } from "../guest/file_name.js";
+import { fileNameOf, withEndingOf } from "../guest/file_name.js";
 import { startWorker, workerAddress } from "./films.js";
 import { kindOf } from "./problems.js";
 import { zip, zipSize } from "./zip.js";
@@ -49,13 +49,13 @@ function freeName(wanted, uses) {
 }
 
 /** The best that the link gives of a photo, with the names of those files. @param {Entry} entry */
-function bestFilesOf({ name: shownName, kind, small, large, film, original }) {
+function bestFilesOf({ name: shownName, kind, media, small, large, film, original }) {
   const name = fileNameOf(shownName);
   const stem = name.replace(/\.\w+$/, "");
   const picture = large ?? small;
   const files = [];
 
-  if (original) files.push({ ref: original, name });
+  if (original) files.push({ ref: original, name: withEndingOf(media, name) });
   if (kind === "photo" && !original && picture) files.push({ ref: picture, name: `${stem}.jpg` });
   // The film of a photo is that of a Live Photo.
   if (film && (kind === "photo" || !original)) files.push({ ref: film, name: `${stem}.mp4` });

@@ -349,6 +349,18 @@ test("photos of one name keep their ending in the ZIP file @desktop", async ({ p
   expect(names).toEqual([expect.stringMatching(/^lake.*\.jpg$/), expect.stringMatching(/^lake.*\.jpg$/)]);
 });
 
+test("a download has the ending of its format @desktop", async ({ page, alice, newAlbum, publish }) => {
+  const album = await newAlbum({ photos: 0, files: await makePhotos([{ name: "lake.jpg", picture: 1 }]) });
+  // A JPEG cannot be transparent.
+  await album.run(alice, "filter", "lake.jpg", "resize:64+background:none", "--show");
+  await page.goto((await publish(album, ["--originals"])).url);
+
+  const download = await saveAll(page, "1 photo");
+  expect(Object.keys(unzipped(await download.path()))).toEqual(["lake.webp"]);
+  await tile(page, /^lake/).click();
+  expect((await saved(page, "Download")).name).toBe("lake.webp");
+});
+
 test("a visitor begins with the oldest photo, and starts a slideshow by a button @phone", async ({ page, newAlbum, publish }) => {
   const dates = { "old.jpg": "2001-05-01T10:00:00", "middle.jpg": "2010-05-01T10:00:00", "new.jpg": "2020-05-01T10:00:00", "undated.jpg": null };
   const files = await makePhotos(Object.entries(dates).map(([name, taken]) => ({ name, taken })));
