@@ -65,6 +65,9 @@ pub(crate) struct EditKeys {
     /// Of `filter --separate`: the links that may show the new photos.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub public_links: Vec<String>,
+    /// Of `save` and `export`: the images whose files may show what an edit leaves out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub may_show_more: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -109,6 +112,14 @@ impl EditKeys {
         }
         if !self.public_links.is_empty() {
             warnings.push(format!("new photos may be seen by whoever has {}", list(&self.public_links)));
+        }
+        if !self.may_show_more.is_empty() {
+            let images = human::list_names(&self.may_show_more, 5);
+            warnings.push(format!(
+                "what an edit crops or hides may still be in these files, if only as a preview: {images}"
+            ));
+            warnings
+                .push("to pass on just an edit, have the album show it, and export with --shown".to_owned());
         }
         warnings
     }

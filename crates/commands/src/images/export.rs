@@ -4,6 +4,7 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
+use crate::images::cut_warning::CutWarning;
 use crate::images::export_follow::Followed;
 use crate::images::export_web::{ExportWeb, WebPage};
 use crate::images::writing::{
@@ -199,11 +200,12 @@ async fn export<W: ImageWriter>(
     let find_images = move |node: &Snapshot| {
         let album = node.album(label.as_deref())?;
         let images = chosen_images(node, album, &select, layout)?;
-        Ok::<_, Failure>((album.name().to_owned(), images))
+        let warning = CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
+        Ok::<_, Failure>((album.name().to_owned(), images, warning))
     };
-    let (album, images) = node.read_snapshot(find_images).await??;
+    let (album, images, warning) = node.read_snapshot(find_images).await??;
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
-    write_images(node, progress_sender, images, open, report).await
+    warning.add_to(write_images(node, progress_sender, images, open, report).await)
 }
 
 pub(crate) fn chosen_images(

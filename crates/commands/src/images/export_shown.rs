@@ -2,6 +2,7 @@
 
 use node::blobs::discard_if_damaged;
 
+use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip};
 use super::files::write_failure;
 use super::finished::{FinishedFile, Finishing};
@@ -28,6 +29,7 @@ struct Listing {
     images: Vec<(ImageToWrite, Option<Finishing>)>,
     /// The photos that are not written, by their names.
     refused: Vec<(String, Failure)>,
+    warning: CutWarning,
 }
 
 impl Command for ExportShown {
@@ -69,22 +71,32 @@ impl ExportShown {
         let stacks = node::stacks::current(node, album);
         let edits = Edits::of(album);
 
-        let files = self.select.find(node, album)?.views.into_iter().map(|view| view.image.hash);
-        let photos: BTreeSet<BlobHash> = files.map(|file| stacks.top_above(&file).unwrap_or(file)).collect();
+        let mut photos: BTreeMap<BlobHash, Vec<BlobHash>> = BTreeMap::new();
+        for view in self.select.find(node, album)?.views {
+            let file = view.image.hash;
+            photos.entry(stacks.top_above(&file).unwrap_or(file)).or_default().push(file);
+        }
 
         let mut pictures = Vec::new();
         let mut refused = Vec::new();
-        for photo in photos {
+        let mut warning = CutWarning::default();
+        for (photo, selected) in photos {
             let picture = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
+            let lineage = edits.lineage(picture);
+            let name = album.images_of_blob(&photo).pop().map(|view| view.name).unwrap_or_default();
 
             // These files are made to be passed on, so a crop that was removed or overruled still counts.
-            if let Some(edit) = edits.undone_by(&stacks, photo, edits.lineage(picture).as_ref()) {
-                let name = album.images_of_blob(&photo).pop().map(|view| view.name).unwrap_or_default();
+            if let Some(edit) = edits.undone_by(&stacks, photo, lineage.as_ref()) {
                 let refusal = edits.refusal(&name, edit);
                 refused.push((name, refusal));
-            } else {
-                pictures.push(picture);
+                continue;
             }
+
+            // Whoever selects a crop that the album does not show may expect to get that crop.
+            if selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file)) {
+                warning.0.push(name);
+            }
+            pictures.push(picture);
         }
 
         let mut images = finished_images(album, &stacks, &pictures);
@@ -97,7 +109,7 @@ impl ExportShown {
             dir: self.path.display().to_string(),
             ..ExportReport::default()
         };
-        Ok(Listing { report, images, refused })
+        Ok(Listing { report, images, refused, warning })
     }
 }
 
@@ -108,7 +120,7 @@ async fn write(
     listing: Listing,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
-    let Listing { mut report, images, mut refused } = listing;
+    let Listing { mut report, images, mut refused, warning } = listing;
     let total = images.len() as u64;
     let mut as_stored = Vec::new();
 
@@ -147,7 +159,7 @@ async fn write(
     }
 
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
-    with_refused(result, &refused)
+    warning.add_to(with_refused(result, &refused))
 }
 
 async fn make(

@@ -2,6 +2,7 @@
 
 pub(crate) mod add_image;
 pub(crate) mod adding;
+mod cut_warning;
 pub(crate) mod details;
 pub(crate) mod export;
 pub(crate) mod export_follow;

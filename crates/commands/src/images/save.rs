@@ -7,6 +7,7 @@ use node::blobs::{discard_if_damaged, reporting_bytes};
 use node::stacks::{self, Reach};
 use store::BlobError;
 
+use crate::images::cut_warning::CutWarning;
 use crate::images::export::ExportReport;
 use crate::images::file_names::file_name_of_one;
 use crate::images::files::{LocalImage, find_local_image, write_failure};
@@ -118,7 +119,7 @@ impl Command for Save {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
         let request = self.clone();
-        let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
+        let StackOfOne { beneath: left, name_in_pair, warning } = match is_pattern {
             true => StackOfOne::default(),
             false => node.read_snapshot(move |node| request.find_stack(node)).await??,
         };
@@ -143,13 +144,14 @@ impl Command for Save {
             // Sets the damaged bytes aside, and has members send them again.
             discard_if_damaged(node, hash).await;
         }
-        Ok(Reply::Saved(SavedFile {
+        let saved = SavedFile {
             name,
             path: path.display().to_string(),
             size: written_bytes.map_err(|error| write_failure(&error))?,
             lacks_turn: turn != 0,
             left,
-        }))
+        };
+        warning.add_to(Ok(Reply::Saved(saved)))
     }
 }
 
@@ -160,6 +162,7 @@ struct StackOfOne {
     beneath: Vec<String>,
     /// For a file of a pair, its name with the stem that both have.
     name_in_pair: Option<String>,
+    warning: CutWarning,
 }
 
 impl Save {
@@ -172,9 +175,10 @@ impl Save {
         let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
         let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
         let beneath = beneath.filter(|_| self.stacks).map(|view| view.name).collect();
+        let warning = CutWarning::of(node, album, [(view.image.hash, &view.name)]);
         let in_pair =
             stacks.photo_of_pair(&view.image.hash).and_then(|_| images_to_write(album, vec![view]).pop());
-        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name) })
+        Ok(StackOfOne { beneath, name_in_pair: in_pair.map(|image| image.file.name), warning })
     }
 }
 
@@ -188,12 +192,15 @@ impl Command for SaveImages {
         let find_images = move |node: &Snapshot| {
             let album = node.album(album_label.as_deref())?;
             let chosen = which.find_stacked(node, album, Reach::Beneath)?;
-            Ok::<_, Failure>((album.name().to_owned(), images_to_write(album, chosen)))
+            let images = images_to_write(album, chosen);
+            let warning =
+                CutWarning::of(node, album, images.iter().map(|image| (image.hash, &image.shown_name)));
+            Ok::<_, Failure>((album.name().to_owned(), images, warning))
         };
-        let (album, images) = node.read_snapshot(find_images).await??;
+        let (album, images, warning) = node.read_snapshot(find_images).await??;
         let report = ExportReport { album, dir: self.dir.display().to_string(), ..ExportReport::default() };
-        write_images(node, progress_sender, images, move || FolderWriter::open(self.dir, self.force), report)
-            .await
+        let open = move || FolderWriter::open(self.dir, self.force);
+        warning.add_to(write_images(node, progress_sender, images, open, report).await)
     }
 }
 
@@ -213,7 +220,7 @@ pub fn turned_note(count: u64) -> String {
     match count {
         0 => String::new(),
         _ => format!(
-            "the album shows {} turned; files are written as they were added\n",
+            "the album shows {} turned; those files are written as they were added\n",
             human::count(count, "image", "images")
         ),
     }

@@ -157,7 +157,8 @@ impl<'a> Edits<'a> {
         choices.into_iter().find(|choice| self.shows_more(picture, *choice))
     }
 
-    fn shows_more(&self, picture: Option<&Lineage>, edit: BlobHash) -> bool {
+    /// Whether `picture` may show something that `edit` leaves out.
+    pub fn shows_more(&self, picture: Option<&Lineage>, edit: BlobHash) -> bool {
         let kept_cuts = picture.map(Lineage::cuts).unwrap_or_default();
         self.lineage(edit).is_none_or(|edit| !edit.cuts().is_subset(&kept_cuts))
     }

@@ -118,6 +118,28 @@ fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
 }
 
 #[test]
+fn written_files_that_may_show_what_an_edit_leaves_out_are_named() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    run(&home, "filter a.bmp hide:0,0,3,2 --show --as hidden.webp");
+    run(&home, "filter b.bmp crop:1,0,3,2 --as crop.webp");
+
+    for (line, named) in [
+        ("save a.bmp one/", json!(["a.bmp"])),
+        ("save crop.webp one/", json!(["crop.webp"])),
+        ("save b.bmp one/", Value::Null),
+        ("save *.bmp two/", json!(["a.bmp"])),
+        ("export --zip three.zip --filter hide", json!(["hidden.webp"])),
+        ("export four --shown", Value::Null),
+        ("export five --shown --filter crop", json!(["b.bmp"])),
+    ] {
+        assert_eq!(run(&home, line)["may_show_more"], named, "{line}");
+    }
+    assert!(home.run(&["export", "six"], "").err.contains("may still be in these files"));
+}
+
+#[test]
 fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
     let (world, both) = (World::new(), ["alice", "bob"]);
     let _peers = world.trip(&both);
