@@ -162,6 +162,30 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   expect(await names()).toContain("quick.jpg");
 });
 
+test("of a dropped folder, Apple's libraries, thumbnails and deleted files are never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
+  const [album, folder] = [await newAlbum({ photos: 1 }), newFolder()];
+  const paths = [
+    "hands/thumbs/wanted.jpg",
+    "Photos Library.photoslibrary/originals/3/hidden.jpg",
+    "old copy/database/Photos.sqlite",
+    "old copy/originals/3/deleted.jpg",
+    "immich/thumbs/0b1c2d3e-1111-4222-8333-444455556666/1f/preview.jpg",
+    "#recycle/gone.jpg",
+  ];
+  const photos = await makePhotos(paths.length);
+  for (const [index, path] of paths.entries()) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    copyFileSync(photos[index], join(folder, path));
+  }
+
+  const { pieces, says } = uploadsOf(page);
+  await open(alice, `#/album/${album.id}`);
+  await drop(page, folder);
+  await expect(page.getByText("Export from Photos").first()).toBeVisible();
+  await says("Added 1 file");
+  expect(pieces.map(({ name }) => name)).toEqual(["wanted.jpg"]);
+});
+
 test("of a dropped export, what was hidden or deleted is named and never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
   const [album, folder] = [await newAlbum({ photos: 1 }), newFolder()];
   const photos = (await makePhotos(Array(5).fill({ taken: null }))).map((path) => readFileSync(path));

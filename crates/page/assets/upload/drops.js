@@ -5,6 +5,17 @@ import { toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { droppedFiles } from "./files.js";
 
+/** @param {Awaited<ReturnType<typeof droppedFiles>>} dropped */
+function tellWhatIsLeftOut({ chosen, unread, hasAppleLibrary, hasThumbnailsOrDeleted }) {
+  if (hasAppleLibrary) {
+    toast(t("A library of Apple’s Photos was left out, as it also holds hidden and deleted photos. Export from Photos what you want to add."), { kind: "error" });
+  } else if (hasThumbnailsOrDeleted) {
+    toast(t("Folders of thumbnails or deleted files were left out."));
+  } else if (!chosen.length && !unread.length) {
+    toast(t("There is no photo or film in it"));
+  }
+}
+
 /**
  * @param {HTMLElement} element It shows a hint while files are dragged over the page.
  * @param {AbortSignal} signal
@@ -25,9 +36,9 @@ export function listenForDrops(element, signal, take) {
     if (!event.dataTransfer || !hasFiles(event)) return;
     event.preventDefault();
     hint.remove();
-    const { chosen, unread } = await droppedFiles(event.dataTransfer);
-    if (!chosen.length && !unread.length) toast(t("There is no photo or film in it"));
-    await take({ chosen, unread });
+    const dropped = await droppedFiles(event.dataTransfer);
+    tellWhatIsLeftOut(dropped);
+    await take(dropped);
   };
   // On the whole window: beside the element the browser would leave the page and open the file.
   addEventListener("dragover", onOver, { signal });

@@ -1,6 +1,7 @@
 // Which files are photos and films, which belong together, and what is in a folder that was dropped.
 
 import { ENDINGS, FILM_ENDINGS } from "./choose.js";
+import { holdsThumbnailsOrDeleted, isAppleLibrary } from "./folders.js";
 import { Sidecars, isSidecar } from "./sidecars.js";
 
 const endingOf = (/** @type {{name: string}} */ { name }) => name.slice(name.lastIndexOf(".") + 1).toLowerCase();
@@ -45,12 +46,24 @@ export function byShot(items) {
 }
 
 /**
- * The photos, films and sidecars in a folder and below it. `unread` gets the names of those that the browser does not give.
- * @type {(folder: FileSystemDirectoryEntry, unread: string[]) => Promise<Chosen[]>}
+ * @typedef {object} LeftOut
+ * @property {string[]} unread The names of files that the browser does not give.
+ * @property {boolean} hasAppleLibrary
+ * @property {boolean} hasThumbnailsOrDeleted
  */
-async function search(folder, unread) {
+
+/**
+ * The photos, films and sidecars in a folder and below it.
+ * @type {(folder: FileSystemDirectoryEntry, leftOut: LeftOut) => Promise<Chosen[]>}
+ */
+async function search(folder, leftOut) {
+  if (await isAppleLibrary(folder)) {
+    leftOut.hasAppleLibrary = true;
+    return [];
+  }
+
   /** @type {<Result>(entry: FileSystemEntry, read: (resolve: (result: Result) => void, reject: () => void) => void) => Promise<Result | null>} */
-  const attempt = (entry, read) => new Promise(read).catch(() => (unread.push(entry.name), null));
+  const attempt = (entry, read) => new Promise(read).catch(() => (leftOut.unread.push(entry.name), null));
   /** @type {Chosen[][]} */
   const found = [];
   const reader = folder.createReader();
@@ -60,7 +73,8 @@ async function search(folder, unread) {
     const entries = await attempt(folder, (resolve, reject) => reader.readEntries(resolve, reject));
     if (!entries?.length) return found.flat();
     for (const entry of entries.filter(({ name }) => !name.startsWith("."))) {
-      if (entry.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
+      if (entry.isDirectory && holdsThumbnailsOrDeleted(entry)) leftOut.hasThumbnailsOrDeleted = true;
+      else if (entry.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), leftOut));
       if (!entry.isFile || !(ENDINGS.includes(endingOf(entry)) || isSidecar(entry) || isPart(entry))) continue;
       /** @type {File | null} */
       const file = await attempt(entry, (resolve, reject) => /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject));
@@ -78,11 +92,11 @@ export async function droppedFiles(transfer) {
   const items = [...transfer.items].filter(({ kind }) => kind === "file").map((item) => ({ entry: item.webkitGetAsEntry(), file: item.getAsFile() }));
   /** @type {Chosen[][]} */
   const found = [];
-  /** @type {string[]} */
-  const unread = [];
+  /** @type {LeftOut} */
+  const leftOut = { unread: [], hasAppleLibrary: false, hasThumbnailsOrDeleted: false };
   for (const { entry, file } of items) {
-    if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), unread));
+    if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), leftOut));
     else if (file) found.push([{ file }]);
   }
-  return { chosen: withSidecars(found.flat()), unread };
+  return { chosen: withSidecars(found.flat()), ...leftOut };
 }

@@ -1,0 +1,25 @@
+// Which folders of a drop are not searched, as in crates/node/src/images/import. The page decides this, because a visitor of a
+// published link has no calotype to ask.
+
+const APPLE_ENDING = /\.(photoslibrary|(migrated)?(photo|ap)library)$/i;
+const APPLE_DATABASES = ["database/Photos.sqlite", "database/photos.db", "Database/apdb/Library.apdb", "AlbumData.xml"]; // untranslated
+const THUMBNAILS_OR_DELETED = /^(@eadir|@__thumb|[@#]recycle|@recently-snapshot|#snapshot|\$recycle\.bin|thmbnl|avchdtn|.*\.lrdata)$/i;
+/** Immich names each user's folder by a UUID. */
+const IMMICH_COPIES = /\/(thumbs|encoded-video|profile)\/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+
+/** @type {(folder: FileSystemDirectoryEntry, path: string) => Promise<boolean>} */
+const hasFile = (folder, path) => new Promise((resolve) => folder.getFile(path, {}, () => resolve(true), () => resolve(false)));
+
+/**
+ * Such a library also holds what its owner has hidden or deleted.
+ * @param {FileSystemDirectoryEntry} folder
+ */
+export async function isAppleLibrary(folder) {
+  if (APPLE_ENDING.test(folder.name)) return true;
+
+  const found = await Promise.all(APPLE_DATABASES.map((path) => hasFile(folder, path)));
+  return found.includes(true);
+}
+
+/** @param {FileSystemEntry} folder */
+export const holdsThumbnailsOrDeleted = ({ name, fullPath }) => THUMBNAILS_OR_DELETED.test(name) || IMMICH_COPIES.test(fullPath);
