@@ -41,6 +41,7 @@ fn immichs_folder_gives_each_photo_once() {
 
     let run = home.run(&["add-image", "immich"], "");
     assert!(run.code == 0 && run.err.contains("hidden or deleted there"), "{run:?}");
+    assert!(run.err.contains("warning: ") && run.err.contains(&format!("immich/upload/{USER}: ")), "{run:?}");
     assert_eq!(Vec::from_iter(known(&home, &[]).into_keys()), ["a.bmp", "b.bmp"]);
 }
 

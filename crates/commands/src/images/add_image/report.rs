@@ -182,13 +182,18 @@ impl AddedImages {
     /// One remark for all files with the same reason.
     fn lost_words_text(&self) -> String {
         let mut names_by_reason = BTreeMap::<&str, Vec<String>>::new();
+        let mut warnings = String::new();
         for lost in &self.words_left_out {
-            names_by_reason.entry(&lost.reason).or_default().push(file_name(&lost.path).to_owned());
+            if lost.reason == node::import::LIBRARY_WARNING {
+                warnings += &format!("  warning: {}: {}\n", clean(&lost.path), lost.reason);
+            } else {
+                names_by_reason.entry(&lost.reason).or_default().push(file_name(&lost.path).to_owned());
+            }
         }
         let line = |(reason, names): (&&str, &Vec<String>)| {
             format!("  words left out of {}: {}\n", human::list_names(names, NAMED_MAX), clean(reason))
         };
-        names_by_reason.iter().map(line).collect()
+        names_by_reason.iter().map(line).chain([warnings]).collect()
     }
 
     /// A line for each ending.

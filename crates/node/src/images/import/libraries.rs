@@ -24,6 +24,10 @@ pub const APPLE_LIBRARY: &str = "a library of Apple's Photos";
 pub const APPLE_LIBRARY_HINT: &str = "it also holds your hidden and deleted photos; in Photos, select what you want, choose File > \
     Export > Export Unmodified Originals with \"Export IPTC as XMP\", and add that folder";
 
+/// What is said when files are added from inside a library.
+pub const LIBRARY_WARNING: &str =
+    "its program's database is not read, so photos that are hidden or deleted there are added too";
+
 pub(super) fn is_named_as_apple_library(folder: &Path) -> bool {
     has_ending(folder, &APPLE_ENDINGS)
 }

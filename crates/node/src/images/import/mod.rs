@@ -39,7 +39,7 @@ pub(crate) use finding::judge_by_name;
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
 pub(crate) use libraries::library_around;
 #[doc(hidden)]
-pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT};
+pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT, LIBRARY_WARNING};
 pub use name_text::name_as_text;
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 

@@ -186,8 +186,7 @@ impl WordsReader {
     fn warn_of_library(&self, folder: &Path) {
         self.checked_for_library.get_or(folder, || {
             if let Some(library) = crate::import::library_around(folder) {
-                let warning = "its program's database is not read, so photos that are hidden or deleted there are added too";
-                self.note_unreadable(library, warning);
+                self.note_unreadable(library, crate::import::LIBRARY_WARNING);
             }
         });
     }
