@@ -22,7 +22,11 @@ before="$(picture before.bmp 10 90 200)"
 works alice add-image "$before" >/dev/null
 stays alice
 bens_home="$(works alice household add ben --album family | text home)"
-works alice household add mia --album family >/dev/null
+mias_home="$(works alice household add mia --album family | text home)"
+mkdir "$WORLD/vault"
+works alice add-vault "$WORLD/vault" --all-albums >/dev/null
+works alice --home "$mias_home" add-image "$(picture early.bmp 50 50 50)" --album family >/dev/null
+works alice --home "$mias_home" sync --album family >/dev/null
 
 say "Mia moves out"
 works alice household remove mia --to "$WORLD/stick" --yes >/dev/null
@@ -41,6 +45,10 @@ until_true 60 "Alice's photo reaches Mia" has_photo laptop "$from_alice"
 until_true 60 "Mia's photo reaches Alice" has_photo alice "$from_mia"
 until_true 60 "Mia's photo reaches Ben" has_photo alice "$from_mia" --home "$bens_home"
 held "a photo has crossed each way"
+
+vault_has_all() { on alice vaults --album family | grep -q '"files":4,"lacking_files":0'; }
+until_true 60 "the vault has Mia's photo" vault_has_all
+held "the household's vault does not wait for her to send it"
 
 ends laptop
 ends alice

@@ -52,7 +52,9 @@ pub(crate) async fn back_up(
     };
 
     let home = node.with(|node| node.home.path().to_owned()).await?;
-    let noted = blocking(move || node::household::note_moving_out(&Household::of(&home))).await;
+    let device = node.with(|node| node.engine.me().map(|me| me.author.certificate.device.hex())).await?;
+    let device = device.unwrap_or_default();
+    let noted = blocking(move || node::household::note_moving_out(&Household::of(&home), &device)).await;
     noted.map_err(|error| {
         Failure::new(
             Code::Internal,

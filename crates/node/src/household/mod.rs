@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use layout::{FIRST_PASSWORD, Household, PersonsHome};
 #[doc(hidden)]
 pub use measuring::{StoredFile, files_in};
+pub(crate) use moving_out::moved_out_devices;
 pub use moving_out::{note_moving_out, open_to_family};
 pub(crate) use sharing_files::{other_homes, siblings_of};
 pub(crate) use tending::run;

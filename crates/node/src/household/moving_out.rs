@@ -1,7 +1,8 @@
 //! Lets somebody who has moved out go on syncing. Until then the homes of a household may have listened on this computer only.
 //! From then on all of them accept other computers, as after an invitation.
 
-use std::io;
+use std::collections::BTreeSet;
+use std::io::{self, Write};
 use std::time::Duration;
 
 use messages::Failure;
@@ -9,14 +10,24 @@ use messages::Failure;
 use super::Household;
 use crate::run::Handle;
 
-/// An empty file in the household's folder. It also reaches the homes that are not running.
+/// A file in the household's folder, with a line for each device that has left. It also reaches the homes that are not running.
 const MARKER: &str = ".moved-out";
 
-/// Has all homes of this household open themselves. Blocks.
+/// Has all homes of this household open themselves. `device` is the key of the one that leaves, in hex. Blocks.
 #[doc(hidden)]
-pub fn note_moving_out(household: &Household) -> io::Result<()> {
-    platform::private::file().create(true).truncate(false).open(household.folder().join(MARKER))?;
+pub fn note_moving_out(household: &Household, device: &str) -> io::Result<()> {
+    let mut file =
+        platform::private::file().create(true).append(true).open(household.folder().join(MARKER))?;
+    file.write_all(format!("{device}\n").as_bytes())?;
+    file.sync_all()?;
+
     platform::disk::sync_folder(&household.folder())
+}
+
+/// The keys of the devices that have left, in hex. Blocks.
+pub(crate) fn moved_out_devices(household: &Household) -> BTreeSet<String> {
+    let text = std::fs::read_to_string(household.folder().join(MARKER)).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
 }
 
 pub(super) fn has_somebody_moved_out(household: &Household) -> bool {

@@ -9,8 +9,9 @@ use crdt::{Album, FactId};
 use vault::{AlbumFile, Survey};
 
 use super::passing::SourcesMark;
-use super::{Result, Vault};
+use super::{Result, Vault, shared_vaults};
 use crate::blobs::blocking;
+use crate::household::{Household, moved_out_devices};
 use crate::run::Snapshot;
 
 /// Spares work whose result is known. It is locked during that work, so that no older result replaces a newer one.
@@ -56,6 +57,19 @@ fn lost_originals(album: &Album, survey: &Survey, lacking: &[AlbumFile]) -> Vec<
     lost.map(|file| (file.blob, name_of(&file.blob))).collect()
 }
 
+/// Makes the files of people who have moved out due at once. A vault waits a day for an author who has used it, but the
+/// household's vaults have stayed behind. Blocks.
+fn stop_waiting_for_moved_out(lacking: &mut [AlbumFile], household: &Household) {
+    let devices = moved_out_devices(household);
+    if devices.is_empty() {
+        return;
+    }
+
+    for file in lacking.iter_mut().filter(|file| devices.contains(&file.author.hex())) {
+        file.at = 0;
+    }
+}
+
 impl Vault {
     /// Compares album and catalog anew.
     pub(super) async fn take_stock(&self) -> Result<()> {
@@ -65,6 +79,8 @@ impl Vault {
         });
         let (album, catalog, mut files, previews_only) = copied.await?;
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
+        let home = self.handle.with(|node| node.home.path().to_owned()).await?;
+        let id = self.id;
         let compare = move || {
             let (survey, basis) = (Survey::new(&catalog, &album), Some(Basis::of(&album, previews_only)));
             if basis != last_basis {
@@ -73,7 +89,11 @@ impl Vault {
                 all.shrink_to_fit();
                 files = Arc::new(all);
             }
-            let lacking: Vec<_> = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
+            let mut lacking: Vec<_> = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
+            if !lacking.is_empty() && !shared_vaults(&album).contains_key(&id) {
+                stop_waiting_for_moved_out(&mut lacking, &Household::of(&home));
+            }
+
             let lost = lost_originals(&album, &survey, &lacking);
             let lacks_ops = survey.lacks_ops(&album);
             (Arc::new(survey), files, Arc::new(lacking), lost, lacks_ops, basis)
