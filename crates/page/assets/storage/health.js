@@ -132,6 +132,7 @@ function personRows({ name, safety, error, problems = [], cautions = [] }) {
 export async function libraryHealth(signal) {
   const element = h("ul", { class: "card list health", "aria-label": t("Safety of all albums") });
   let shown = "";
+  let previousAnswerMs = 0;
 
   async function load() {
     const { safety, jobs, cautions = [], household = [] } = await home.run("health", {}, null, { signal });
@@ -151,7 +152,11 @@ export async function libraryHealth(signal) {
     const start = performance.now();
     // The page's banner tells when the node is away.
     if (!document.hidden) await load().catch(() => {});
-    setTimeout(keepAsking, Math.max(ASK_AGAIN_MS, PAUSE_FACTOR * (performance.now() - start)));
+
+    // A large library makes every answer slow. A single slow one, as while the page loads, must not leave an old verdict standing.
+    const answerMs = performance.now() - start;
+    setTimeout(keepAsking, Math.max(ASK_AGAIN_MS, PAUSE_FACTOR * Math.min(answerMs, previousAnswerMs)));
+    previousAnswerMs = answerMs;
   }
 
   keepAsking();
