@@ -99,10 +99,10 @@ test("a film goes on after a lost network and a closed tab, and no piece is sent
   await expect(again.getByRole("button", { name: "What you have sent" })).toContainText("Unfinished: 1");
   await choose(again, [film]);
   await expect(rowOf(again, "party.mp4")).toContainText("Stored");
-  expect(sent).toBe(8);
 
   await alice.start();
   await expectInAlbum(album, alice, [film]);
+  expect(sent).toBe(8);
 });
 
 test("Share turns answers on for a bucket at another host, and the sender reads why a file was refused @desktop @devtools", async ({ page, newPage, open, alice, newAlbum, space, consoleErrors }) => {
