@@ -176,14 +176,16 @@ fn a_password_that_comes_after_the_reply_still_counts() {
 }
 
 #[test]
-fn only_an_image_that_is_named_alone_outlives_a_concurrent_removal() {
+fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     for (name, seed) in ["hers.bmp", "his.bmp", "c.bmp", "d.bmp"].into_iter().zip(1..) {
         world.image(name, seed);
     }
-    alice.ok(&["add-image", "hers.bmp", "c.bmp", "d.bmp"]);
+    std::fs::create_dir(world.path("card")).unwrap();
+    world.image("card/e.bmp", 5);
+    alice.ok(&["add-image", "hers.bmp", "c.bmp", "d.bmp", "card"]);
     alice.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
     bob.ok(&["add-image", "his.bmp"]);
     world.sync(&["alice", "bob"]);
@@ -195,12 +197,13 @@ fn only_an_image_that_is_named_alone_outlives_a_concurrent_removal() {
     }
     bob.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
     bob.ok(&["add-image", "c.bmp", "d.bmp"]);
+    bob.ok(&["add-image", "card"]);
     bob.ok(&["online"]);
 
     wait_for("one digest", || (alice.digest() == bob.digest()).then_some(()));
     let mut names = alice.names();
     names.sort();
-    assert_eq!(names, ["cat.jpg", "hers.bmp", "his.bmp"]);
+    assert_eq!(names, ["c.bmp", "cat.jpg", "d.bmp", "hers.bmp", "his.bmp"]);
 }
 
 #[test]

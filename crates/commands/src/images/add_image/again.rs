@@ -1,7 +1,7 @@
-//! Adds an image once more that the album has already, because the user has named its file, and only that.
+//! Adds an image once more that the album has already, because the user has named its file.
 //!
 //! The album is an OR-Set: a removal takes away only the entries that its author has seen. So an add wins over a concurrent removal
-//! only if it writes an entry with a new dot, also where the image is there already. Folders and lists write none, since importing
+//! only if it writes an entry with a new dot, also where the image is there already. Folders and long lists write none, since importing
 //! a folder again is no decision about each photo in it.
 //!
 //! The new entry replaces the user's own earlier one, so repeating the command does not make the album grow. Beside an entry of
@@ -9,16 +9,42 @@
 
 use crdt::{Draft, ImageView};
 
-use super::AddedImages;
+use super::report::file_name;
+use super::{AddedImages, ToldFile};
+use crate::common::apart::others_can_edit;
 use crate::prelude::*;
 
+/// A longer list is most likely what the shell has made of a pattern, and counts as a folder.
+const NAMED_MAX: usize = 20;
+
+/// Whether these paths are a decision about each photo. An archive is like a folder.
+pub(super) fn is_each_meant(paths: &[PathBuf]) -> bool {
+    let is_archive =
+        |path: &PathBuf| path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("zip"));
+    paths.len() <= NAMED_MAX && paths.iter().all(|path| path.is_file() && !is_archive(path))
+}
+
+/// The edit that gives new dots to those of these files that the album has. Several get them only if others can remove them.
+pub(super) fn draft_for_files(node: &Snapshot, album: &Album, files: &[ToldFile]) -> Draft {
+    let mut renewals = Draft::default();
+    if files.len() > NAMED_MAX || (files.len() > 1 && !others_can_edit(node, album)) {
+        return renewals;
+    }
+
+    let mut seen = BTreeSet::new();
+    for file in files.iter().filter(|file| seen.insert(file.hash)) {
+        let path = file.path.to_string_lossy();
+        let Some(entry) = entry_of_file(node, album, &file.hash, file_name(&path)) else { continue };
+
+        let renewal = draft(node, album, &entry);
+        renewals.facts.extend(renewal.facts);
+        renewals.removes.extend(renewal.removes);
+    }
+    renewals
+}
+
 /// The entry to write again for a file. If the album has the file under several names, `name` is preferred.
-pub(super) fn entry_of_file(
-    node: &Snapshot,
-    album: &Album,
-    file: &BlobHash,
-    name: &str,
-) -> Option<ImageView> {
+fn entry_of_file(node: &Snapshot, album: &Album, file: &BlobHash, name: &str) -> Option<ImageView> {
     let mut entries = album.images_of_blob(file);
 
     // The user must not sign another member's claim that a recipe gives this file. And to an entry without a file they only bring

@@ -113,8 +113,8 @@ impl Command for AddImage {
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_one_file = matches!(&self.paths[..], [path] if path.is_file()) && self.name.is_none();
-        let found_by = if is_one_file { FoundBy::UserAlone } else { FoundBy::User };
+        let is_each_meant = again::is_each_meant(&self.paths) && self.name.is_none();
+        let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
 
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
         let added_again = match command {
@@ -362,23 +362,15 @@ impl AddedImages {
             let (outcome, mut entries) = adding::plan_adding(node, id, images, if_known)?;
 
             let album = album_here(node, id)?;
-            let mut removes = Vec::new();
-            if let (FoundBy::UserAlone, [file]) = (&found_by, &told_files[..])
-                && let Some(entry) = again::entry_of_file(
-                    node,
-                    album,
-                    &file.hash,
-                    report::file_name(&file.path.to_string_lossy()),
-                )
-            {
-                let draft = again::draft(node, album, &entry);
-                entries.extend(draft.facts);
-                removes = draft.removes;
-            }
+            let renewal = match found_by {
+                FoundBy::UserByName => again::draft_for_files(node, album, &told_files),
+                _ => crdt::Draft::default(),
+            };
 
+            entries.extend(renewal.facts);
             entries.extend(facts);
             crdt::overruled::mark_as_imported(&mut entries, clock_ms());
-            Ok(((outcome, files, counts, lost), id, Wish::draft(entries, removes)))
+            Ok(((outcome, files, counts, lost), id, Wish::draft(entries, renewal.removes)))
         };
         let ((mut outcome, files, counts, lost), edit) = plan_edit(node, origin, plan).await?;
         for part in Vec::from_iter(files.iter().copied()).chunks(node::run::FACTS_PER_TURN) {

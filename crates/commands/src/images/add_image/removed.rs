@@ -14,8 +14,8 @@ const NAMED_MAX: usize = 5;
 pub(crate) enum FoundBy {
     /// A file that the user names is added, even if it was removed. So is a folder whose import they took back.
     User,
-    /// As `User`, who has named this one file and no other. It is added even if the album has it (`again.rs`).
-    UserAlone,
+    /// As `User`, who has named a few files and no folder. Each is added even if the album has it (`again.rs`).
+    UserByName,
     /// The paths are the files of a folder that the user chose.
     FolderSearch,
     /// As `FolderSearch`. The album notes by which link they came.
@@ -31,7 +31,7 @@ pub(crate) enum FoundBy {
 impl FoundBy {
     pub(super) fn origin(&self) -> Origin {
         match self {
-            FoundBy::User | FoundBy::UserAlone | FoundBy::FolderSearch => Origin::Person,
+            FoundBy::User | FoundBy::UserByName | FoundBy::FolderSearch => Origin::Person,
             FoundBy::Guest { .. } | FoundBy::Visitor { .. } | FoundBy::Watcher | FoundBy::Phone(_) => {
                 Origin::Background
             }
@@ -59,7 +59,7 @@ pub(super) async fn unwanted_files(
     paths: &[PathBuf],
 ) -> Result<UnwantedFiles> {
     let (undos, except) = match found_by {
-        FoundBy::User | FoundBy::UserAlone => (Undos::Ignore, paths.iter().cloned().collect()),
+        FoundBy::User | FoundBy::UserByName => (Undos::Ignore, paths.iter().cloned().collect()),
         FoundBy::FolderSearch | FoundBy::Guest { .. } => (Undos::Ignore, BTreeSet::new()),
         FoundBy::Watcher | FoundBy::Phone(_) | FoundBy::Visitor { .. } => (Undos::Count, BTreeSet::new()),
     };
