@@ -1,4 +1,4 @@
-//! Finds the versions that lie on their side, because they were made apart from a turn of their photo.
+//! Finds the versions that lie on their side, because they were made apart from a turn of their photo, or from its undo.
 //!
 //! A turn is a note about one file. Turning a photo writes one for each version that the device knows, and a new version gets that
 //! of its source. If the two happen apart, neither does. Then the note is written afterwards, so older programs show the same.
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::imported::{Imports, UPRIGHT_KEY, begin_with_source};
 use crate::album::Album;
 use crate::fact::{Fact, Image};
-use crate::graph::FactPosition;
+use crate::graph::{FactPosition, OpNumber};
 use crate::id::{BlobHash, PublicKey};
 use crate::note::{Field, Note};
 
@@ -24,19 +24,24 @@ impl Album {
         }
 
         let mut imports = Imports::new(self);
+        let undos = self.undos_of_turns();
         let mut turns = BTreeMap::new();
         for (id, image, _) in self.versions_from(BlobHash([0; 32])) {
             let version = image.hash;
             let Some((entry, photo)) = self.find_fact(&id).zip(self.photo_behind(image)) else { continue };
-            if self.turn(&version) == self.turn(&photo) || !self.has_missed_turn(entry, photo, &mut imports) {
+            if self.turn(&version) == self.turn(&photo) {
                 continue;
             }
 
-            let is_own = |fact: FactPosition| {
-                self.graph.actors[self.graph.node(fact.op).actor as usize].intro.device == *device
-            };
-            if [Some(entry), self.turn_note(photo), self.turn_note(version)].into_iter().flatten().any(is_own)
-            {
+            let undo = undos.get(&photo).copied().filter(|undo| self.graph.are_apart(*undo, entry.op));
+            if !self.has_missed_turn(entry, photo, undo.is_some(), &mut imports) {
+                continue;
+            }
+
+            let is_own =
+                |op: OpNumber| self.graph.actors[self.graph.node(op).actor as usize].intro.device == *device;
+            let facts = [Some(entry), self.turn_note(photo), self.turn_note(version)];
+            if facts.into_iter().flatten().map(|fact| fact.op).chain(undo).any(is_own) {
                 turns.insert(version, self.noted(&photo, Field::Turn).map(str::to_owned));
             }
         }
@@ -60,7 +65,13 @@ impl Album {
     }
 
     /// Whether nobody has meant the version of this entry to be turned otherwise than its photo.
-    fn has_missed_turn(&self, entry: FactPosition, photo: BlobHash, imports: &mut Imports<'_>) -> bool {
+    fn has_missed_turn(
+        &self,
+        entry: FactPosition,
+        photo: BlobHash,
+        has_missed_undo: bool,
+        imports: &mut Imports<'_>,
+    ) -> bool {
         let graph = &self.graph;
         let photo_turn = self.turn_note(photo);
 
@@ -77,7 +88,23 @@ impl Album {
                 return false;
             }
         }
-        photo_turn.is_some_and(|turn| graph.are_apart(turn.op, entry.op))
+
+        // Whoever turned the photo alone, although they knew the version, has meant that.
+        let is_turned_since = photo_turn.is_some_and(|turn| graph.sees(turn.op, entry.op));
+        (has_missed_undo && !is_turned_since)
+            || photo_turn.is_some_and(|turn| graph.are_apart(turn.op, entry.op))
+    }
+
+    /// For each file, the last op that took back a turn of it.
+    fn undos_of_turns(&self) -> BTreeMap<BlobHash, OpNumber> {
+        let graph = &self.graph;
+        let mut undos = BTreeMap::new();
+        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
+            let notes =
+                graph.node(op).removed_facts().iter().filter_map(|fact| graph.packed(*fact).note_keys());
+            undos.extend(notes.filter(|keys| keys.field == Field::Turn).map(|keys| (keys.file, op)));
+        }
+        undos
     }
 
     fn turn_note(&self, file: BlobHash) -> Option<FactPosition> {
