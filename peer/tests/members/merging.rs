@@ -173,6 +173,33 @@ fn a_version_made_apart_from_a_turn_follows_it_unless_its_recipe_rotates() {
 }
 
 #[test]
+fn a_version_made_apart_from_the_undo_of_a_turn_is_turned_back() {
+    let world = World::new();
+    let (alice, bob, _nodes) = trip(&world);
+    alice.ok(&["turn", "a.bmp", "90"]);
+    world.sync(BOTH);
+    let turn_of_version = || bob.json(&["info", "a.bmp"])["versions"][0]["turn"].as_u64().unwrap_or(0);
+
+    types(&bob, "/offline\n/filter a.bmp sepia");
+    assert_eq!(turn_of_version(), 90);
+
+    alice.ok(&["undo"]);
+    bob.ok(&["online"]);
+    wait_for("the turn back", || (turn_of_version() == 0).then_some(()));
+}
+
+#[test]
+fn choosing_the_original_over_its_versions_counts_although_it_shows_already() {
+    let world = World::new();
+    let (alice, bob, _nodes) = trip(&world);
+    alice.ok(&["filter", "a.bmp", "sepia"]);
+    world.sync(BOTH);
+
+    apart(&world, "/setTop a.sepia*", "/setTop a.bmp");
+    assert!(bob.ok(&["info", "a.bmp"]).contains("meanwhile bob chose to show the original"));
+}
+
+#[test]
 fn an_undo_names_the_later_work_that_it_touches() {
     let world = World::new();
     let (alice, bob, _nodes) = trip(&world);

@@ -73,7 +73,12 @@ impl Command for SetTop {
                     return Err(Failure::new(Code::Usage, message, "name the one that is to be shown"));
                 }
                 if let Some(photo) = album.images_of_blob(&top).first() {
-                    plan.set(album, photo, (file != top).then(|| file.hex()));
+                    let has_alternative = || !stacks.others([top], stacks::Reach::Beneath).is_empty();
+                    if file == top && picked.contains(&file) && has_alternative() {
+                        plan.choose_none(album, photo);
+                    } else {
+                        plan.set(album, photo, (file != top).then(|| file.hex()));
+                    }
                 }
 
                 // This choice also replaces one that was made for the RAW before its photo came.

@@ -99,6 +99,16 @@ impl Plan {
         self.repeat(album, vec![note]);
     }
 
+    /// As [`Plan::set`] without a value, where that is a choice which has to count against one made apart.
+    pub(crate) fn choose_none(&mut self, album: &Album, view: &ImageView) {
+        let planned_before = self.notes.len();
+        self.set(album, view, None);
+
+        if self.others_can_edit && self.notes.len() == planned_before {
+            self.notes.push(Note::of_file(view.image.hash, self.reply.field, None, self.at));
+        }
+    }
+
     /// Plans those of these notes that are worth writing, although the album shows their values already.
     pub(crate) fn repeat(&mut self, album: &Album, mut notes: Vec<Note>) {
         notes.retain(|note| apart::is_worth_repeating(album, note, self.others_can_edit));
