@@ -170,6 +170,8 @@ test("one place takes all albums, gives them back to a new computer, and names w
   await checkAccessible(page);
   await shot(page, "library-remove");
   await press(dialog, "Remove");
+  await expect(page.getByText("The vault may have the only copy of 1 original: beach.jpg.")).toBeVisible();
+  await press(page, "Remove anyway");
   await expect(vaults.getByRole("listitem")).toHaveCount(0);
   expect((await successor.run("vaults", "--all-albums")).vaults).toEqual([]);
 });

@@ -16,6 +16,7 @@ pub use self::input::PageFields;
 use self::rule::{Rule, anywhere, at_home};
 use crate::api::*;
 use crate::common::codes;
+use crate::extension::OnlyCopies;
 use crate::extension::editing::EditKind;
 use crate::prelude::*;
 
@@ -658,13 +659,22 @@ impl PageCommand {
             // The released request about a web space has no field for this.
             let is_about_web_space = matches!(request, Request::ManageWebSpace(_));
             let sending_test = if is_about_web_space { page.sending_test()? } else { None };
-            page.finish().map(|()| (request, sending_test))
+
+            // Nor has the one that removes a vault for `--yes`.
+            let removes_anyway =
+                matches!(request, Request::RemoveVault(_)) && page.power_over_vault("anyway")?;
+            let only_copies = removes_anyway.then_some(OnlyCopies::GiveUp);
+
+            page.finish().map(|()| (request, sending_test, only_copies))
         };
         let request = match node.read_snapshot(make_request).await?? {
-            (Request::ManageWebSpace(request), Some(sending_test)) => {
+            (Request::ManageWebSpace(request), Some(sending_test), _) => {
                 return Box::pin(request.run_with(Some(sending_test), node)).await;
             }
-            (request, _) => request,
+            (Request::RemoveVault(request), _, Some(only_copies)) => {
+                return Box::pin(request.run_with(Some(only_copies), node, progress_sender)).await;
+            }
+            (request, ..) => request,
         };
 
         // A join may wait a minute for the other side, and does not end early by itself. It can go on at the next try.

@@ -1,8 +1,9 @@
 // What the menu of a vault can do. A vault that has `library` is one album's folder in a place for all albums.
 
+import { ApiError } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
-import { toast, withProgress } from "../core/feedback.js";
+import { errorText, toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { isEnglish, t } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
@@ -67,6 +68,17 @@ function confirmDeletion(name, isForAllAlbums) {
   return confirm({ title: t("Delete the files of {name}?", { name }), text, yes: t("Delete the files"), danger: true });
 }
 
+/**
+ * Asks whether a vault is to go although it may have the only copy of some photos.
+ * @param {string} name
+ * @param {ApiError} refusal Its message names the photos.
+ */
+function confirmOnlyCopies(name, { message }) {
+  const text = [h("p", { class: "problem" }, errorText({ message })), h("p", null, t("Some photos may be only in this vault. To keep them, add another vault first."))];
+
+  return confirm({ title: t("Remove {name}?", { name }), text, yes: t("Remove anyway"), danger: true });
+}
+
 /** @type {(api: Api, vault: Vault, isCurator: boolean) => Promise<void>} */
 async function remove(api, { name, library, shared }, isCurator) {
   const effect = shared && isCurator ? t("All members stop using it.") : t("This computer stops using it.");
@@ -86,7 +98,16 @@ async function remove(api, { name, library, shared }, isCurator) {
       if (deletes && !(await confirmDeletion(name, isForAllAlbums))) return null;
 
       // The vault of one album may have another name than its place, so the place is named by its address.
-      return api.run("remove-vault", { name: isForAllAlbums ? library : name, delete: deletes, all_albums: isForAllAlbums }, null, options);
+      const fields = { name: isForAllAlbums ? library : name, delete: deletes, all_albums: isForAllAlbums };
+      try {
+        return await api.run("remove-vault", fields, null, options);
+      } catch (error) {
+        const needsConsent = error instanceof ApiError && error.code === "denied" && error.hint.includes("--yes");
+        if (!needsConsent) throw error;
+
+        if (!(await confirmOnlyCopies(name, error))) return null;
+        return api.run("remove-vault", { ...fields, anyway: true }, null, options);
+      }
     },
   });
   if (answer) toast(isEnglish ? sentence(answer.done) : t("Done"));
