@@ -55,13 +55,25 @@ impl Settlement {
 
     /// Two lines.
     pub(crate) fn text(&self) -> String {
-        let [use_this, keep] =
-            [&self.use_this, &self.keep].map(|rival| terminal::clean::clean_uncut(&rival.command));
+        let [use_this, keep] = [&self.use_this, &self.keep].map(RivalValue::printed_command);
         format!("use this: {use_this}\n or keep: {keep}\n")
     }
 }
 
+/// Enough for the longest caption, with a name and quotes.
+const PRINTED_BYTES_MAX: usize = 2_400;
+
 impl RivalValue {
+    /// A command is printed whole or not at all, since a part of it would write another value.
+    fn printed_command(&self) -> String {
+        let whole = terminal::clean::clean_uncut(&self.command);
+        if whole.len() <= PRINTED_BYTES_MAX {
+            whole.into_owned()
+        } else {
+            "the command is too long to print; use the gallery, or take it from --json".to_owned()
+        }
+    }
+
     /// A value for the slot of a note.
     fn of_note(album: &Album, view: &ImageView, note: &Note, value: Option<&str>) -> Option<Self> {
         let image = match (note.field, value) {
