@@ -162,7 +162,9 @@ def main() -> None:
     # The envelope is never printed: its keys stand beside those of the reply in it.
     replies.remove("ExtendedReply")
     added_keys = types.of("AddedKeys", REGISTRY)
-    print(f"type Reply = {{schema: 1}} & {added_keys} & ({' | '.join(types.of(name, REGISTRY) for name in replies)});")
+    # A key that is added to some replies may have the name of another reply's own key, which keeps its type there.
+    print(f"type WithKeys<R> = R extends unknown ? R & Omit<{added_keys}, keyof R> : never;")
+    print(f"type Reply = {{schema: 1}} & WithKeys<{' | '.join(types.of(name, REGISTRY) for name in replies)}>;")
     for name, text in re.findall(r"^## (.*?)\n(.*?^\})", GOLDENS.read_text("utf-8"), re.MULTILINE | re.DOTALL):
         print(f"({json.dumps(json.loads(text))}) satisfies Reply; // {name}")
 
