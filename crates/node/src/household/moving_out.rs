@@ -19,7 +19,7 @@ pub fn note_moving_out(household: &Household, device: &str) -> io::Result<()> {
     let mut file =
         platform::private::file().create(true).append(true).open(household.folder().join(MARKER))?;
     file.write_all(format!("{device}\n").as_bytes())?;
-    file.sync_all()?;
+    platform::disk::sync(&file)?;
 
     platform::disk::sync_folder(&household.folder())
 }
