@@ -13,12 +13,13 @@ import sys
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
+from typing import TypeAlias
 from statistics import mean
 
 import cv2
 import numpy as np
 
-Picture = np.ndarray  # rows of red, green and blue, from 0 to 255
+Picture: TypeAlias = np.ndarray  # rows of red, green and blue, from 0 to 255
 Change = Callable[[Picture], Picture]
 
 SIDE = 384

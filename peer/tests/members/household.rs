@@ -168,7 +168,10 @@ fn a_home_without_its_account_is_named_as_failing() {
 }
 
 fn vault_count(place: &Path) -> usize {
-    fs::read_dir(place).unwrap().filter(|entry| entry.as_ref().unwrap().path().join("README.txt").exists()).count()
+    fs::read_dir(place)
+        .unwrap()
+        .filter(|entry| entry.as_ref().unwrap().path().join("README.txt").exists())
+        .count()
 }
 
 #[test]
