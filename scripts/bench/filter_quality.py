@@ -13,8 +13,8 @@ import sys
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeAlias
 from statistics import mean
+from typing import TypeAlias
 
 import cv2
 import numpy as np
