@@ -284,7 +284,7 @@ impl RunningNode {
         }
     }
 
-    /// Ends the node in an orderly way, within 5 s.
+    /// Ends the node in an orderly way, within 5 s unless a slow router has to answer.
     pub async fn stop(self) {
         // No new requests are taken. Running ones may finish, as far as there is time.
         self.input_tasks.iter().for_each(JoinHandle::abort);
@@ -304,7 +304,7 @@ impl RunningNode {
             self.sockets.remove();
         }
         self.needed_tasks.iter().for_each(JoinHandle::abort);
-        // It has had the time since the beginning, and needs two seconds at most.
+        // It has had the time since the beginning, and has limits of its own.
         let _ = self.mapping_task.await;
         self.home.release_lease();
     }

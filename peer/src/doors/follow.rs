@@ -90,7 +90,10 @@ async fn follow(
 }
 
 fn has_node_ended(failure: &Failure) -> bool {
-    was_ending(failure) || failure.message == ended_before_reply().message
+    // A node whose loop has ended still answers the requests that were running, until its process ends.
+    let is_shutting_down = failure.code == Code::Unreachable && failure.message.contains("shutting down");
+
+    is_shutting_down || was_ending(failure) || failure.message == ended_before_reply().message
 }
 
 /// The running calotype stops at each update. Starting a node here would keep the new one from starting.
