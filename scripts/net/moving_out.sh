@@ -46,7 +46,8 @@ until_true 60 "Mia's photo reaches Alice" has_photo alice "$from_mia"
 until_true 60 "Mia's photo reaches Ben" has_photo alice "$from_mia" --home "$bens_home"
 held "a photo has crossed each way"
 
-vault_has_all() { on alice vaults --album family | grep -q '"files":4,"lacking_files":0'; }
+# Four originals, each with a preview.
+vault_has_all() { on alice vaults --album family | grep -q '"files":8,"lacking_files":0'; }
 until_true 60 "the vault has Mia's photo" vault_has_all
 held "the household's vault does not wait for her to send it"
 
