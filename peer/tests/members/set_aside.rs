@@ -106,8 +106,8 @@ fn whoever_purges_a_photo_that_its_adder_has_freed_sets_it_aside() {
     });
 
     assert!(alice.ok(&["undo"]).contains("brought back lake.bmp"));
-    assert_eq!(fs::read(stored_file(&world, "alice", &photo)).unwrap(), photo);
     wait_for("the copy to go", || (!aside.exists()).then_some(()));
+    assert_eq!(fs::read(stored_file(&world, "alice", &photo)).unwrap(), photo);
 }
 
 #[test]
