@@ -97,12 +97,21 @@ fn who_guesses_passwords_is_held_up_and_nobody_else() {
         assert_eq!((code, &wrong["message"]), (3, &"wrong name or password".into()));
         assert_eq!(wrong.get("retry_after_ms"), None);
     }
-    for file in ["guess", "pw"] {
-        let (code, held) = login(&eve, file);
+
+    // The right password comes first, since it is hashed cheaply. On a slow computer a pause ends while a guess is hashed; that
+    // guess then counts, and the next pause is longer.
+    let held_password = login(&eve, "pw");
+    let pause_ms = held_password.1["retry_after_ms"].as_u64();
+    assert!(pause_ms.is_some_and(|ms| (1..=5_900).contains(&ms)), "{held_password:?}");
+
+    let held_guess = wait_for("a pause", || {
+        Some(login(&eve, "guess")).filter(|(_, error)| error["retry_after_ms"].is_u64())
+    });
+    for (code, held) in [held_password, held_guess] {
         assert_eq!((code, &held["code"]), (3, &"auth".into()), "{held}");
-        assert!(held["retry_after_ms"].as_u64().is_some_and(|ms| (1..=5_900).contains(&ms)), "{held}");
         assert!(held["hint"].as_str().unwrap().starts_with("try again in "), "{held}");
     }
+
     // Her device is known: it resumes by itself, and her password is taken.
     assert_eq!(peer.end(), 0);
     let again = world.up("alice", &[]);
