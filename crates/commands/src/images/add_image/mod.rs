@@ -363,7 +363,10 @@ impl AddedImages {
 
             let album = album_here(node, id)?;
             let renewal = match found_by {
-                FoundBy::UserByName => again::draft_for_files(node, album, &told_files),
+                // Beside new photos, the log and an undo could not tell which ones the command has brought.
+                FoundBy::UserByName if outcome.added.is_empty() => {
+                    again::draft_for_files(node, album, &told_files)
+                }
                 _ => crdt::Draft::default(),
             };
 
