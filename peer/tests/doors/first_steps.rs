@@ -197,6 +197,8 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     }
     bob.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
     bob.ok(&["add-image", "c.bmp", "d.bmp"]);
+    bob.ok(&["add-image", "c.bmp", "d.bmp"]);
+    assert!(!bob.ok(&["log"]).contains("removed"));
     bob.ok(&["add-image", "card"]);
     bob.ok(&["online"]);
 

@@ -236,15 +236,15 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
     }
 }
 
-/// Adding one's own image again replaces its entry. To people that is no removal.
+/// Adding one's own images again replaces their entries. To people that is no removal.
 fn without_replaced_entry(mut deeds: Vec<Deed>) -> Vec<Deed> {
     if let [
         Deed::Added { images: new, .. } | Deed::Restored { images: new, .. },
-        Deed::Removed { images: old, .. },
+        Deed::Removed { images: old, count },
         ..,
     ] = &deeds[..]
-        && let [new] = &new[..]
-        && old.iter().all(|old| old.hash == new.hash && old.name == new.name)
+        && old.len() == *count
+        && old.iter().all(|old| new.iter().any(|new| old.hash == new.hash && old.name == new.name))
     {
         deeds.remove(1);
     }
