@@ -191,6 +191,10 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     world.sync(&["alice", "bob"]);
 
     bob.ok(&["offline"]);
+    bob.ok(&["add-image", "c.bmp", "d.bmp"]);
+    let undone = bob.ok(&["undo"]);
+    assert!(undone.contains("the album shows the same as before"), "{undone}");
+
     alice.ok(&["remove-image", "*"]);
     for name in ["hers.bmp", "his.bmp", "hers.bmp"] {
         assert_eq!(bob.json(&["add-image", name])["added_again"], name);
@@ -198,7 +202,7 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     bob.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
     bob.ok(&["add-image", "c.bmp", "d.bmp"]);
     bob.ok(&["add-image", "c.bmp", "d.bmp"]);
-    assert!(!bob.ok(&["log"]).contains("removed"));
+    assert!(!bob.ok(&["log", "-n", "6"]).contains("removed"));
     bob.ok(&["add-image", "card"]);
     bob.ok(&["online"]);
 
