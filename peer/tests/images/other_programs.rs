@@ -11,10 +11,10 @@ const USER: &str = "0b7d1c52-3f6a-4e0b-9a41-5c2e8d7f6a10";
 fn a_library_of_apple_is_not_shared_by_any_way_that_leads_to_it() {
     let world = World::new();
     let home = album(&world);
-    put(&world, "Pictures/a.bmp", &bmp(1));
-    put(&world, "Pictures/Photos Library.photoslibrary/originals/3/hidden.bmp", &bmp(2));
+    put(&world, "Pictures/a.bmp", bmp(1));
+    put(&world, "Pictures/Photos Library.photoslibrary/originals/3/hidden.bmp", bmp(2));
     put(&world, "Pictures/old copy/database/Photos.sqlite", b"");
-    put(&world, "Pictures/old copy/originals/3/deleted.bmp", &bmp(3));
+    put(&world, "Pictures/old copy/originals/3/deleted.bmp", bmp(3));
     std::os::unix::fs::symlink("old copy/originals", world.path("Pictures/link")).unwrap();
     zip(&world, "packed.zip", &[("Fotos.PhotosLibrary/originals/3/packed.bmp", bmp(4))]);
 
@@ -33,11 +33,11 @@ fn a_library_of_apple_is_not_shared_by_any_way_that_leads_to_it() {
 fn immichs_folder_gives_each_photo_once() {
     let world = World::new();
     let home = album(&world);
-    put(&world, &format!("immich/upload/{USER}/1f/2e/a.bmp"), &bmp(1));
-    put(&world, &format!("immich/thumbs/{USER}/1f/2e/a-preview.bmp"), &bmp(2));
+    put(&world, &format!("immich/upload/{USER}/1f/2e/a.bmp"), bmp(1));
+    put(&world, &format!("immich/thumbs/{USER}/1f/2e/a-preview.bmp"), bmp(2));
     put(&world, "immich/profile/.immich", b"1");
-    put(&world, "immich/profile/portrait.bmp", &bmp(3));
-    put(&world, "immich/hands/thumbs/b.bmp", &bmp(4));
+    put(&world, "immich/profile/portrait.bmp", bmp(3));
+    put(&world, "immich/hands/thumbs/b.bmp", bmp(4));
 
     let run = home.run(&["add-image", "immich"], "");
     assert!(run.code == 0 && run.err.contains("hidden or deleted there"), "{run:?}");
@@ -57,7 +57,7 @@ fn the_sidecars_of_immich_go_are_read() {
         json!({"fileName": "2.bmp", "trashed": true}),
     ];
     for (number, sidecar) in (1..).zip(sidecars) {
-        put(&world, &format!("archive/{number}.bmp"), &bmp(number));
+        put(&world, &format!("archive/{number}.bmp"), bmp(number));
         put(&world, &format!("archive/{number}.bmp.JSON"), sidecar.to_string().as_bytes());
     }
 
