@@ -58,9 +58,14 @@ class Answering {
     if (!this.#takesFiles) return;
 
     tools.append(this.#add);
-    listenForDrops(document.body, page.signal, ({ chosen, unread }) => {
+    listenForDrops(document.body, page.signal, async ({ chosen, unread, hasExport }) => {
+      if (hasExport) {
+        toast(t("Nothing was sent, as this folder may also hold hidden or deleted photos. Open it, and drop the photos that you want to send."), { kind: "error" });
+        return;
+      }
+
       if (unread.length > 0) toast(`“${unread.join("”, “")}”: ${t("This browser cannot read it. Choose it again.")}`, { kind: "error" });
-      return this.#send(chosen.map(({ file }) => file)).catch(showError);
+      await this.#send(chosen.map(({ file }) => file)).catch(showError);
     });
   }
 

@@ -98,5 +98,8 @@ export async function droppedFiles(transfer) {
     if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), leftOut));
     else if (file) found.push([{ file }]);
   }
-  return { chosen: withSidecars(found.flat()), ...leftOut };
+
+  // The exports of Google, iCloud and Immich say in such files what was hidden or deleted.
+  const hasExport = found.flat().some(({ file, folder }) => folder !== undefined && ["json", "csv"].includes(endingOf(file)));
+  return { chosen: withSidecars(found.flat()), hasExport, ...leftOut };
 }

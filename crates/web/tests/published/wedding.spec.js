@@ -1,8 +1,9 @@
 // A link that collects photos: its guide, sending on a poor network, what waits, and what members are told of it.
 import { randomBytes } from "node:crypto";
-import { appendFileSync, readFileSync, utimesSync } from "node:fs";
+import { appendFileSync, copyFileSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 
-import { checkAccessible, expect, makeFilm, makePhotos, shot } from "../harness/index.js";
+import { checkAccessible, expect, makeFilm, makePhotos, newFolder, shot } from "../harness/index.js";
 import { until } from "../harness/world.js";
 import { poorNetwork } from "./poor_network.js";
 import { choose, expectInAlbum, giveName, listOf, rowOf, test } from "./sending.js";
@@ -279,4 +280,25 @@ test("a refusal without CORS headers is not taken for a lost network @desktop @d
   } finally {
     proxy.stop();
   }
+});
+
+test("a dropped export is not sent, since it may hold deleted photos @desktop @devtools", async ({ page, alice, newAlbum, space }) => {
+  const album = await newAlbum({ photos: 1 });
+  const { url } = await album.run(alice, "publish", ...space.words, "--add");
+  const folder = newFolder();
+  copyFileSync((await makePhotos(1))[0], join(folder, "deleted.jpg"));
+  writeFileSync(join(folder, "deleted.jpg.json"), '{"trashed": true}');
+
+  await page.goto(url);
+  const session = await page.context().newCDPSession(page);
+  const drag = (type) => session.send("Input.dispatchDragEvent", { type, x: 640, y: 400, data: { items: [], files: [folder], dragOperationsMask: 1 } });
+  await expect(async () => {
+    await drag("dragEnter");
+    await drag("dragOver");
+    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
+  }).toPass();
+  await drag("drop");
+
+  await expect(page.getByText("Nothing was sent").first()).toBeVisible();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
 });
