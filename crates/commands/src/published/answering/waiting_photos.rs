@@ -1,5 +1,6 @@
 //! Counts the photos that visitors have sent and that no member has let out yet, for `status`.
 
+use crate::entrances::announcements::Publication;
 use crate::extension::links::WaitingPhotos;
 use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
@@ -22,6 +23,11 @@ fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
     for album in node.engine.albums() {
         let may_let_out = rights::require_role(node, album, Role::Contributor).is_ok();
         if !may_let_out || node::albums::is_hidden(node, &album.id()) {
+            continue;
+        }
+
+        // The search reads all tags, and without a link there is nothing to let photos out to.
+        if Publication::all_of(album, |user| node.name_of(user)).is_empty() {
             continue;
         }
         let files = waiting_files(album);
