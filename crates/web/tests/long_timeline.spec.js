@@ -25,6 +25,9 @@ async function serveList(page) {
   };
   const numberIn = (route) => parseInt(route.request().url().match(/\/([0-9a-f]{64})(\?|$)/)[1], 16) - 1200;
   await page.route(/api\/months/, (route) => {
+    // The head of the album counts the waiting photos by their tag.
+    if (new URL(route.request().url()).searchParams.has("tag")) return route.fallback();
+
     const months = MONTHS.map((month, index) => ({ month, count: IN_MONTH + (index ? 0 : list.added) }));
     return route.fulfill({ json: { total: TOTAL + list.added, months, mark: "mark", new_count: 0 } });
   });
