@@ -23,9 +23,10 @@ test("overruled changes are told, marked, and settled at the photo", async ({ pa
     await album.run(bob, "turn", "a.jpg", "180");
     await album.run(bob, "set-date", "a.jpg", "--to", "2002");
   } finally {
-    await album.run(bob, "online");
+    // The command also waits for the albums of other tests, and the message may have gone by then.
+    const isTold = expect(page.getByText("4 of your changes do not show")).toBeVisible({ timeout: 60_000 });
+    await Promise.all([isTold, album.run(bob, "online")]);
   }
-  await expect(page.getByText("4 of your changes do not show")).toBeVisible({ timeout: 30_000 });
 
   await control("Details").click();
   const rows = details.locator(".viewer-overruled li");
