@@ -256,6 +256,10 @@ async fn a_killed_decoder_costs_one_error() {
 /// Who does not want the picture any more takes its decoder away.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cancelled_decoder_is_killed() {
+    // The end of the last child would end all others too, so one more is kept, which waits for its input.
+    let mut cat = crate::readers::system_program("cat");
+    let _other_child = platform::process::start_tied(cat.stdin(Stdio::piped())).unwrap();
+
     let limits = marked(3);
     let decoder = decoder(limits);
     let held = decoder.reserve_all_memory().await;
