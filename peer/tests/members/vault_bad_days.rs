@@ -244,3 +244,20 @@ fn a_copy_of_a_vault_is_a_second_vault_and_a_moved_one_is_the_same() {
         assert_has(&world, &new, "holidays", "photo1.bmp");
     }
 }
+
+#[test]
+fn a_vault_is_not_deleted_for_a_copy_here_that_is_damaged() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&["add-image", "photo1.bmp"]);
+    alice.ok(&["add-vault", "stick"]);
+
+    let photo = std::fs::read(world.path("photo1.bmp")).unwrap();
+    let stored = files_in(&world.path("alice/blobs"));
+    flip_bit(stored.iter().find(|path| std::fs::read(path).unwrap() == photo).unwrap(), 60);
+
+    assert_fails(&alice, &["remove-vault", "folder", "--delete", "--yes"], "is damaged");
+    alice.ok(&["sync"]);
+    alice.ok(&["remove-vault", "folder", "--delete", "--yes"]);
+    assert_has(&world, &alice, "holidays", "photo1.bmp");
+}

@@ -235,6 +235,7 @@ impl Vault {
 
         let originals = self.originals_in_it().await?;
         let on_hold = self.files_on_hold().await?;
+        let all_files = [&originals[..], &on_hold[..]].concat();
         let count_absent = self.handle.read_snapshot(move |node| {
             let count =
                 |blobs: &[BlobHash]| blobs.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
@@ -242,7 +243,7 @@ impl Vault {
         });
 
         let (what, hint) = match count_absent.await? {
-            (0, 0) => return Ok(()),
+            (0, 0) => return self.require_whole_here(all_files).await,
             (0, on_hold) => (
                 format!("{} on hold", human::count(on_hold, "photo", "photos")),
                 "/held lists them, and /held accept and /sync bring them here",
@@ -255,6 +256,26 @@ impl Vault {
 
         let message = format!("the vault is not deleted: it has {what} that this machine has not");
         Err(Failure::new(Code::Denied, message, hint))
+    }
+
+    /// Reads this computer's copies, since one may have been damaged without anybody noticing.
+    async fn require_whole_here(&self, files: Vec<BlobHash>) -> Result<()> {
+        let store = self.handle.blobs.clone();
+        let is_unproved = move |file: &BlobHash| !matches!(store.set_aside(&file.0), Ok(false));
+        let unproved: Vec<BlobHash> = blocking(move || files.into_iter().filter(is_unproved).collect()).await;
+        if unproved.is_empty() {
+            return Ok(());
+        }
+
+        // This has them fetched again.
+        for file in &unproved {
+            crate::blobs::discard_if_damaged(&self.handle, *file).await;
+        }
+
+        let count = human::count(unproved.len() as u64, "original", "originals");
+        let message =
+            format!("the vault is not deleted: this computer's copy of {count} is damaged or cannot be read");
+        Err(Failure::new(Code::Denied, message, "/sync fetches damaged files again"))
     }
 
     /// The album's originals that it may have, even if it takes only previews by now.
