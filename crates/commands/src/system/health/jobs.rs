@@ -233,7 +233,10 @@ impl JobGroup<'_> {
             let originals = human::count(job.lost, "original", "originals");
             parts.push(format!("has lost {originals}: {}", human::list_names(&job.lost_names, LOST_NAMED)));
         }
-        if self.lacking > 0 {
+
+        // A failing link always counts as lacking something, even if it shows all photos and only takes no answers.
+        let is_failing_link = job.kind == JobKind::Link && job.error.is_some();
+        if self.lacking > 0 && !is_failing_link {
             let what = match job.kind {
                 JobKind::Link => "out of date".to_owned(),
                 _ => format!("lacks {}", human::count(self.lacking, "file", "files")),
