@@ -41,6 +41,8 @@ pub use position::read_position;
 use text::decode_text;
 pub use text::is_encoding_guessed;
 pub use words::{Comment, Exported, Named, Version, Words, is_same_shape};
+#[doc(hidden)]
+pub use xmp::write_xmp_with_author;
 pub use xmp::{read_xmp, write_xmp};
 
 /// Why words cannot be read.

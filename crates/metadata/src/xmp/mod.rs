@@ -6,7 +6,7 @@ mod tree;
 mod write;
 
 pub use read::read_xmp;
-pub use write::write_xmp;
+pub use write::{write_xmp, write_xmp_with_author};
 
 const RDF: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#";
 const DC: &str = "http://purl.org/dc/elements/1.1/";

@@ -9,7 +9,24 @@ use crate::{Exported, Named, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
 pub fn write_xmp(words: &Words) -> String {
-    let mut properties = Vec::new();
+    write_after(Vec::new(), words)
+}
+
+/// As [`write_xmp`], and says who added the photo to its album, and when (RFC 3339).
+///
+/// That member is a `dc:contributor`. A `dc:creator` would hide the photographer whom the file itself names.
+#[doc(hidden)]
+pub fn write_xmp_with_author(words: &Words, added_by: &str, added_at: &str) -> String {
+    let properties = vec![
+        list("dc:contributor", "Bag", vec![element("rdf:li", added_by)]),
+        element("calotype:AddedBy", added_by),
+        element("calotype:AddedAt", added_at),
+    ];
+    write_after(properties, words)
+}
+
+/// A sidecar with these properties, and then those of the words.
+fn write_after(mut properties: Vec<String>, words: &Words) -> String {
     if let Some(caption) = &words.caption {
         let item = format!("<rdf:li xml:lang=\"x-default\">{}</rdf:li>", escape(caption));
         properties.push(list("dc:description", "Alt", vec![item]));
