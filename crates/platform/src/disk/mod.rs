@@ -1,11 +1,14 @@
 //! Files and the disks that they are on: room, holes, access at an offset, durable names.
 
+mod cloning;
 mod network;
 mod shared_sync;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
 
+#[doc(hidden)]
+pub use cloning::clone_into;
 pub use network::network_file_system;
 pub use shared_sync::SharedSync;
 pub use system::*;

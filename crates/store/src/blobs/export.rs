@@ -1,7 +1,7 @@
 //! Exports images: copies stored image files (*blobs*, named by their hash) to files of the user's.
 //!
 //! A copy is written under a temporary name in its folder, and verified on the way. Then it is synced and renamed. So a
-//! file appears only if every byte of it is right.
+//! file appears only if every byte of it is right. Where the file system can, the copy is a clone, which takes no room.
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -79,12 +79,19 @@ impl Blobs {
             return Err(BlobError::Exists { path: dest.into() });
         }
         let write_failed = write_error(dest, size);
+        let mut temp = platform::private::ordinary_temp_file(folder_of(dest)).map_err(&write_failed)?;
+
+        if platform::disk::clone_into(&self.paths.blob(hash), &mut temp).map_err(&write_failed)? {
+            self.read_copy_in_pieces(temp.path(), hash, &mut |_| Ok(()))?;
+            return Ok(UnnamedCopy { size, dest, temp });
+        }
+
         // A film that cannot fit is refused before it fills the disk.
         let is_too_small = |space: platform::disk::Space| space.free_bytes < size;
         if size > BLOB_BYTES_MAX && platform::disk::space(folder_of(dest)).is_some_and(is_too_small) {
             return Err(BlobError::DiskFull { path: dest.into(), needed: size });
         }
-        let mut temp = platform::private::ordinary_temp_file(folder_of(dest)).map_err(&write_failed)?;
+
         let mut early_sync = EarlySync::default();
         self.read_in_pieces(hash, &mut |piece| {
             let written = temp.write_all(piece);

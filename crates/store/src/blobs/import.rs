@@ -9,8 +9,10 @@
 //! An image that fails in one step is left out of the later ones, and does not hinder the others.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Write as _};
 use std::path::Path;
+
+use tempfile::NamedTempFile;
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, sync_all, write_error};
@@ -42,9 +44,9 @@ impl<'a> ImportGroup<'a> {
         self.states.push(ImportState::Written(staged));
     }
 
-    /// Adds an image that is in memory to the group.
-    pub fn write(&mut self, bytes: &[u8]) {
-        self.states.push(self.try_write(bytes).unwrap_or_else(ImportState::Failed));
+    /// Adds an image that is in memory to the group. `source` is the file from which it was read, if that may be cloned.
+    pub fn write(&mut self, bytes: &[u8], source: Option<&Path>) {
+        self.states.push(self.try_write(bytes, source).unwrap_or_else(ImportState::Failed));
     }
 
     /// As [`ImportGroup::write`], for the bytes of a file.
@@ -64,7 +66,7 @@ impl<'a> ImportGroup<'a> {
         self.paths.require_room(size).map_err(write_error(path, size + self.paths.reserve_bytes))
     }
 
-    fn try_write(&self, bytes: &[u8]) -> Result<ImportState, BlobError> {
+    fn try_write(&self, bytes: &[u8], source: Option<&Path>) -> Result<ImportState, BlobError> {
         let (hash, size) = (*blake3::hash(bytes).as_bytes(), bytes.len() as u64);
         let path = self.paths.blob(&hash);
         if size > BLOB_BYTES_MAX {
@@ -74,8 +76,28 @@ impl<'a> ImportGroup<'a> {
             return Ok(ImportState::Named(Blob { hash, size, was_here: true }));
         }
         self.require_room(&path, size)?;
-        let temp = self.paths.temp_with(bytes).map_err(write_error(&path, size))?;
+        let temp = match source {
+            Some(source) => self.clone_or_write(source, bytes, &hash),
+            None => self.paths.temp_with(bytes),
+        };
+        let temp = temp.map_err(write_error(&path, size))?;
         Ok(ImportState::Written(StagedBlob { blob: Blob { hash, size, was_here: false }, temp, list: None }))
+    }
+
+    /// A temporary file with these bytes, which is a clone of `source` if possible.
+    fn clone_or_write(&self, source: &Path, bytes: &[u8], hash: &Hash) -> io::Result<NamedTempFile> {
+        let mut temp = self.paths.temp()?;
+        if !platform::disk::clone_into(source, &mut temp)? {
+            temp.write_all(bytes)?;
+            return Ok(temp);
+        }
+
+        // The file may have changed since it was read, or the import may have removed its location.
+        let has_size = temp.as_file().metadata()?.len() == bytes.len() as u64;
+        if has_size && verify(temp.path(), hash).is_ok() {
+            return Ok(temp);
+        }
+        self.paths.temp_with(bytes)
     }
 
     /// Copies a file into a temporary one, and hashes it on the way.

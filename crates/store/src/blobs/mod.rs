@@ -127,14 +127,25 @@ impl Blobs {
     /// synced. Returns one result for each, in order. One that fails does not hinder the others.
     pub fn import_many(&self, blobs: Vec<Vec<u8>>) -> Vec<Result<Blob, BlobError>> {
         let mut group = import::ImportGroup::new(self, blobs.len());
-        blobs.into_iter().for_each(|bytes| group.write(&bytes));
+        blobs.into_iter().for_each(|bytes| group.write(&bytes, None));
+        group.finish()
+    }
+
+    /// [`Blobs::import_many`] for blobs that may come with the file from which they were read. Where the file system can, and
+    /// that file has the same bytes, the blob is a clone of it and takes no room.
+    #[doc(hidden)]
+    pub fn import_or_clone(&self, blobs: Vec<(Vec<u8>, Option<PathBuf>)>) -> Vec<Result<Blob, BlobError>> {
+        let mut group = import::ImportGroup::new(self, blobs.len());
+        for (bytes, source) in blobs {
+            group.write(&bytes, source.as_deref());
+        }
         group.finish()
     }
 
     /// Stores one blob durably. After an error nothing of it is left.
     pub fn import(&self, bytes: &[u8]) -> Result<Blob, BlobError> {
         let mut group = import::ImportGroup::new(self, 1);
-        group.write(bytes);
+        group.write(bytes, None);
         group.finish().swap_remove(0)
     }
 

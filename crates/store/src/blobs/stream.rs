@@ -105,10 +105,35 @@ impl Blobs {
         };
         let builder = self.read_source(source, path, size, &mut |it| write(it).map_err(&write_failed))?;
         early_sync.wait().map_err(&write_failed)?;
+        self.finish_staging(temp, builder).map_err(write_failed)
+    }
+
+    /// [`Blobs::stage`] for a whole file, as a clone that takes no room. `None` if the file system cannot clone it, or if it does
+    /// not have this size.
+    #[doc(hidden)]
+    pub fn stage_clone(&self, path: &Path, size: u64) -> Result<Option<StagedBlob>, BlobError> {
+        if size > FILM_BYTES_MAX {
+            return Err(BlobError::TooLarge { path: path.into(), bytes: size });
+        }
+        let paths = &self.paths;
+        let write_failed = write_error(&paths.tmp(), size + paths.reserve_bytes);
+        let mut temp = paths.require_room(0).and_then(|()| paths.temp()).map_err(&write_failed)?;
+
+        let is_cloned = platform::disk::clone_into(path, &mut temp).map_err(&write_failed)?;
+        if !is_cloned || temp.as_file().metadata().map_err(&write_failed)?.len() != size {
+            return Ok(None);
+        }
+
+        // The clone is hashed, and not its source, which another program may change meanwhile.
+        let builder = self.read_source(temp.as_file_mut(), path, size, &mut |_| Ok(()))?;
+        self.finish_staging(temp, builder).map(Some).map_err(write_failed)
+    }
+
+    fn finish_staging(&self, temp: NamedTempFile, builder: ListBuilder) -> io::Result<StagedBlob> {
         let size = builder.size();
         let (hash, list) = builder.finish();
-        let list = (size > BLOB_BYTES_MAX).then(|| paths.temp_with(list.as_flattened())).transpose();
-        Ok(StagedBlob { blob: Blob { hash, size, was_here: false }, temp, list: list.map_err(write_failed)? })
+        let list = (size > BLOB_BYTES_MAX).then(|| self.paths.temp_with(list.as_flattened())).transpose()?;
+        Ok(StagedBlob { blob: Blob { hash, size, was_here: false }, temp, list })
     }
 
     /// Stores a staged blob durably. It replaces a file of the same blob, which may have rotted.

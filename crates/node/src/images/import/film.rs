@@ -23,8 +23,8 @@ const STREAMED_BYTES_MIN: u64 = 8 << 20;
 /// A film of which the outline was read.
 pub(super) struct Film {
     pub size: u64,
-    /// What removes its location.
-    pub changes: FilmChanges,
+    /// What removes its location, if it has one that is to go.
+    pub changes: Option<FilmChanges>,
 }
 
 /// Reads the outline of a file. `None` if it is no video, or a short one, or cannot be opened.
@@ -51,7 +51,7 @@ pub(super) fn read_outline(path: &Path) -> Result<Option<(Film, FilmOutline)>, F
                 _ => read_failure(&error),
             }
         })?;
-    Ok(Some((Film { size, changes: FilmChanges::default() }, outline)))
+    Ok(Some((Film { size, changes: None }, outline)))
 }
 
 /// Copies the films of one import.
@@ -84,7 +84,11 @@ impl FilmCopier {
         let (path, stored_sizes) = (path.to_owned(), Arc::clone(&self.stored_sizes));
         blocking(move || {
             let open = || -> Result<Box<dyn Read + '_>, Failure> {
-                Ok(Box::new(film.changes.apply(File::open(&path).map_err(|error| read_failure(&error))?)))
+                let file = File::open(&path).map_err(|error| read_failure(&error))?;
+                match &film.changes {
+                    Some(changes) => Ok(Box::new(changes.apply(file))),
+                    None => Ok(Box::new(file)),
+                }
             };
             let failure = |error: BlobError| error.failure();
             let sizes = || checking.list().unwrap_or_default().into_iter().map(|(_, size)| size).collect();
@@ -94,6 +98,12 @@ impl FilmCopier {
                 if checking.read_in_pieces(&hash, &mut |_| Ok(())).is_ok() {
                     return Ok((BlobHash(hash), None));
                 }
+            }
+
+            if film.changes.is_none()
+                && let Some(clone) = copying.stage_clone(&path, film.size).map_err(failure)?
+            {
+                return Ok((BlobHash(clone.blob().hash), Some(clone)));
             }
             let staged = copying.stage(&mut open()?, &path, film.size).map_err(failure)?;
             Ok((BlobHash(staged.blob().hash), Some(staged)))

@@ -135,15 +135,19 @@ pub async fn store_files(handle: &Handle, results: &mut [Result<ImportedFile, Fa
     let (mut new_blobs, mut films) = (Vec::new(), Vec::new());
     for (position, result) in results.iter_mut().enumerate() {
         if let Ok(ImportedFile::New(file)) = result {
-            positions.extend(file.bytes.iter().map(|_| position));
-            new_blobs.append(&mut file.bytes);
+            for bytes in std::mem::take(&mut file.bytes) {
+                // A preview is not worth the attempt to clone it from the file.
+                let is_original = bytes.len() as u64 == file.image.size;
+                positions.push(position);
+                new_blobs.push((bytes, is_original.then(|| file.path.clone())));
+            }
             films.extend(file.film.take().map(|film| (position, film)));
         }
     }
     let blobs = handle.blobs.clone();
     let store_all = move || {
         let films = films.into_iter().map(|(position, film)| (position, blobs.store_staged(film)));
-        positions.into_iter().zip(blobs.import_many(new_blobs)).chain(films).collect::<Vec<_>>()
+        positions.into_iter().zip(blobs.import_or_clone(new_blobs)).chain(films).collect::<Vec<_>>()
     };
     for (position, stored) in blocking(store_all).await {
         if let (Err(error), Ok(ImportedFile::New(file))) = (stored, &results[position]) {

@@ -124,7 +124,7 @@ impl Import {
             bytes = without_location.bytes.unwrap_or(bytes);
             unread = [without_location.unread, without_location.texts].concat();
             if let Some((film, outline)) = &mut film {
-                film.changes = outline.changes(&bytes);
+                film.changes = stripped.then(|| outline.changes(&bytes));
                 unread.extend(outline.unread());
             }
         }
