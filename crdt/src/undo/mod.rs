@@ -6,6 +6,7 @@
 //! [`Revision`] to [`Album::author_revision`], which writes it as a new command.
 
 mod plan;
+mod twins;
 
 use crate::album::{Album, FactId};
 use crate::author::Revision;

@@ -180,12 +180,13 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
-    for (name, seed) in ["hers.bmp", "his.bmp", "c.bmp", "d.bmp"].into_iter().zip(1..) {
+    for (name, seed) in ["hers.bmp", "his.bmp", "c.bmp", "d.bmp", "known.bmp", "new.bmp"].into_iter().zip(1..)
+    {
         world.image(name, seed);
     }
     std::fs::create_dir(world.path("card")).unwrap();
-    world.image("card/e.bmp", 5);
-    alice.ok(&["add-image", "hers.bmp", "c.bmp", "d.bmp", "card"]);
+    world.image("card/e.bmp", 7);
+    alice.ok(&["add-image", "hers.bmp", "c.bmp", "d.bmp", "known.bmp", "card"]);
     alice.ok(&["add-image", "cat.jpg", "abc123", "1024"]);
     bob.ok(&["add-image", "his.bmp"]);
     world.sync(&["alice", "bob"]);
@@ -194,6 +195,11 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     bob.ok(&["add-image", "c.bmp", "d.bmp"]);
     let undone = bob.ok(&["undo"]);
     assert!(undone.contains("the album shows the same as before"), "{undone}");
+    assert!(!bob.ok(&["log"]).contains("removed"));
+
+    // A known file counts beside a new one too. An undo then takes only the new one.
+    assert_eq!(bob.json(&["add-image", "known.bmp", "new.bmp"])["added"].as_array().unwrap().len(), 1);
+    assert!(bob.ok(&["undo"]).contains("removed new.bmp"));
 
     alice.ok(&["remove-image", "*"]);
     for name in ["hers.bmp", "his.bmp", "hers.bmp"] {
@@ -209,7 +215,7 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     wait_for("one digest", || (alice.digest() == bob.digest()).then_some(()));
     let mut names = alice.names();
     names.sort();
-    assert_eq!(names, ["c.bmp", "cat.jpg", "d.bmp", "hers.bmp", "his.bmp"]);
+    assert_eq!(names, ["c.bmp", "cat.jpg", "d.bmp", "hers.bmp", "his.bmp", "known.bmp"]);
 }
 
 #[test]

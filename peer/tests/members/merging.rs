@@ -217,3 +217,17 @@ fn an_undo_names_the_later_work_that_it_touches() {
     let reply = alice.ok(&["undo"]);
     assert!(reply.contains("goes to the trash with a.bmp: bob set the date"), "{reply}");
 }
+
+#[test]
+fn the_log_calls_a_person_by_the_name_that_each_member_knew() {
+    let world = World::new();
+    let (alice, bob, _nodes) = trip(&world);
+    alice.ok(&["name-person", "Ann", "a.bmp"]);
+    world.sync(BOTH);
+
+    apart(&world, "/renamePerson Ann Anna\n/renamePerson Anna Nan", "/renamePerson Ann Annie");
+    let log = bob.ok(&["log"]);
+    for renaming in ["Ann to Anna", "Anna to Nan", "Ann to Annie"] {
+        assert!(log.contains(&format!("renamed the person {renaming}")), "{log}");
+    }
+}

@@ -63,6 +63,10 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn effects_of(&mut self, command: &Command) -> Vec<Effect> {
+        if self.album.undoes_only_twins(command) {
+            return Vec::new();
+        }
+
         if !self.is_brief {
             let deeds = without_replaced_entry(self.album.deeds(command));
             return deeds.into_iter().map(|deed| self.effect_in(command, deed)).collect();

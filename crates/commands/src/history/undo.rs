@@ -106,24 +106,11 @@ fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
     let mut keys = AddedKeys::default();
     for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
         let outcome = album.undo_outcome(&undo);
-        let shows_the_same = outcome.shows_the_same || removes_only_repeats(album, &report.did);
+        let shows_the_same = outcome.shows_the_same || album.undoes_only_twins(&undo);
         keys.shows_the_same = shows_the_same && report.also.is_none();
         keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }
     Reply::Undone(report).with_keys(keys)
-}
-
-/// Whether an undo has only removed entries of images that other entries still show, as after adding a known file again.
-fn removes_only_repeats(album: &Album, did: &[Effect]) -> bool {
-    let [Effect::Removed(removed)] = did else { return false };
-    let is_whole_list = removed.images.len() as u64 == removed.count;
-
-    is_whole_list
-        && removed.images.iter().all(|image| {
-            let views =
-                BlobHash::from_hex(&image.hash).map(|file| album.images_of_blob(&file)).unwrap_or_default();
-            views.iter().any(|view| view.name == image.name || view.image.name == image.name)
-        })
 }
 
 /// What an undo did, in words.

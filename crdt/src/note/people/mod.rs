@@ -244,11 +244,16 @@ impl Album {
 
     /// A note as people read it: with names in the place of keys, as they were before it. `position` is `None` if it is not written yet.
     pub(crate) fn with_names_then(&self, mut note: Note, position: Option<FactPosition>) -> Note {
+        // A renaming that was made apart can be earlier in the order, but the note's author did not know that name.
+        let was_known = |alias: FactPosition, note: FactPosition| {
+            let is_in_past = alias.op == note.op || self.graph.sees(note.op, alias.op);
+            is_in_past && self.graph.order(alias) < self.graph.order(note)
+        };
+
         let name = |key: &str| {
             let notes = self.live.notes.starting_at(&self.graph, THE_ALBUM, Field::Alias, key);
             let mut aliases = notes.take(super::view::RIVALS_MAX).take_while(|(_, alias)| alias.key == key);
-            let alias = aliases
-                .find(|(alias, _)| position.is_none_or(|it| self.graph.order(*alias) < self.graph.order(it)));
+            let alias = aliases.find(|(alias, _)| position.is_none_or(|it| was_known(*alias, it)));
             alias.and_then(|(_, alias)| alias.value).unwrap_or(first_name(key)).to_owned()
         };
         if note.field.is_about_people() {

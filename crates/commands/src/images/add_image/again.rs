@@ -43,6 +43,23 @@ pub(super) fn draft_for_files(node: &Snapshot, album: &Album, files: &[ToldFile]
     renewals
 }
 
+/// Gives new dots to the known files of a list that also has new ones, and returns the list.
+///
+/// This is a command of its own, so that the log and the undo of the next one name just the photos that are new.
+pub(super) async fn renew_first(node: &Handle, id: AlbumId, files: Vec<ToldFile>) -> Result<Vec<ToldFile>> {
+    let plan = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        rights::refuse_if_deleted(node, album)?;
+
+        let renewals = draft_for_files(node, album, &files);
+        Ok((files, id, Wish::Draft(renewals)))
+    };
+
+    let (files, edit) = plan_edit(node, Origin::Person, plan).await?;
+    edit.write(node).await?;
+    Ok(files)
+}
+
 /// The entry to write again for a file. If the album has the file under several names, `name` is preferred.
 fn entry_of_file(node: &Snapshot, album: &Album, file: &BlobHash, name: &str) -> Option<ImageView> {
     let mut entries = album.images_of_blob(file);

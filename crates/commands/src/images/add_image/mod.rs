@@ -336,6 +336,13 @@ impl AddedImages {
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
+
+        let brings_new_photos = !images.is_empty();
+        let told_files = match found_by {
+            FoundBy::UserByName if brings_new_photos => again::renew_first(node, id, told_files).await?,
+            _ => told_files,
+        };
+
         let origin = found_by.origin();
         let plan = move |node: &Snapshot| {
             let (mut facts, lost) =
@@ -363,10 +370,7 @@ impl AddedImages {
 
             let album = album_here(node, id)?;
             let renewal = match found_by {
-                // Beside new photos, the log and an undo could not tell which ones the command has brought.
-                FoundBy::UserByName if outcome.added.is_empty() => {
-                    again::draft_for_files(node, album, &told_files)
-                }
+                FoundBy::UserByName if !brings_new_photos => again::draft_for_files(node, album, &told_files),
                 _ => crdt::Draft::default(),
             };
 
