@@ -113,6 +113,15 @@ people() {
   held "with people who were named, renamed, merged, hidden and forgotten the digests are equal"
 }
 
+# versions USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+versions() {
+  local version
+  version="$("$released" --version | cut -d ' ' -f 2)"
+  new as "$1" peers >"$WORLD/answer.json"
+  grep -q "\"program_versions\":{[^}]*\"$version\"" "$WORLD/answer.json" || fail "peers does not show $version for $2"
+  held "peers shows that the old program is $version"
+}
+
 # late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 late_preview() {
   old does "$2" add-image crates/codec/tests/media/h264-rotated.mp4
@@ -214,6 +223,7 @@ share() {
   if [ "$a" = new ]; then everyday_edits "$owner" "$guest"; else everyday_edits "$guest" "$owner"; fi
   if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
+  if [ "$a" = new ]; then versions "$owner" "$guest"; else versions "$guest" "$owner"; fi
   down "$owner"
   down "$guest"
   down central

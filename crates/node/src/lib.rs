@@ -67,6 +67,8 @@ mod verify;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 pub use access::{gate, reach, refused};
+#[doc(hidden)]
+pub use account::program_versions;
 use account::signing_in;
 pub use account::{called, devices, display_names, name_keys, recovery, returning, safety_words};
 use control::socket_folders;

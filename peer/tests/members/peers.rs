@@ -33,6 +33,10 @@ fn images_ratings_chat_and_versions_reach_the_others() {
     world.home("carol").ok(&["save", "sunset.jpg", saved.to_str().unwrap()]);
     assert_eq!(std::fs::read(saved).unwrap(), std::fs::read(world.path("sunset.jpg")).unwrap());
     assert_eq!(world.home("carol").json(&["chat"])["lines"][0]["text"], "look at this");
+
+    let own_version = env!("CARGO_PKG_VERSION");
+    let peers = world.home("alice").ok(&["peers"]);
+    assert_eq!(peers.lines().filter(|line| line.ends_with(own_version)).count(), 2, "{peers}");
 }
 
 /// A student looks inside: who wrote what under which dot, who removed what, and what one edit cost at both ends.

@@ -31,6 +31,9 @@ pub struct AddedKeys {
     /// Of `status`, `fsck` and `storage` in the first home of a household: the other homes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub household: Vec<PersonsReport>,
+    /// Of `peers`: the version of calotype that each device ran when it was linked last, by the device's id.
+    #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub program_versions: std::collections::BTreeMap<String, String>,
     /// Of `holders`: one for each of its images, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<ImageSafety>,

@@ -6,6 +6,7 @@
 use engine::Standing;
 use tokio::time::{Instant, sleep};
 
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// How long linked peers may take to compare their albums with ours. Then the list shows what is known.
@@ -17,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 ///
 /// For devices that are linked, which means connected with this one: address, how long an answer takes, whether both
 /// have the same albums or how many changes are still to be received and sent, and the amount of data. For the others:
-/// when they were linked last.
+/// when they were linked last. The last column is the version of calotype that a device runs.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype peers
@@ -82,7 +83,16 @@ impl Command for Peers {
             sleep(POLL_INTERVAL).await;
         }
         let peers = node.with(|node| peer_entries(node)).await?;
-        Ok(super::offline::with_offline_key(Reply::Peers(PeerList { peers }), node))
+
+        let versions = node.read_snapshot(node::program_versions::of_devices).await?;
+        let version_of = |peer: &PeerEntry| {
+            let version = versions.get(&PublicKey::from_hex(&peer.device)?)?;
+            Some((peer.device.clone(), version.clone()))
+        };
+        let program_versions = peers.iter().filter_map(version_of).collect();
+
+        let keys = AddedKeys { program_versions, ..AddedKeys::default() };
+        Ok(super::offline::with_offline_key(Reply::Peers(PeerList { peers }).with_keys(keys), node))
     }
 }
 
@@ -172,7 +182,11 @@ fn lag_in_album(node: &Node, album: &Album, device: &PublicKey) -> Option<Lag> {
 }
 
 impl Show for PeerList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |peer: &PeerEntry| {
             let state = left(match &*peer.state {
                 "away" => "offline",
@@ -187,7 +201,7 @@ impl Show for PeerList {
                 "linked" => format!("↓{} ↑{}", human::bytes(peer.bytes_in), human::bytes(peer.bytes_out)),
                 _ => String::new(),
             };
-            vec![
+            let mut cells = vec![
                 left(peer_name(peer)),
                 state,
                 left(shorten(peer.address.as_deref().unwrap_or("-"), 48)),
@@ -201,7 +215,13 @@ impl Show for PeerList {
                 left(bytes).paint(|t| paint.dim(t)),
                 left(human::list_names(&peer.albums, 3)),
                 left(human::short_id(&peer.device)).paint(|t| paint.dim(t)),
-            ]
+            ];
+
+            if !keys.program_versions.is_empty() {
+                let version = keys.program_versions.get(&peer.device).map_or("", String::as_str);
+                cells.push(left(clean(version)).paint(|t| paint.dim(t)));
+            }
+            cells
         };
         if self.peers.is_empty() {
             return Page {

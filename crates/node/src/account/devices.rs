@@ -9,6 +9,7 @@ use crdt::id::{PublicKey, UserId};
 use crdt::keys::Revocation;
 use serde::{Deserialize, Serialize};
 
+use super::program_versions;
 use crate::address_book::KnownDevice;
 use crate::news;
 use crate::run::{Node, Snapshot};
@@ -36,13 +37,25 @@ struct Hello {
     /// The same for all homes on one computer (`computers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     computer: Option<String>,
+    /// The version of its program.
+    #[serde(default)]
+    version: Option<String>,
 }
 
 pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let label = Some(label.to_owned());
     let computer = crate::computers::own_tag().map(str::to_owned);
-    let hello =
-        Hello { label, shares_work, lists_albums: true, swarm: true, purges: true, index: true, computer };
+    let version = Some(program_versions::OWN.to_owned());
+    let hello = Hello {
+        label,
+        shares_work,
+        lists_albums: true,
+        swarm: true,
+        purges: true,
+        index: true,
+        computer,
+        version,
+    };
     serde_json::to_vec(&hello).expect("plain data has a JSON text")
 }
 
@@ -95,7 +108,10 @@ impl Node {
     /// Takes in what a device says about itself when a link begins.
     pub fn learn_hello(&mut self, device: PublicKey, hello: &[u8]) {
         // An older program says nothing here.
-        let Ok(Hello { label, shares_work, .. }) = serde_json::from_slice(hello) else { return };
+        let hello: Option<Hello> = serde_json::from_slice(hello).ok();
+        program_versions::learn(self, device, hello.as_ref().and_then(|hello| hello.version.as_deref()));
+
+        let Some(Hello { label, shares_work, .. }) = hello else { return };
         if shares_work {
             self.known_helpers.add_linked(device);
         }

@@ -11,6 +11,8 @@ pub mod devices;
 pub mod display_names;
 pub mod name_keys;
 pub(crate) mod new_devices;
+#[doc(hidden)]
+pub mod program_versions;
 pub mod recovery;
 pub mod returning;
 pub mod safety_words;

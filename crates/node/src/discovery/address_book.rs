@@ -165,6 +165,7 @@ impl Node {
             Room::InPlaceOf(device) => {
                 self.known_devices.remove(&device);
                 self.delete("devices", &device.0);
+                self.delete(crate::program_versions::SPACE, &device.0);
                 // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
                 if let Some(net) = &self.net {
                     net.unblock(device);

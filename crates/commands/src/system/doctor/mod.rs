@@ -12,6 +12,7 @@ mod members;
 mod missing;
 mod own_node;
 mod photos;
+mod versions;
 
 use messages::Progress;
 use node::code::locate;
@@ -114,6 +115,7 @@ impl Command for Doctor {
             add_offline(&mut diagnosis);
         }
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
+        diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
 
         let safety = node.read_snapshot(Safety::of).await?;
         let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");

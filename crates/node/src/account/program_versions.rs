@@ -1,0 +1,65 @@
+//! Which version of calotype each device runs, for `peers` and `doctor`.
+//!
+//! A device tells it in its hello. It is only shown to people: what a device can do follows from the hello's other keys.
+
+use std::collections::BTreeMap;
+
+use crdt::id::PublicKey;
+
+use crate::run::{Node, Snapshot};
+
+/// The version of this program.
+pub const OWN: &str = env!("CARGO_PKG_VERSION");
+/// What `--version` prints in all releases that tell none to their peers.
+const UNTOLD: &str = "0.1.0";
+/// The longest version that is shown.
+const BYTES_MAX: usize = 32;
+
+/// The database's space with the version that each device told last.
+pub(crate) const SPACE: &str = "program-versions";
+
+/// Remembers what a device has told when a link began.
+pub(crate) fn learn(node: &Node, device: PublicKey, told: Option<&str>) {
+    if node.known_devices.contains_key(&device) {
+        node.put(SPACE, &device.0, checked(told).into());
+    }
+}
+
+fn checked(told: Option<&str>) -> &str {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b".-+".contains(&byte);
+
+    match told {
+        None => UNTOLD,
+        Some(text) if (1..=BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain) => text,
+        Some(_) => "unknown",
+    }
+}
+
+/// The versions of the devices that have been linked with this one. Blocks, so call it off the loop.
+pub fn of_devices(node: &Snapshot) -> BTreeMap<PublicKey, String> {
+    // An empty batch waits for the queue, which may have the version of a device that has just been linked.
+    let _ = node.db().commit_wait(Vec::new());
+
+    let read = |device: &PublicKey| {
+        let bytes = node.db().get(SPACE, &device.0).ok()??;
+        Some((*device, String::from_utf8(bytes).ok()?))
+    };
+    node.known_devices.keys().filter_map(read).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_short_and_plain_version_is_shown() {
+        let longest = "1".repeat(BYTES_MAX);
+        assert_eq!(checked(None), "0.1.0");
+        assert_eq!(checked(Some("0.2.0-rc.1+a")), "0.2.0-rc.1+a");
+        assert_eq!(checked(Some(&longest)), longest);
+
+        for odd in ["", "1\u{1b}[2J", &format!("{longest}1")] {
+            assert_eq!(checked(Some(odd)), "unknown");
+        }
+    }
+}
