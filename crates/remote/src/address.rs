@@ -96,6 +96,32 @@ impl Address {
         joined
     }
 
+    /// Takes [`Address::join`] back: the folder above, and the name of this one as it is written in the address.
+    #[doc(hidden)]
+    pub fn split_last(&self) -> Option<(Address, String)> {
+        let mut parent = self.clone();
+
+        let name = match &mut parent {
+            Address::Folder(path) => {
+                let name = path.file_name()?.to_str()?.to_owned();
+                path.pop();
+                name
+            }
+            Address::Bucket { folder, .. } => {
+                let path = std::mem::take(folder);
+                let (above, name) = path.rsplit_once('/').unwrap_or(("", path.as_str()));
+                above.clone_into(folder);
+                name.to_owned()
+            }
+            Address::WebDav(text) => {
+                let url = parse_url(text).ok()?;
+                *text = url.join("..").ok()?.into();
+                url.path().trim_end_matches('/').rsplit('/').next()?.to_owned()
+            }
+        };
+        (!name.is_empty()).then_some((parent, name))
+    }
+
     /// Whether `other` is this folder or lies below it, as far as their texts tell.
     pub fn contains(&self, other: &Address) -> bool {
         if let (Address::Folder(outer), Address::Folder(inner)) = (self, other) {

@@ -76,6 +76,25 @@ impl Folder {
     }
 
     pub(crate) async fn put(&self, name: &str, bytes: Bytes) -> Result<()> {
+        self.make_file(name, move |path, progress| write(path, &bytes, progress)).await
+    }
+
+    /// A hard link takes no room. It is safe because files are replaced here, and never changed in place.
+    pub(crate) async fn copy_from(&self, source: &Folder, name: &str) -> Result<()> {
+        let from = source.top.join(name);
+        let link_or_copy = move |to: &Path, progress: &Progress| {
+            fs::hard_link(&from, to).or_else(|_| copy(&from, to, progress))
+        };
+
+        self.make_file(name, link_or_copy).await
+    }
+
+    /// Has `fill` make a file at a hidden path, and then gives it its name.
+    async fn make_file(
+        &self,
+        name: &str,
+        fill: impl FnOnce(&Path, &Progress) -> io::Result<()> + Send + 'static,
+    ) -> Result<()> {
         let (name, is_first) = (name.to_owned(), !self.has_written.swap(true, Ordering::Relaxed));
         self.run("write to", move |top, progress| {
             if is_first {
@@ -86,9 +105,10 @@ impl Folder {
             }
             let (unfinished, path) =
                 (top.join(format!("{UNFINISHED}{:016x}", rand::random::<u64>())), top.join(name));
-            let written =
-                write(&unfinished, &bytes, progress).and_then(|()| disk::rename(&unfinished, &path));
-            if written.is_err() {
+            let written = fill(&unfinished, progress).and_then(|()| disk::rename(&unfinished, &path));
+
+            // A rename onto another link to the same file succeeds, and leaves both names.
+            if written.is_err() || unfinished.exists() {
                 let _ = platform::scratch::remove_file(&unfinished);
             }
             written.and_then(|()| sync_name(&path))
@@ -230,6 +250,17 @@ fn write(path: &Path, bytes: &[u8], progress: &Progress) -> io::Result<()> {
     let mut file = File::create_new(path)?;
     for piece in bytes.chunks(PIECE_BYTES) {
         file.write_all(piece)?;
+        progress.report();
+    }
+    disk::sync(&file)
+}
+
+/// `fs::copy` would report no progress, and sets rights, which some disks refuse.
+fn copy(from: &Path, to: &Path, progress: &Progress) -> io::Result<()> {
+    let source = File::open(from)?;
+    let mut file = File::create_new(to)?;
+
+    while io::copy(&mut (&source).take(PIECE_BYTES as u64), &mut file)? > 0 {
         progress.report();
     }
     disk::sync(&file)

@@ -219,6 +219,37 @@ impl Store {
         }
     }
 
+    /// Has the storage copy a file of `bytes` bytes from another of its folders, under the same name. The name must stand for
+    /// its content, since a file that is there with this length is left alone.
+    ///
+    /// Returns false if the storage cannot or may not do that, or if `source` has no such file. The caller then sends it.
+    #[doc(hidden)]
+    pub async fn copy_from(&self, source: &Store, name: &str, bytes: u64) -> Result<bool> {
+        check_name(name)?;
+        if self.has_length(name, bytes).await? {
+            return Ok(true);
+        }
+        if !source.has_length(name, bytes).await? {
+            return Ok(false);
+        }
+
+        let is_confirmed = match (&self.backend, &source.backend) {
+            (Backend::Folder(to), Backend::Folder(from)) => to.copy_from(from, name).await.map(|()| true)?,
+            (Backend::Bucket(to), Backend::Bucket(from)) => to.copy_from(from, name).await?,
+            (Backend::WebDav(to), Backend::WebDav(from)) => to.copy_from(from, name).await?,
+            _ => false,
+        };
+
+        // S3 can fail after it has sent the status 200, and a server that does not know the request stores an empty file.
+        Ok(is_confirmed && self.has_length(name, bytes).await?)
+    }
+
+    /// Whether a file is there, and has at least so many bytes.
+    async fn has_length(&self, name: &str, bytes: u64) -> Result<bool> {
+        let Some(start) = bytes.checked_sub(1) else { return Ok(false) };
+        Ok(self.get_range(name, start..bytes).await?.is_some())
+    }
+
     /// Reads a file, if it is there. One of more than `bytes_max` bytes gives [`Code::Damaged`].
     pub async fn get(&self, name: &str, bytes_max: u64) -> Result<Option<Bytes>> {
         let found = self.read(name, Part::UpTo(bytes_max.saturating_add(1))).await?;

@@ -14,7 +14,7 @@ use url::Url;
 use crate::server::{Account, Answer, LISTING, SHORT_ANSWER, Server, Verdict};
 use crate::{Bytes, Credentials, Entry, Options, Page, Part, Result, xml};
 
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
+pub(crate) const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 const PROPERTIES: &str = r#"<?xml version="1.0" encoding="utf-8"?>
 <d:propfind xmlns:d="DAV:"><d:prop><d:resourcetype/><d:getcontentlength/><d:getlastmodified/></d:prop></d:propfind>"#;
 
@@ -50,8 +50,12 @@ impl Share {
         }
     }
 
+    fn url_of(&self, name: &str) -> String {
+        format!("{}{}", self.server.location(), utf8_percent_encode(name, ESCAPED))
+    }
+
     fn request(&self, method: &str, name: &str) -> Builder {
-        let url = format!("{}{}", self.server.location(), utf8_percent_encode(name, ESCAPED));
+        let url = self.url_of(name);
         let mut request = Request::builder().method(method).uri(&url).header("cache-control", "no-cache");
         if url.contains("/public.php/") {
             // Nextcloud wants it unless sharing with other servers is on.
@@ -133,7 +137,23 @@ impl Share {
         }
     }
 
-    async fn put_once(&self, name: &str, bytes: Bytes) -> Result<()> {
+    /// Returns whether the server says that it has copied the file.
+    pub(crate) async fn copy_from(&self, source: &Share, name: &str) -> Result<bool> {
+        if self.server.origin() != source.server.origin() || self.authorization != source.authorization {
+            return Ok(false);
+        }
+
+        let attempt = || async {
+            self.make_folders_for(name).await?;
+
+            let request = source.request("COPY", name).header("destination", self.url_of(name));
+            let answer = self.exchange(request.header("overwrite", "T"), Bytes::new(), SHORT_ANSWER).await?;
+            if answer.asks_to_wait() { Err(self.refusal(&answer)) } else { Ok(answer.status.is_success()) }
+        };
+        self.server.retry(attempt).await
+    }
+
+    async fn make_folders_for(&self, name: &str) -> Result<()> {
         for (slash, _) in name.match_indices('/') {
             let (folder, mut known) = (&name[..=slash], self.folders.lock().await);
             if !known.contains(folder) {
@@ -141,6 +161,12 @@ impl Share {
                 known.insert(folder.to_owned());
             }
         }
+        Ok(())
+    }
+
+    async fn put_once(&self, name: &str, bytes: Bytes) -> Result<()> {
+        self.make_folders_for(name).await?;
+
         let sent = bytes.len() as u64;
         let request = self.request("PUT", name).header("content-type", "application/octet-stream");
         self.send(request, bytes, SHORT_ANSWER, &[]).await?;

@@ -90,6 +90,25 @@ impl Bucket {
         Ok(answer.map(|answer| answer.body))
     }
 
+    /// Sends `CopyObject`, and returns whether the server has accepted it.
+    pub(crate) async fn copy_from(&self, source: &Bucket, name: &str) -> Result<bool> {
+        if self.bucket.base_url() != source.bucket.base_url() {
+            return Ok(false);
+        }
+
+        let path = format!("/{}/{}{name}", source.bucket.name(), source.folder);
+        let path = percent_encoding::utf8_percent_encode(&path, crate::webdav::ESCAPED).to_string();
+        let headers = [("x-amz-copy-source", path.as_str())];
+        let url = self.url_of(name);
+        let call = Call { headers: &headers, ..Call::new(Method::Put, &url) };
+
+        let attempt = || async {
+            let answer = self.send(&call).await?;
+            if answer.asks_to_wait() { Err(self.refusal(&answer)) } else { Ok(answer.status.is_success()) }
+        };
+        self.server.retry(attempt).await
+    }
+
     pub(crate) async fn delete(&self, name: &str) -> Result<Deletion> {
         let url = self.url_of(name);
         let call = Call::new(Method::Delete, &url);

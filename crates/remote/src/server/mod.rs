@@ -75,6 +75,13 @@ pub(crate) struct Answer {
     pause: Duration,
 }
 
+impl Answer {
+    /// Whether the server is only busy. Other errors may last: behind a proxy, many answer each `COPY` with 502.
+    pub(crate) fn asks_to_wait(&self) -> bool {
+        !self.pause.is_zero() || matches!(self.status.as_u16(), 423 | 503)
+    }
+}
+
 /// What a refusal means for other requests, as far as only S3 or WebDAV can tell.
 pub(crate) enum Verdict {
     /// It concerns one file, one folder or one right.
@@ -107,6 +114,10 @@ impl Server {
 
     pub(crate) fn location(&self) -> &str {
         self.location.as_str()
+    }
+
+    pub(crate) fn origin(&self) -> &str {
+        &self.origin
     }
 
     pub(crate) fn forget_refusal(&self) {

@@ -110,4 +110,15 @@ async fn check_contract(store: &Store) {
     album.put("log/a", "a".into()).await.unwrap();
     assert_eq!(store.list_folders("").await.unwrap(), [ALBUM, "log", "packs"]);
     assert_eq!(store.get(&format!("{ALBUM}/log/a"), 9).await.unwrap().unwrap(), "a");
+    assert_eq!(album.address().split_last().unwrap().0, *store.address());
+
+    // A copy replaces the remains of one that was cut off, and outlives its source.
+    let (name, length) = ("packs/ab/abc", pack.len() as u64);
+    assert_eq!(album.copy_from(store, "packs/ab/missing", 1).await, Ok(false));
+    assert_eq!(album.copy_from(store, name, length + 1).await, Ok(false));
+    assert_eq!(album.copy_from(store, name, length).await, Ok(true));
+    store.put(name, "cut".into()).await.unwrap();
+    assert_eq!(store.copy_from(&album, name, length).await, Ok(true));
+    album.delete(name).await.unwrap();
+    assert!(store.get(name, length).await.unwrap().unwrap() == pack);
 }

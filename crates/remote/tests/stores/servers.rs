@@ -209,7 +209,7 @@ async fn nginx() {
             std::fs::File::create(folder.join("nginx.conf")).unwrap(),
             "load_module {MODULE}; daemon off; master_process off; pid pid; events {{}}
             http {{ {temp} access_log off; server {{ listen {address}; root data; client_max_body_size 2m;
-              auth_basic share; auth_basic_user_file users; dav_methods PUT DELETE MKCOL; dav_ext_methods PROPFIND; }} }}"
+              auth_basic share; auth_basic_user_file users; dav_methods PUT DELETE MKCOL COPY; dav_ext_methods PROPFIND; }} }}"
         )
         .unwrap();
         command.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(folder);
