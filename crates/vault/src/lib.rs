@@ -9,6 +9,8 @@
 
 mod catalog;
 mod cipher;
+#[doc(hidden)]
+pub mod continuing;
 mod deleting;
 mod files;
 mod library;

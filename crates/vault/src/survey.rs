@@ -122,7 +122,7 @@ impl Survey {
         self.pieces_from(piece).take_while(move |(other, ..)| *other == piece)
     }
 
-    fn has(&self, piece: Piece) -> bool {
+    pub(crate) fn has(&self, piece: Piece) -> bool {
         self.copies_of(piece).any(|(_, standing, _)| *standing == Standing::Logged)
     }
 
