@@ -22,24 +22,33 @@ pub struct PurgedUnasked {
     pub purge: HeaderHash,
     /// Who wrote that.
     pub purged_by: UserId,
+    /// Who first added it.
+    pub adder: UserId,
 }
 
 impl Album {
     /// The purged photos that a user first added, and has neither removed nor purged.
     #[doc(hidden)]
     pub fn purged_unasked(&self, user: &UserId) -> Vec<PurgedUnasked> {
+        self.purged_unasked_among(|adder| adder == user)
+    }
+
+    /// The same for several users, in the order of the files.
+    #[doc(hidden)]
+    pub fn purged_unasked_among(&self, is_wanted: impl Fn(&UserId) -> bool) -> Vec<PurgedUnasked> {
         let Some(entries) = &self.purges.entries else { return Vec::new() };
         let graph = &self.graph;
 
-        let own_entries = self.purges.covered().filter(|entry| graph.author(entry.op) == *user);
-        let by_file: BTreeMap<_, _> = own_entries.map(|entry| (graph.packed(entry).file(), entry)).collect();
+        let with_key = |entry: FactPosition| ((graph.packed(entry).file(), graph.author(entry.op)), entry);
+        let covered = self.purges.covered().map(with_key);
+        let by_file: BTreeMap<_, _> = covered.filter(|((_, adder), _)| is_wanted(adder)).collect();
         if by_file.is_empty() {
             return Vec::new();
         }
 
         let history = History::of(self, entries);
-        let describe = |(file, entry): (BlobHash, FactPosition)| {
-            if !history.is_kept_for(user, file) {
+        let describe = |((file, adder), entry): ((BlobHash, UserId), FactPosition)| {
+            if !history.is_kept_for(&adder, file) {
                 return None;
             }
 
@@ -48,7 +57,12 @@ impl Album {
                 .into_iter()
                 .max_by_key(|it| graph.order(*it))?;
             let purge = graph.node(last.op).hash;
-            Some(PurgedUnasked { image: self.image_now(entry)?, purge, purged_by: graph.author(last.op) })
+            Some(PurgedUnasked {
+                image: self.image_now(entry)?,
+                purge,
+                purged_by: graph.author(last.op),
+                adder,
+            })
         };
         by_file.into_iter().filter_map(describe).collect()
     }

@@ -92,6 +92,12 @@ impl Quitting {
         plan
     }
 
+    /// Treats a purged photo like one in the trash, so that it is not deleted without a proof.
+    #[doc(hidden)]
+    pub fn spare_purged(&mut self, image: &Image) {
+        self.add(image, true);
+    }
+
     fn add(&mut self, image: &Image, is_removed: bool) {
         let original = || Original { blob: image.hash, name: image.name.clone(), is_removed };
         self.originals.entry(image.hash).or_insert_with(original);

@@ -9,7 +9,8 @@
 //! 3. Then it compares the album with the linked members, as it may have missed a call back. If it cannot, it waits for the delay
 //!    once more, a day at most.
 //! 4. A blob stays while any entry of any album here names it that is not due for deletion itself.
-//! 5. A photo that the user first added and has not given up is set aside first (`own_photos`).
+//! 5. A photo that the user first added and has not given up is set aside first (`own_photos`). So may another user's be
+//!    (`others_photos`).
 //!
 //! The shell calls [`Purger::step`] when it [is behind](Purger::is_behind) and now and then, and does what the [`Sweep`] says.
 //! With large albums it first has another thread [rehearse](Purger::rehearse) the step.
@@ -17,11 +18,12 @@
 
 mod deleting;
 mod edits;
+mod others_photos;
 mod own_photos;
 mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
@@ -43,7 +45,7 @@ pub enum Progress {
     Unknown,
     /// The images are hidden, and their bytes wait for the delay to end.
     Hidden,
-    /// It is over, but bytes stay because another image names them, or because their first adder has set them aside.
+    /// It is over, but bytes stay because another image names them, or because they were set aside for their first adder.
     Kept,
     /// None of the bytes are there.
     Deleted,
@@ -78,14 +80,18 @@ struct AlbumPurges {
     user: Option<UserId>,
     /// What others have purged of that user's photos.
     own_photos: BTreeMap<BlobHash, PurgedUnasked>,
+    /// The same for all other users, in the order of the files.
+    others_photos: Arc<[PurgedUnasked]>,
 }
 
 impl AlbumPurges {
     /// Returns whether purges or trash may have changed.
     fn read(&mut self, album: &Album, user: Option<UserId>) -> bool {
         if std::mem::replace(&mut self.user, user) != user || !self.read_at.has_same_purges(album) {
-            let photos = user.iter().flat_map(|user| album.purged_unasked(user));
-            self.own_photos = photos.map(|photo| (photo.image.hash, photo)).collect();
+            let photos = album.purged_unasked_among(|_| true).into_iter();
+            let (own, others): (Vec<_>, Vec<_>) = photos.partition(|photo| Some(photo.adder) == user);
+            self.own_photos = own.into_iter().map(|photo| (photo.image.hash, photo)).collect();
+            self.others_photos = others.into();
         }
 
         let mark = std::mem::replace(&mut self.read_at, PurgeMark::of(album));
@@ -188,7 +194,7 @@ impl Purger {
         let Some(blobs) = self.blobs_by_op.get(op) else { return Progress::Hidden };
         let blobs = blobs.get_or_init(|| album.blobs_purged_by(purges));
         let is_pending = |blob| self.doomed.contains(blob) && !self.is_swept(engine, blob);
-        let is_set_aside = |blob: &BlobHash| self.own_photo(blob).any(|photo| self.has_set_aside(photo));
+        let is_set_aside = |blob: &BlobHash| self.anybodys_photo(blob).any(|photo| self.has_set_aside(photo));
         if blobs.iter().any(is_pending) {
             Progress::Hidden
         } else if blobs.iter().any(|blob| engine.is_here(blob) || is_set_aside(blob)) {

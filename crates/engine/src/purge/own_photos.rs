@@ -46,10 +46,12 @@ impl Purger {
     /// Whether a file was set aside for purges that are no longer in force.
     #[doc(hidden)]
     pub fn is_called_back(&self, file: &BlobHash) -> bool {
-        self.set_aside.contains_key(file) && self.own_photo(file).next().is_none()
+        self.set_aside.contains_key(file) && self.anybodys_photo(file).next().is_none()
     }
 
-    pub(crate) fn has_set_aside(&self, photo: &PurgedUnasked) -> bool {
+    /// Whether a copy was set aside for this purge.
+    #[doc(hidden)]
+    pub fn has_set_aside(&self, photo: &PurgedUnasked) -> bool {
         self.set_aside.get(&photo.image.hash).is_some_and(|purges| purges.contains(&photo.purge))
     }
 
@@ -57,8 +59,17 @@ impl Purger {
         engine.me().map(|me| me.author.user()).or(self.user)
     }
 
+    /// As [`Purger::own_photo`], whoever first added the file.
+    pub(super) fn anybodys_photo<'a>(
+        &'a self,
+        file: &'a BlobHash,
+    ) -> impl Iterator<Item = &'a PurgedUnasked> {
+        self.own_photo(file).chain(self.others_photos_with(*file).map(|(_, photo)| photo))
+    }
+
     /// What each album says in which somebody else has purged this file of the user's.
-    pub(super) fn own_photo<'a>(&'a self, file: &'a BlobHash) -> impl Iterator<Item = &'a PurgedUnasked> {
+    #[doc(hidden)]
+    pub fn own_photo<'a>(&'a self, file: &'a BlobHash) -> impl Iterator<Item = &'a PurgedUnasked> {
         self.albums.values().filter_map(move |album| album.own_photos.get(file))
     }
 }
