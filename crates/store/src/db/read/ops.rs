@@ -94,6 +94,19 @@ impl Db {
         })
     }
 
+    /// The hash of the op that was stored last for an album. It reads one row, however large the album is.
+    #[doc(hidden)]
+    pub fn last_op(&self, album: &Hash) -> Result<Option<Hash>, ReadError> {
+        self.reader.with_connection(|db| {
+            let Some(album_n) = album_number(db, album)? else { return Ok(None) };
+            db.prepare_cached(
+                "SELECT hash FROM ops INDEXED BY ops_in_order WHERE a = ?1 ORDER BY n DESC LIMIT 1",
+            )?
+            .query_row([album_n], |row| row.get::<_, Hash>(0))
+            .optional()
+        })
+    }
+
     /// The ids of all albums that have had an op and were not dropped, in the order of their first op.
     pub fn albums(&self) -> Result<Vec<Hash>, ReadError> {
         let albums: Vec<(i64, Option<Hash>)> = self.reader.with_connection(|db| {
