@@ -78,6 +78,13 @@ impl Command for ApproveDevice {
     }
 }
 
+fn offer_other_server(mut failure: Failure) -> Failure {
+    if failure.code == Code::Unreachable {
+        failure.hint += "; if the server is gone for good, /doctor says how to change to another";
+    }
+    failure
+}
+
 /// Opens a mailbox at the central and answers for it from now on. [`Approval`] tells how it ended.
 async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
     let account = own_account(node).await?;
@@ -85,7 +92,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
         return Err(edit_failure(EditError::NoUser));
     }
     let root = unseal_root_key(&account, &password).await?;
-    let client = client_with_session(node, &account).await?;
+    let client = client_with_session(node, &account).await.map_err(offer_other_server)?;
     let access = reach::open_to_guests(node, CODE_TTL).await?;
     let mut random = [0; invite_words::RANDOM_BYTES];
     rand::rngs::OsRng.fill_bytes(&mut random);

@@ -164,9 +164,11 @@ async fn find_album(node: &Handle, request: &EnterAlbum, deadline: Instant) -> R
         }
         refresh_album_list(node).await?;
         was_refreshed = true;
-        let is_central_away =
-            node.with(|node| node.central.client.is_none() && node.central.connect_error.is_some());
-        if is_central_away.await? {
+        let has_nobody_to_ask = |node: &mut Node| {
+            let is_central_away = node.central.client.is_none() && node.central.connect_error.is_some();
+            is_central_away && node.engine.linked().next().is_none()
+        };
+        if node.with(has_nobody_to_ask).await? {
             return Err(failure);
         }
     }

@@ -21,9 +21,14 @@ const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
 /// How long an album's history may stand still while it arrives.
 const HISTORY_PAUSE_MAX: Duration = Duration::from_secs(5);
 
-/// Asks the central which albums this user may enter, since its last list may be older than an invitation. If the
-/// central does not answer soon, the command goes on without it.
+/// Asks the central and the linked devices which albums this user may enter, since the last list may be older than an
+/// invitation. The command goes on without those that do not answer soon.
 pub async fn refresh_album_list(node: &Handle) -> Result<()> {
+    ask_central_for_albums(node).await?;
+    Box::pin(node::returning::offered::refresh(node)).await
+}
+
+async fn ask_central_for_albums(node: &Handle) -> Result<()> {
     let deadline = Instant::now() + LIST_WAIT;
     loop {
         let read_central = |node: &mut Node| {
@@ -102,6 +107,7 @@ pub async fn open_album(
         node::swarm::require_room_for_album(node, Some(id))?;
         // This machine now keeps the album, also after a restart. `enter_album` below also makes it the current one.
         node::keep_album(node, id);
+        node::returning::offered::expect_sources(node, id);
         // The engine, which keeps the albums in sync, only queues its questions to the members. This sends them.
         node.carry_out();
         // The engine does not report a new album as a change of access, but the node has to subscribe to it.

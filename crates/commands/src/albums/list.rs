@@ -94,11 +94,11 @@ pub(crate) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
     pick_album_here(node, label, albums.collect())
 }
 
-/// The albums here and those that the central lists, each once.
+/// The albums here and those that the central or a linked device lists, each once.
 pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
     let listed =
         node.central.listed_albums.iter().filter(|listed| !node::albums::is_hidden(node, &listed.album));
-    let listed = listed.map(|listed| {
+    let listed = node::returning::offered::albums(node).chain(listed).map(|listed| {
         let entry = AlbumEntry {
             name: listed.name.clone(),
             album_id: listed.album.hex(),

@@ -16,16 +16,20 @@ pub(crate) const REQUEST: &[u8] = br#"{"v":1,"do":"albums"}"#;
 
 /// Asks a linked device. `None` if no proper answer comes.
 pub(super) async fn ask(net: &Net, peer: PublicKey) -> Option<AlbumList> {
+    parse(&ask_for_frame(net, peer).await?)
+}
+
+pub(super) async fn ask_for_frame(net: &Net, peer: PublicKey) -> Option<Vec<u8>> {
     let mut replies = net.request(peer, REQUEST.to_vec()).await.ok()?;
     let frame = replies.next().await?.ok()?;
     // Reads the end mark, so that the other side sees an orderly end.
     replies.next().await;
-    parse(&frame)
+    Some(frame)
 }
 
 /// Answers the request of a linked device.
 pub(crate) fn answer(node: &Node, peer: PublicKey, mut reply: Responder) {
-    let frame = serde_json::to_vec(&list_for(node, peer)).expect("plain data has a JSON text");
+    let frame = super::offered::frame_with_labels(node, peer, list_for(node, peer));
     tokio::spawn(async move {
         if reply.send(&frame).await.is_ok() {
             let _ = reply.finish().await;

@@ -7,9 +7,13 @@
 //! * `calls`: in the local network, a member's device sees that the user searches, and connects. Elsewhere a member makes a code
 //!   (`code::giving_back`).
 //! * `album_list`: on each connection, the searching device asks which albums it may read. This file then enters them.
+//!
+//! `offered` uses the same request for `list` and `enter-album`, and enters nothing by itself.
 
 pub(crate) mod album_list;
 pub(crate) mod calls;
+#[doc(hidden)]
+pub mod offered;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -76,6 +80,7 @@ pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, hello: &[u8]) {
 
 pub(crate) fn on_link_down(node: &mut Node, peer: &PublicKey) {
     node.album_sources.0.remove(peer);
+    node.central.offered_albums.forget(peer);
 }
 
 fn start_fetching(handle: &Handle, peer: PublicKey) -> FetchTask {

@@ -76,6 +76,8 @@ pub struct CentralState {
     pub more_sessions: BTreeMap<String, Client>,
     /// Albums that this user may enter, from lists at the central whose signatures are valid.
     pub listed_albums: Vec<ListedAlbum>,
+    /// What linked devices have listed in its place.
+    pub(crate) offered_albums: crate::returning::offered::OfferedAlbums,
     /// The joins of this user that are under way.
     pub joins: Joins,
     /// Why the last attempt to connect failed.

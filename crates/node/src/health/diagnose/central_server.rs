@@ -24,7 +24,8 @@ pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
         CentralCheck::Unreachable { address, why } => report.find("central", "away", Some(address)).explain(
             format!("the central server at {address} cannot be reached"),
             why.clone(),
-            "is it running, and is its port open? Your albums work without it",
+            "is it running, and is its port open? Your albums work without it. If it is gone for good, end calotype and type \
+             calotype --central HOST login NAME, with another server or the word embedded",
         ),
         CentralCheck::KeyChanged { address } => report.find("key", "central", Some(address)).explain(
             format!("the central server at {address} has another key than before"),
