@@ -8,6 +8,9 @@ use super::editing::{self, EditKind};
 use super::rating::{self, RatingChoice};
 use crate::registry::Request;
 
+/// The id of the argument behind [`AddedFlags::room_of_all`].
+pub(crate) const ROOM_OF_ALL: &str = "room-of-all";
+
 /// The added flags of one typed command. A flag that was not given is not sent, so that only a node which would have to obey it
 /// refuses it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -28,6 +31,9 @@ pub struct AddedFlags {
     /// Of `remove-vault`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) only_copies: Option<OnlyCopies>,
+    /// `--all-albums` of `storage` and `free-space`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) room_of_all: bool,
 }
 
 /// What `remove-vault` does about originals that only the vault has. Without this it refuses.
@@ -61,12 +67,17 @@ impl AddedFlags {
         let only_copies =
             (says_yes && matches!(command, "remove-vault" | "removeVault")).then_some(OnlyCopies::GiveUp);
 
-        Ok(Self { rating, edit, shown, moving_out: false, only_copies })
+        let room_of_all = matches!(matches.try_get_one::<bool>(ROOM_OF_ALL), Ok(Some(true)));
+
+        Ok(Self { room_of_all, rating, edit, shown, moving_out: false, only_copies })
     }
 
     /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
     pub(crate) fn meant_for(&self, request: &mut Request) -> Self {
         let mut flags = Self::default();
+        if matches!(request, Request::Storage(_) | Request::TrustVault(_) | Request::FreeSpace(_)) {
+            flags.room_of_all = self.room_of_all;
+        }
         if matches!(request, Request::RemoveVault(_)) {
             flags.only_copies = self.only_copies;
         }

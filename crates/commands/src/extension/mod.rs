@@ -20,8 +20,8 @@ pub(crate) mod links;
 pub(crate) mod rating;
 pub(crate) mod safety;
 
-pub(crate) use flags::OnlyCopies;
 pub use flags::{AddedFlags, ExtendedRequest};
+pub(crate) use flags::{OnlyCopies, ROOM_OF_ALL};
 pub(crate) use keys::nobody_note;
 pub use keys::{AddedKeys, ExtendedReply};
 pub use safety::{ImageSafety, PersonsReport, SafetyCaution, SafetyCautionKind};

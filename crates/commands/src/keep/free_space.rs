@@ -4,6 +4,7 @@ use node::keep;
 
 use crate::common::only_here::count_copied_only_here;
 use crate::prelude::*;
+use crate::selection::all_albums::{Meant, Shelf};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
@@ -13,8 +14,10 @@ use crate::selection::select::SelectFlags;
 /// another machine has read its own copy and proved it, so that machine must be online. /storage copies 2 asks for two. Without
 /// names or flags: all of the album but the pinned ones. /pin brings originals back, and /storage keep all brings all.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(arg = super::all_albums::flag("Free originals in all albums; --limit counts in each"))]
 #[command(after_help = "Example:
   calotype free-space --sort size --limit 10
+  calotype free-space --all-albums
   /freeSpace film.mp4")]
 pub struct FreeSpace {
     #[arg(skip)]
@@ -42,21 +45,47 @@ pub struct FreedSpace {
     pub only_on_this_computer: u64,
 }
 
+impl FreeSpace {
+    /// The names and files of the images that are meant.
+    fn chosen_images(&self, shelf: &Shelf<'_>) -> Result<Vec<(String, BlobHash)>> {
+        let find_named = |names: &[String]| {
+            let choice = || ImageChoice { names: names.to_vec(), select: self.select.clone() };
+            shelf.find_in_each(&|album: &Album| match names {
+                [] => Ok(self.select.find(shelf.node, album)?.views),
+                _ => choice().find(shelf.node, album),
+            })
+        };
+
+        let mut found = Vec::new();
+        if shelf.single().is_some() || self.names.is_empty() {
+            found.extend(find_named(&self.names)?);
+        } else {
+            // Each name may be in another album.
+            for name in self.names.chunks(1) {
+                found.extend(find_named(name)?);
+            }
+        }
+
+        if shelf.single().is_none() {
+            let mut seen = BTreeSet::new();
+            found.retain(|(_, view)| seen.insert(view.image.hash));
+        }
+        Ok(found.into_iter().map(|(_, view)| (view.name, view.image.hash)).collect())
+    }
+}
+
 impl Command for FreeSpace {
     const ACCESS: Access = Access::Paired;
     selects_by!(select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let find = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
-            let views = match self.names.is_empty() {
-                true => self.select.find(node, album)?.views,
-                false => ImageChoice { names: self.names, select: self.select }.find(node, album)?,
-            };
-            let images: Vec<_> = views.into_iter().map(|view| (view.name, view.image.hash)).collect();
-            Ok::<_, Failure>((album.id(), album.name().to_owned(), images))
+        let meant = Meant::by(node, self.album.clone()).await?;
+        let find = move |shelf: &Shelf<'_>| {
+            let name = shelf.single().map_or("all albums", Album::name).to_owned();
+            Ok((name, self.chosen_images(shelf)?))
         };
-        let (album_id, album, images) = node.read_snapshot(find).await??;
+        let (album, images) = meant.read(node, find).await?;
+
         let freed =
             keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
         let is_stopped = progress_sender.is_closed();
@@ -73,9 +102,13 @@ impl Command for FreeSpace {
                     report.needed += u64::from(node.engine.is_here(&blob) && !is_stopped);
                 }
             }
-            if let Some(album) = node.engine.album(&album_id) {
-                report.only_on_this_computer =
-                    count_copied_only_here(node, album, freed.blobs.iter().copied());
+
+            let mut uncounted = freed.blobs.clone();
+            for album in meant.scope.albums().iter().filter_map(|id| node.engine.album(id)) {
+                let (own, rest): (BTreeSet<BlobHash>, _) =
+                    uncounted.into_iter().partition(|blob| album.names_blob(blob));
+                report.only_on_this_computer += count_copied_only_here(node, album, own.into_iter());
+                uncounted = rest;
             }
             (report, keep::limits(node).copies)
         };

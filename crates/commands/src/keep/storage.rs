@@ -6,6 +6,7 @@ use node::keep;
 use super::delete_set_aside::SetAsideFolder;
 use crate::extension::AddedKeys;
 use crate::prelude::*;
+use crate::selection::all_albums::{ALL_ALBUMS, Meant};
 
 /// The smallest limit. The database alone takes some megabytes.
 const LIMIT_MIN: f64 = 20e6;
@@ -20,9 +21,11 @@ const MEMBERS_SHOWN: usize = 6;
 /// an original freed only if two other machines have it. Originals are fetched when you need them, and a last copy always stays.
 /// "trust NAME" lets a vault of this album count as one of those copies; "distrust NAME" ends that.
 #[derive(Debug, Args)]
+#[command(arg = super::all_albums::flag("Keep or trust in all albums, later ones too"))]
 #[command(after_help = "Example:
   calotype storage --json
   calotype storage limit 20GB
+  calotype storage trust disk --all-albums
   /storage keep previews
   /storage copies 2")]
 pub struct Arguments {
@@ -220,11 +223,18 @@ impl Storage {
                 keep::change_limits(node, move |it| it.copies = copies).await?
             }
             Some(StorageChange::Keep(kept)) => {
-                let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
+                if self.album.as_deref() == Some(ALL_ALBUMS) {
+                    keep::later_albums::choose(node, kept == Kept::Previews).await?;
+                }
+
+                let meant = Meant::by(node, self.album).await?;
+                let ids: BTreeSet<AlbumId> = meant.scope.albums().iter().copied().collect();
                 let change = move |policy: &mut engine::Policy| {
-                    policy.freed.retain(|(album, _)| *album != id);
-                    policy.previews_only.remove(&id);
-                    policy.previews_only.extend((kept == Kept::Previews).then_some(id));
+                    policy.freed.retain(|(album, _)| !ids.contains(album));
+                    match kept {
+                        Kept::All => policy.previews_only.retain(|album| !ids.contains(album)),
+                        Kept::Previews => policy.previews_only.extend(ids),
+                    }
                 };
                 keep::change_policy(node, change).await?;
             }

@@ -12,9 +12,12 @@ impl Command for Extended {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // Each field is named, so that a new flag does not compile until it is obeyed here.
-        let AddedFlags { rating, edit, shown, moving_out, only_copies } = self.flags;
+        let AddedFlags { room_of_all, rating, edit, shown, moving_out, only_copies } = self.flags;
         let mut request = *self.request;
 
+        if room_of_all {
+            crate::keep::all_albums::widen(&mut request).ok_or_else(|| not_taken("--all-albums"))?;
+        }
         if let Some(kind) = edit {
             request = EditPhotos::instead_of(request, kind)
                 .ok_or_else(|| not_taken("--show or --separate"))?

@@ -2,6 +2,7 @@
 
 use super::NamedVault;
 use crate::prelude::*;
+use crate::selection::all_albums::ALL_ALBUMS;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrustVault {
@@ -15,27 +16,38 @@ impl Command for TrustVault {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, name, trusted } = self;
-        let NamedVault { album, id, used } = NamedVault::find(node, album, &name).await?;
-        let vault = used?;
-        if trusted {
-            vault.look().await?;
-            if vault.is_on_own_disk().await? {
-                let message =
-                    format!("the vault {name} is on the same disk as this home, so it is no second copy");
-                return Err(Failure::new(
-                    Code::Denied,
-                    message,
-                    "use a vault on another disk, in a bucket or on a share",
-                ));
+
+        let scope = if album.as_deref() == Some(ALL_ALBUMS) {
+            let library = super::library_named(node, &name)?;
+            if trusted && library.is_on_own_disk(node).await? {
+                return Err(no_second_copy(&name));
             }
-        }
-        node::vaults::choose(node, (album, id), |it| it.trusted = trusted.then(|| vault.place().address))
-            .await?;
+
+            library.set_trusted(node, trusted).await?;
+            if trusted { " in all albums, later ones too" } else { " in any album" }
+        } else {
+            let vault = NamedVault::find(node, album, &name).await?.used?;
+            if trusted {
+                vault.look().await?;
+                if vault.is_on_own_disk().await? {
+                    return Err(no_second_copy(&name));
+                }
+            }
+
+            vault.set_trusted(trusted).await?;
+            ""
+        };
+
         reply_done(match trusted {
             true => format!(
-                "the vault {name} counts as a copy, once a file is read back from it; whoever can delete it may then delete the last copy"
+                "the vault {name} counts as a copy{scope}, once a file is read back from it; whoever can delete it may then delete the last copy"
             ),
-            false => format!("the vault {name} does not count as a copy"),
+            false => format!("the vault {name} does not count as a copy{scope}"),
         })
     }
+}
+
+fn no_second_copy(name: &str) -> Failure {
+    let message = format!("the vault {name} is on the same disk as this home, so it is no second copy");
+    Failure::new(Code::Denied, message, "use a vault on another disk, in a bucket or on a share")
 }

@@ -170,6 +170,10 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
     node.delete(OFFERED, &id.0);
     set_step(node, id, Step::Returning);
     node.album_states.wake.notify_one();
+    if crate::keep::later_albums::keep_previews(node) {
+        return;
+    }
+
     let handle = node.handle.clone();
     tokio::spawn(
         async move { change_policy(&handle, move |policy| _ = policy.previews_only.remove(&id)).await },

@@ -10,6 +10,8 @@ mod deleting;
 mod freeing;
 #[doc(hidden)]
 pub mod housemates;
+#[doc(hidden)]
+pub mod later_albums;
 pub(crate) mod proofs;
 mod tending;
 
@@ -140,10 +142,14 @@ pub fn is_starting(node: &Snapshot) -> bool {
 
 /// The keys under which a policy is stored: a letter for the kind, then the ids.
 fn keys_of(policy: &Policy) -> BTreeSet<Vec<u8>> {
-    let albums = policy.previews_only.iter().map(|album| [&b"a"[..], &album.0].concat());
+    let albums = policy.previews_only.iter().map(album_key);
     let pinned = policy.pinned.iter().map(|blob| [&b"p"[..], &blob.0].concat());
     let freed = policy.freed.iter().map(|(album, blob)| [&b"f"[..], &album.0, &blob.0].concat());
     albums.chain(pinned).chain(freed).collect()
+}
+
+fn album_key(album: &AlbumId) -> Vec<u8> {
+    [&b"a"[..], &album.0].concat()
 }
 
 fn writes_between(before: &Policy, after: &Policy) -> Vec<Write> {

@@ -115,6 +115,7 @@ impl Node {
 
     /// Makes this the current album, and lets the node connect with its members, also after a restart.
     pub fn enter_album(&mut self, album: AlbumId) {
+        crate::keep::later_albums::on_entering(self, album);
         crate::albums::on_entering(self, album);
         self.entered_albums.insert(album);
         self.put("entered", &album.0, Vec::new());
@@ -134,6 +135,7 @@ impl Node {
 
 /// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].
 pub fn keep_album(node: &mut Node, album: AlbumId) {
+    crate::keep::later_albums::on_entering(node, album);
     crate::albums::on_entering(node, album);
     node.entered_albums.insert(album);
     node.put("entered", &album.0, Vec::new());

@@ -85,6 +85,8 @@ impl Library {
 
     /// Ends its use. Its files stay.
     pub async fn forget(&self, handle: &Handle) -> Result<()> {
+        self.set_trusted(handle, false).await?;
+
         let db = handle.with(|node| node.db().clone()).await?;
         let write = store::Write::Delete { space: SPACE, key: self.id.0.to_vec() };
         blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;

@@ -29,6 +29,7 @@ mod spare_key;
 mod status;
 mod stock;
 mod storage;
+mod trust;
 mod unlogged;
 mod visiting;
 

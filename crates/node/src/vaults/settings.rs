@@ -76,6 +76,8 @@ pub struct Choices {
     pub is_off: bool,
     /// Trust is in a place, and does not move with the vault.
     pub trusted: Option<Address>,
+    /// Whether it is left out of the trust in its library.
+    pub(super) is_distrusted: bool,
     /// The seed of the link by which the user came.
     pub link: Option<Digest>,
     /// Both in ms since 1970.
@@ -142,6 +144,10 @@ impl Settings {
             if is_wanted && !is_off && !is_taken {
                 all.push((key, Settings::in_library(album, library, chosen)));
             }
+        }
+
+        for (key, settings) in &mut all {
+            settings.is_trusted |= super::trust::is_trusted_with_library(key, settings, choices);
         }
         all
     }
