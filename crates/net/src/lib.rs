@@ -297,7 +297,7 @@ impl Net {
     }
 }
 
-/// Raises the soft limit of open files. A link needs five file descriptors, so a few hundred links need more than many
+/// Raises the soft limit of open files. A link needs seven file descriptors, so a few hundred links need more than many
 /// systems allow by default.
 fn raise_file_limit() {
     if let Err(error) = platform::process::allow_open_files(limits::FILES_WANTED) {

@@ -183,6 +183,9 @@ async fn open_home(path: PathBuf, lock_wait: Duration) -> Result<Home, Failure> 
 
 /// Reports to the watchdog that the runtime and the node's loop still work. The same beat ends a node whose home was taken over.
 async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Heartbeat, loop_beat: Heartbeat) {
+    /// The longest pause while the process does not rest.
+    const BUSY_PAUSE: Duration = Duration::from_secs(1);
+
     loop {
         runtime_beat.beat();
         let loop_beat = loop_beat.clone();
@@ -190,7 +193,12 @@ async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Hear
             loop_beat.beat();
             node.end_if_home_is_taken_over();
         });
-        crate::run::sleep_to_beat(period).await;
+
+        if crate::run::rest::is_resting() {
+            crate::run::rest::sleep_in_step(period).await;
+        } else {
+            crate::run::sleep_to_beat(period.min(BUSY_PAUSE)).await;
+        }
     }
 }
 

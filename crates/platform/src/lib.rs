@@ -23,5 +23,7 @@ pub mod service;
 pub mod signals;
 pub mod tcp;
 pub mod tty;
+#[doc(hidden)]
+pub mod wakeups;
 #[cfg(windows)]
 mod windows;

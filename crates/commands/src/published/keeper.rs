@@ -1,6 +1,7 @@
 //! Keeps the links of a home current while its node runs. `publish::Schedule` decides when each is updated.
 
 use node::jobs::{Job, JobHealth, JobKind};
+use node::run::rest::sleep_or_rest_if;
 use node::run::sleep_to_beat;
 use publish::{AlbumState, KeeperStep, LOOK_INTERVAL_MS, Look, ProbeSchedule, Schedule};
 use tokio::sync::mpsc;
@@ -46,7 +47,7 @@ pub(crate) async fn start(node: Handle) {
 async fn follow_all(node: &Handle, folder: &GalleryFolder) {
     let mut tasks: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
-        sleep_to_beat(LOOK_INTERVAL).await;
+        sleep_or_rest_if(tasks.is_empty(), LOOK_INTERVAL).await;
         // What fails is tried again at the next look.
         let _ = Box::pin(guest_keeper::catch_up(node, folder)).await;
 

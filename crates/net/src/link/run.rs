@@ -6,15 +6,15 @@
 //!
 //! The program that uses this crate gets [`Event::LinkUp`] once gossip works, and after that one [`Event::LinkDown`] at the end.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock};
-use std::time::Duration;
 
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
+use platform::wakeups::Ticks;
 use tokio::io::{ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::streams::{accept_streams, follow_gossip, serve_gossip};
@@ -162,17 +162,6 @@ async fn read_control_stream(
     }
 }
 
-/// Ticks that come at the same moments for all links, since waking the process costs an idle node more than the work does. The
-/// first comes after `period` at the latest.
-fn common_ticks(period: Duration) -> Interval {
-    static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
-    let since_last_tick = Duration::from_nanos((ORIGIN.elapsed().as_nanos() % period.as_nanos()) as u64);
-
-    let mut ticks = interval_at(Instant::now() + period - since_last_tick, period);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    ticks
-}
-
 /// Sends heartbeats, and if the link `is_paced` reports of what has come. A first report at once says that this side knows them.
 async fn send_heartbeats(
     shared: &Shared,
@@ -180,7 +169,7 @@ async fn send_heartbeats(
     meter: &Meter,
     is_paced: bool,
 ) -> String {
-    let mut ticks = common_ticks(shared.times.heartbeat);
+    let mut ticks = Ticks::every(shared.times.heartbeat);
     let (mut number, mut last_report) = (0, None);
     loop {
         let report = async {
@@ -189,7 +178,7 @@ async fn send_heartbeats(
             meter.next_report(bytes).await
         };
         let message = tokio::select! {
-            _ = ticks.tick() => ControlMessage::Beat(number + 1),
+            () = ticks.tick() => ControlMessage::Beat(number + 1),
             (bytes, at) = report, if is_paced => ControlMessage::Got(bytes, at),
         };
         match message {
@@ -207,7 +196,7 @@ async fn send_heartbeats(
 async fn watch_silence(shared: &Shared, meter: &Meter) -> String {
     let mut last_bytes_in = meter.bytes_in();
     let mut last_change = Instant::now();
-    let mut ticks = common_ticks(shared.times.dead / 10);
+    let mut ticks = Ticks::every(shared.times.dead / 10);
     loop {
         ticks.tick().await;
         let bytes_in = meter.bytes_in();

@@ -26,6 +26,7 @@ use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
 use crate::run::Handle;
+use crate::run::rest::{Busy, Lookout};
 use sockets::Listener;
 pub(crate) use sockets::NewListeners;
 
@@ -72,24 +73,31 @@ pub(super) async fn serve<R: Requests>(
     requests: TaskTracker,
 ) {
     let mut accepting = JoinSet::new();
-    let mut sockets_check = std::pin::pin!(crate::run::sleep_to_beat(Duration::ZERO));
-    let mut was_failing = false;
+    let mut checking = std::pin::pin!(keep_sockets(sockets));
     loop {
         tokio::select! {
-                    Some(Listener { socket, until }) = new_listeners.recv() => {
-                        let (handle, requests) = (handle.clone(), requests.clone());
-                        accepting.spawn(until.run_until_cancelled_owned(accept_doors::<R>(socket, handle, requests)));
-                    }
-                    Some(_) = accepting.join_next() => {}
-                    () = &mut sockets_check => {
-        sockets_check.set(crate::run::sleep_to_beat(SOCKETS_CHECK_INTERVAL));
-                        let result = sockets.recreate_missing();
-                        if let (Err(error), false) = (&result, was_failing) {
-                            tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
-                        }
-                        was_failing = result.is_err();
-                    }
-                }
+            Some(Listener { socket, until }) = new_listeners.recv() => {
+                let (handle, requests) = (handle.clone(), requests.clone());
+                accepting.spawn(until.run_until_cancelled_owned(accept_doors::<R>(socket, handle, requests)));
+            }
+            Some(_) = accepting.join_next() => {}
+            never = &mut checking => match never {},
+        }
+    }
+}
+
+/// Makes the sockets anew whenever somebody has deleted them.
+async fn keep_sockets(sockets: Sockets) -> std::convert::Infallible {
+    let mut lookout = Lookout::default();
+    let mut was_failing = false;
+    loop {
+        let result = sockets.recreate_missing();
+        if let (Err(error), false) = (&result, was_failing) {
+            tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
+        }
+        was_failing = result.is_err();
+
+        lookout.sleep_or_rest(SOCKETS_CHECK_INTERVAL, || sockets.watch()).await;
     }
 }
 
@@ -162,6 +170,7 @@ async fn carry_out<R: Requests>(
     reader: &mut BufReader<local::ReadHalf>,
 ) {
     let _running_command = request.is_work().then(|| handle.running_commands.begin_command());
+    let _busy = request.is_work().then(Busy::begin);
     let (progress_sender, mut progress_receiver) = mpsc::channel::<Progress>(PROGRESS_QUEUE);
     let work = request.carry_out(handle, progress_sender);
     tokio::pin!(work);

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use platform::local;
+use platform::wakeups::Changes;
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -67,6 +68,18 @@ impl Sockets {
             tracing::debug!("doors with another environment will not find this node: {error}");
         }
         Ok(())
+    }
+
+    /// Watches the sockets and the home's record of them. Fails if there is no socket.
+    pub(super) fn watch(&self) -> io::Result<Changes> {
+        let state = self.state();
+        if state.sockets.is_empty() {
+            return Err(ErrorKind::NotFound.into());
+        }
+
+        let mut folders: Vec<PathBuf> = state.sockets.iter().map(|socket| socket.folder.clone()).collect();
+        folders.push(state.home.clone());
+        Changes::in_folders(&folders)
     }
 
     /// The folder of the first socket.

@@ -8,7 +8,11 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use crate::run::{Handle, Node};
+use platform::machine::clock_with_sleep;
+use platform::wakeups::{Changes, Ticks};
+
+use crate::run::rest::{self, Lookout};
+use crate::run::{Handle, Node, clock_ms};
 
 /// How often the addresses and the clock are checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -39,9 +43,18 @@ enum Change {
 /// Checks for changes until the node ends.
 pub async fn watch(handle: Handle) {
     let mut before = read_state();
+    let mut lookout = Lookout::default();
+    let mut ticks = Ticks::every(rest::STEP);
     loop {
-        crate::run::sleep_to_beat(CHECK_INTERVAL).await;
+        tokio::select! {
+            () = lookout.sleep_or_rest(CHECK_INTERVAL, Changes::of_network) => {}
+            () = wait_for_jump(&mut ticks, &mut before.clock) => rest::wake(),
+        }
+
         let now = read_state();
+        if now.addresses != before.addresses || find_change(&before, &now).is_some() {
+            rest::wake();
+        }
         if let Some(change) = find_change(&before, &now) {
             tracing::info!(?change, addresses = ?now.outward, "looking for the others anew");
             // Links from these addresses may still work.
@@ -57,6 +70,22 @@ pub async fn watch(handle: Handle) {
     }
 }
 
+/// Returns when the machine has slept or its wall clock was set. Until then it keeps `last_awake` up to date, so that a rest of
+/// the process does not look like sleep.
+async fn wait_for_jump(ticks: &mut Ticks, last_awake: &mut Duration) {
+    loop {
+        let wall_clock_before = clock_ms();
+        ticks.tick().await;
+
+        let now = clock_with_sleep();
+        let by_wall_clock = Duration::from_millis(clock_ms().abs_diff(wall_clock_before));
+        if now.saturating_sub(*last_awake).max(by_wall_clock) > 2 * rest::STEP {
+            return;
+        }
+        *last_awake = now;
+    }
+}
+
 fn read_state() -> NetworkState {
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     let addresses = interfaces.iter().map(if_addrs::Interface::ip).collect();
@@ -66,11 +95,7 @@ fn read_state() -> NetworkState {
         IpAddr::V6(ip) => !ip.is_loopback() && !ip.is_unicast_link_local(),
     };
     let outward = interfaces.iter().filter(|it| it.is_oper_up()).map(if_addrs::Interface::ip);
-    NetworkState {
-        addresses,
-        outward: outward.filter(leads_out).collect(),
-        clock: platform::machine::clock_with_sleep(),
-    }
+    NetworkState { addresses, outward: outward.filter(leads_out).collect(), clock: clock_with_sleep() }
 }
 
 /// What happened between these two checks. That the network is gone is no change: there is nothing to do until the machine has one

@@ -70,7 +70,7 @@ async fn run_rounds(handle: &Handle, period: Duration) -> Result<(), Failure> {
     let mut place: Place = handle.with(|node| stored(node, PLACE_KEY)).await?;
     let mut is_first = true;
     loop {
-        tokio::time::sleep(period).await;
+        crate::run::rest::sleep_in_step(period).await;
         // A clock that was set back ends the rest too.
         if clock_ms().checked_sub(place.rest_from_ms).is_some_and(|rested_ms| rested_ms < place.rest_ms) {
             continue;

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use platform::wakeups::Changes;
+
 use super::{Household, moving_out};
 use crate::blobs::blocking;
+use crate::run::rest::{Lookout, sleep_or_rest};
 use crate::run::{Handle, sleep_to_beat};
 
 const LOOK_INTERVAL: Duration = Duration::from_secs(4);
@@ -13,11 +16,22 @@ pub(crate) async fn run(handle: Handle) {
     let Ok(home) = handle.with(|node| node.home.path().to_owned()).await else { return };
     let household = Household::of(&home);
 
+    let mut lookout = Lookout::default();
     loop {
-        if household.folder().exists() {
-            look(&handle, household.clone()).await;
+        if !household.folder().exists() {
+            // The first person who moves in changes the gallery's record, and that ends a rest.
+            sleep_or_rest(LOOK_INTERVAL).await;
+            continue;
         }
-        sleep_to_beat(LOOK_INTERVAL).await;
+
+        look(&handle, household.clone()).await;
+
+        if handle.vaults.libraries().is_empty() {
+            lookout.sleep_or_rest(LOOK_INTERVAL, || Changes::in_folders(&[household.folder()])).await;
+        } else {
+            // Spare keys may wait for a disk to be plugged in.
+            sleep_to_beat(LOOK_INTERVAL).await;
+        }
     }
 }
 

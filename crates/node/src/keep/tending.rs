@@ -17,7 +17,8 @@ use terminal::human;
 use super::freeing::{Freed, free_group, groups};
 use super::{Keep, Limits, aside};
 use crate::blobs::blocking;
-use crate::run::{BEAT, Handle, Node, Snapshot, sleep_to_beat};
+use crate::run::rest::{is_resting, sleep_or_rest_if};
+use crate::run::{BEAT, Handle, Node, Snapshot};
 use crate::{disk_room, news, random_bytes};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -50,6 +51,8 @@ pub(super) struct Tending {
     asking: Pace,
     /// Originals whose holders gave no proof. They wait until all others have had their turn.
     refused: BTreeSet<BlobHash>,
+    /// Whether the last plan had originals to free, or the home was above its limit then.
+    wants_to_free: bool,
 }
 
 /// Says when work is due that looks at all files: soon after something has changed, and else ever more seldom.
@@ -192,13 +195,15 @@ async fn run(handle: Handle) {
             let has_room = blocking(move || blobs.room()).await != store::Room::Nothing;
             let store = move |node: &mut Node| if has_room { super::store_receipts(node, false) } else { 0 };
             let Ok(count) = handle.with(store).await else { return };
-            sleep_to_beat(INTERVAL + PAUSE_PER_PAGE * count as u32).await;
+            sleep_or_rest_if(has_room && count == 0, INTERVAL + PAUSE_PER_PAGE * count as u32).await;
         }
     };
     let tending = async {
         while Box::pin(round(handle.clone(), Vec::new())).await.is_ok() {
+            let Ok(is_settled) = handle.with(|node| is_settled(node)).await else { return };
+
             // Two devices that free the same file at the same moment refuse each other, so they must not keep step.
-            sleep_to_beat(INTERVAL + 2 * BEAT * u32::from(random_bytes::<1>()[0] % 2)).await;
+            sleep_or_rest_if(is_settled, INTERVAL + 2 * BEAT * u32::from(random_bytes::<1>()[0] % 2)).await;
         }
     };
     tokio::select! {
@@ -206,6 +211,17 @@ async fn run(handle: Handle) {
         () = tending => {}
         () = tend_aside(&handle) => {}
     }
+}
+
+/// Whether the process rests, the rounds have seen its last change, and nothing waits for room or for a proof.
+fn is_settled(node: &Node) -> bool {
+    if !is_resting() || node.keep.is_disk_tight(&node.engine) {
+        return false;
+    }
+
+    let stamp = Look::at(&node.engine, node.keep.limits).stamp;
+    let Ok(tending) = node.keep.tending.try_lock() else { return false };
+    !tending.wants_to_free && tending.freeing.stamp == stamp && tending.asking.stamp == stamp
 }
 
 /// Takes set-aside files back, at the start and whenever an album may have come to show one.
@@ -227,7 +243,7 @@ async fn tend_aside(handle: &Handle) {
             blocking(move || files.tend()).await;
             pace.note_run(stamp, (began.elapsed() * PAUSE_PER_WORK).min(PAUSE_MAX));
         }
-        sleep_to_beat(INTERVAL).await;
+        sleep_or_rest_if(pace.stamp == stamp, INTERVAL).await;
     }
 }
 
@@ -325,6 +341,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         {
             free_group(&handle, group, &mut freed).await?;
         }
+        tending.wants_to_free = excess > 0 || !spares.is_empty();
         has_room |= freed.bytes > 0;
         tending.usage.0 = tending.usage.0.saturating_sub(freed.bytes);
         tending.freeing.note_run(stamp, least_pause);

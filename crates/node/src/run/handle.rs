@@ -104,6 +104,8 @@ impl Handle {
     }
 
     pub fn notify(&self, notice: Notice) {
+        super::rest::wake();
+
         // It can fail only if nobody watches.
         let _ = self.notices.send(notice);
     }

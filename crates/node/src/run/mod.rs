@@ -19,6 +19,8 @@ mod large_edit;
 mod links;
 mod origin;
 mod peer_requests;
+#[doc(hidden)]
+pub mod rest;
 pub(crate) mod slot;
 mod small_values;
 mod snapshot;
@@ -28,6 +30,7 @@ pub mod watchdog;
 
 use std::time::{Duration, Instant};
 
+use engine::wire::{Call, decode_call};
 use engine::{Action, Event, Outcome};
 use messages::Failure;
 
@@ -50,6 +53,18 @@ pub(crate) use storage::write_of;
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.
 const LONG_TURN: Duration = Duration::from_millis(5);
 
+/// Whether background work may follow from an event, even if the engine does nothing about it.
+fn ends_rest(event: &Event) -> bool {
+    match event {
+        Event::Linked { .. } | Event::LinkDown { .. } => true,
+        // A peer tells which files it has. A busy node saves itself the decoding.
+        Event::Called { body, .. } => {
+            rest::is_resting() && matches!(decode_call(body), Ok(Call::Tell { .. }))
+        }
+        _ => false,
+    }
+}
+
 impl Snapshot {
     /// The path of the home as people are told it.
     pub fn shown_home(&self) -> &std::path::Path {
@@ -68,10 +83,19 @@ impl Node {
         /// How long to sleep if no timer is set. Any input ends the sleep.
         const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
         let mut turn_began = Instant::now();
+        let mut last_file_counts = (0, 0);
+        rest::allow();
         loop {
             swarm::plan_if_due(&mut self);
             self.carry_out();
             self.request_small_blobs();
+
+            // Files come, go and become wanted also without an action of the engine.
+            let file_counts = (self.engine.blob_count(), self.engine.pending().0);
+            if std::mem::replace(&mut last_file_counts, file_counts) != file_counts {
+                rest::wake();
+            }
+
             if let Some(failure) = self.fatal_failure.take() {
                 self.end().await;
                 return Err(failure);
@@ -128,6 +152,10 @@ impl Node {
         ) {
             disk_room::on_failed_download(self);
         }
+        if ends_rest(&event) {
+            rest::wake();
+        }
+
         let now = self.now();
         self.engine.handle(now, event);
         self.note_engine_refusals();
@@ -138,6 +166,11 @@ impl Node {
     /// *blob* the bytes of an image, and a *version* an image that was made from another one with filters.
     pub fn carry_out(&mut self) {
         while let Some(action) = self.engine.poll() {
+            // Idle peers also ask and answer, when they compare their albums.
+            if !matches!(action, Action::Ask { .. } | Action::Answer { .. }) {
+                rest::wake();
+            }
+
             match action {
                 Action::Persist { token, album, ops } => {
                     self.persist(token, album, &ops);

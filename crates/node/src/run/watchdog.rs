@@ -28,7 +28,7 @@ pub struct Pace {
 
 impl Default for Pace {
     fn default() -> Self {
-        Self { period: Duration::from_secs(1), ticks: 60 }
+        Self { period: Duration::from_secs(6), ticks: 10 }
     }
 }
 

@@ -16,6 +16,7 @@ use super::sending::ROUND_PACKS;
 use super::visiting::{ROUND, Work, move_packs};
 use super::{Result, TICK, Vault};
 use crate::blobs::{blocking, chunks_here};
+use crate::run::rest;
 
 /// Blobs that are stored with one sync. Each takes a file descriptor until then.
 const STORED_AT_ONCE: usize = 48;
@@ -47,8 +48,10 @@ impl Vault {
                 let _ = self.offer().await;
             }
             if !fetched.unwrap_or(false) {
+                let wants_nothing = rest::is_resting()
+                    && self.handle.with(|node| node.engine.pending().0 == 0).await.unwrap_or(false);
                 tokio::select! {
-                    () = crate::run::sleep_to_beat(TICK) => {}
+                    () = rest::sleep_or_rest_if(wants_nothing, TICK) => {}
                     () = self.new_offers.notified() => {}
                 }
             }

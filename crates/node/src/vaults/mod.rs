@@ -315,7 +315,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     refresh(&running.0).await?;
     Ok(async move {
         while refresh(&running.0).await.is_ok() {
-            crate::run::sleep_to_beat(4 * TICK).await;
+            crate::run::rest::sleep_or_rest(4 * TICK).await;
         }
     })
 }

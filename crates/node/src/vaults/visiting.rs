@@ -24,6 +24,7 @@ use super::storage::{ROUNDS_AT_ONCE, Storage};
 use super::unlogged::Unlogged;
 use super::{Key, Place, Result, TICK, lock};
 use crate::blobs::blocking;
+use crate::run::rest;
 use crate::run::{Handle, clock_ms};
 
 /// A dormant vault looks for work this many times less often, since there may be hundreds.
@@ -528,7 +529,8 @@ impl Vault {
         Ok(has_more)
     }
 
-    async fn is_visit_due(&self) -> Result<bool> {
+    /// Whether a visit is due now, or will be after `wait` if nothing changes.
+    async fn is_visit_due(&self, wait: Duration) -> Result<bool> {
         let (stamp, now) = (self.stamp().await?, clock_ms());
         let State { settings, progress, .. } = &mut *self.state();
         if self.handle.running_commands.has_any() {
@@ -549,7 +551,7 @@ impl Vault {
             used_at: progress.used_at,
             asked_pause_ms: progress.failure.as_ref().and_then(|failure| failure.retry_after_ms).unwrap_or(0),
         };
-        Ok(schedule.is_visit_due(now))
+        Ok(schedule.is_visit_due(now) || schedule.is_visit_due(now + wait.as_millis() as u64))
     }
 
     /// Lets a dormant vault go on from its last visit in an earlier run. Otherwise each command would ask about all albums.
@@ -576,14 +578,18 @@ impl Vault {
         // If this fails, the vault is only visited sooner.
         let _ = self.resume_dormant().await;
 
-        while let Ok(is_due) = self.is_visit_due().await {
+        while let Ok(is_due) = self.is_visit_due(Duration::ZERO).await {
             let began = Instant::now();
             if !(is_due && self.visit(true).await.unwrap_or(false)) {
                 let is_active = self.state().progress.pace == Pace::Active;
                 let tick = if is_active { TICK } else { DORMANT_TICKS * TICK };
 
                 // Edits that follow each other share a log file, and a large album leaves the loop time for other work.
-                crate::run::sleep_to_beat(tick + (4 * began.elapsed()).min(ROUND)).await;
+                let pause = tick + (4 * began.elapsed()).min(ROUND);
+
+                let has_nothing_due =
+                    rest::is_resting() && matches!(self.is_visit_due(rest::LONGEST).await, Ok(false));
+                rest::sleep_or_rest_if(has_nothing_due, pause).await;
             }
         }
     }

@@ -6,7 +6,7 @@
 //!
 //! 1. If the lock would have kept it out, the holder has ended ([`Holder::has_surely_ended`]). So a crash on an ordinary disk,
 //!    and a copy of a home, cost no time.
-//! 2. Otherwise it *knocks*, by changing the first byte of the file. The holder reads the file each second, and answers a knock by
+//! 2. Otherwise it *knocks*, by changing the first byte of the file. The holder reads the file regularly, and answers a knock by
 //!    raising a counter in it. So an idle home writes nothing, and no two clocks are ever compared.
 //! 3. A holder that does not answer for [`SILENCE_MAX`] loses the lease.
 //!
@@ -32,6 +32,9 @@ use crate::files;
 pub(super) const FILE: &str = "lease";
 /// How often the holder reads the file.
 const READ_INTERVAL: Duration = Duration::from_secs(1);
+/// The same on a disk of this computer, where hardly anybody knocks, after [`QUICK_READS`] reads that found no knock.
+const QUIET_READ_INTERVAL: Duration = Duration::from_secs(5);
+const QUICK_READS: u64 = 15;
 /// How long a holder may leave a knock unanswered.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// How long an incomplete file on a disk of this computer is watched. Its holder is writing it now, or lost power then.
@@ -124,9 +127,13 @@ impl Lease {
 
         let answer_knocks = move || {
             let mut answer_count = 0;
-            while stop.recv_timeout(READ_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            let mut quiet_reads = 0;
+            while stop.recv_timeout(file.read_interval(quiet_reads)) == Err(RecvTimeoutError::Timeout) {
+                quiet_reads += 1;
+
                 // After an error the knock stays in the file, and is answered at the next turn.
                 if file.read_if_own().is_ok_and(|text| text.is_some_and(|text| text[0] == KNOCK)) {
+                    quiet_reads = 0;
                     answer_count += 1;
                     let _ = overwrite_start(&file.path, first_line(answer_count).as_bytes());
                 }
@@ -203,6 +210,10 @@ impl Drop for Lease {
 }
 
 impl OwnFile {
+    fn read_interval(&self, quiet_reads: u64) -> Duration {
+        if self.is_on_local_disk && quiet_reads >= QUICK_READS { QUIET_READ_INTERVAL } else { READ_INTERVAL }
+    }
+
     /// The text of the file; `None` if the lease is no longer ours.
     fn read_if_own(&self) -> io::Result<Option<Vec<u8>>> {
         if self.is_lost.load(Ordering::SeqCst) || self.is_released.load(Ordering::SeqCst) {

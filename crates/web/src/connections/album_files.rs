@@ -62,7 +62,7 @@ impl AlbumFiles {
     /// Frees the memory of a list that is too old, until it is dropped.
     pub async fn run(&self) {
         loop {
-            node::run::sleep_to_beat(KEEP_TIME).await;
+            node::run::rest::sleep_in_step(KEEP_TIME).await;
             self.0.lock().await.take_if(|list| list.made.elapsed() > KEEP_TIME);
         }
     }

@@ -100,13 +100,19 @@ impl Trees {
 
         let tree = Arc::new(tree);
         open.insert(id.to_owned(), OpenTree { tree: tree.clone(), last_request: request });
+        if request.is_some() {
+            node::run::rest::wake();
+        }
         Ok(tree)
     }
 
     pub async fn run(&self) {
         let mut watches = BTreeMap::<String, Watch>::new();
         loop {
-            node::run::sleep_to_beat(TICK).await;
+            let are_all_closed = self.open.lock().await.is_empty();
+            let has_failure = watches.values().any(|watch| watch.schedule.has_failed());
+            node::run::rest::sleep_or_rest_if(are_all_closed && !has_failure, TICK).await;
+
             let record = self.records.last_read();
             watches.retain(|id, _| record.connections.iter().any(|it| it.id == *id));
             for connection in &record.connections {

@@ -31,7 +31,10 @@ use commands::api::{Code, Failure, GuestLinks, Result};
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{Audience, Certificate, Claim, Entrance, GalleryFolder, Holder, Listening, Record};
+use node::household::Household;
+use node::run::rest::{self, Lookout};
 use node::run::{clock_ms, sleep_to_beat};
+use platform::wakeups::Changes;
 
 /// How often the record is looked at, besides at each request.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(500);
@@ -103,9 +106,20 @@ impl Server {
         let (node, records) = (self.node.clone(), self.records());
         let connections = self.connections.clone();
         let follow = async {
+            let mut lookout = Lookout::default();
+            let home = self.settings.home.value.clone();
             loop {
-                self.follow_record().await;
-                sleep_to_beat(FOLLOW_INTERVAL).await;
+                let is_all_open = self.follow_record().await;
+                if has_expiry_soon(&records.last_read()) {
+                    rest::wake();
+                }
+
+                if is_all_open {
+                    lookout.sleep_or_rest(FOLLOW_INTERVAL, || watch_records(&home)).await;
+                } else {
+                    // Nothing tells when a port becomes free.
+                    sleep_to_beat(FOLLOW_INTERVAL).await;
+                }
             }
         };
         let check_guests = async {
@@ -114,14 +128,15 @@ impl Server {
                 if has_tvs || records.last_read().guests.iter().any(|guest| guest.is_live(clock_ms())) {
                     let _ = node.control().ask_at_once(GuestLinks::default().into()).await;
                 }
-                sleep_to_beat(GUEST_CHECK_INTERVAL).await;
+                rest::sleep_or_rest(GUEST_CHECK_INTERVAL).await;
             }
         };
         tokio::join!(Box::pin(follow), Box::pin(check_guests), Box::pin(connections.run()));
     }
 
-    async fn follow_record(&mut self) {
-        let Ok(record) = self.records.read() else { return };
+    /// Returns whether this process serves all entrances that are wanted.
+    async fn follow_record(&mut self) -> bool {
+        let Ok(record) = self.records.read() else { return false };
         self.household.follow(record.household_changes);
         self.local_name.follow_address(&self.records, &self.settings).await;
         away::household::follow_first_home(&self.settings.home.value, &self.records).await;
@@ -137,7 +152,7 @@ impl Server {
         self.open.retain(|entrance, open| wanted.contains(entrance) && is_current(open));
         self.complaints.retain(|entrance, _| wanted.contains(entrance));
         wanted.retain(|entrance| !self.open.contains_key(entrance));
-        for entrance in wanted {
+        for &entrance in &wanted {
             if let Err(failure) = self.try_to_open(entrance).await {
                 let complaint = format!("{}; {}", failure.message, failure.hint);
                 if self.complaints.insert(entrance, complaint.clone()).as_ref() != Some(&complaint) {
@@ -150,6 +165,8 @@ impl Server {
             .keys()
             .filter(|it| it.uses_tls() && it.audience != Audience::Guests && self.settings.mdns.value);
         self.local_name.announce(record.local_name.as_deref(), named.map(|it| it.address));
+
+        wanted.iter().all(|entrance| self.open.contains_key(entrance))
     }
 
     /// The path changes when the first link is made, and if the user deletes the record.
@@ -211,6 +228,24 @@ impl Server {
         self.complaints.remove(&entrance);
         Ok(())
     }
+}
+
+/// Watches the record of this home and that of its household's first home, which has the proxy.
+fn watch_records(home: &std::path::Path) -> std::io::Result<Changes> {
+    let household = Household::of(home);
+    let folders = [home, household.first_home()].map(|home| GalleryFolder::of_home(home).path(""));
+    Changes::in_folders(&folders)
+}
+
+/// Whether an entrance, a guest link or a TV would end during a rest. Its port is then to be closed, and the members told.
+fn has_expiry_soon(record: &Record) -> bool {
+    let live_at = |ms: u64| {
+        let guest_count = record.guests.iter().filter(|guest| guest.is_live(ms)).count();
+        (record.entrances(ms), guest_count, record.televisions.live(ms).count())
+    };
+
+    let now = clock_ms();
+    live_at(now) != live_at(now + rest::LONGEST.as_millis() as u64)
 }
 
 fn acceptor(Certificate { certificate, key, .. }: Certificate) -> Result<TlsAcceptor> {

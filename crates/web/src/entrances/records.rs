@@ -25,6 +25,7 @@ impl Records {
         if text != last.0 {
             let record = self.folder.parse(&text).inspect_err(|failure| tracing::warn!("{failure}"));
             *last = (text, Arc::new(record.unwrap_or_default()));
+            node::run::rest::wake();
         }
         Ok(last.1.clone())
     }

@@ -29,9 +29,18 @@ impl Bursts {
             self.open.get_or_insert((self.now, self.op_count));
             (self.op_count, self.last_change) = (op_count, self.now);
         }
-        let has_just_told = self.last_notice.is_some_and(|at| self.now - at < LONGEST);
-        let is_quiet = self.now - self.last_change >= if has_just_told { QUIET_AFTER_NOTICE } else { QUIET };
+        let is_quiet =
+            self.now - self.last_change >= if self.has_just_told() { QUIET_AFTER_NOTICE } else { QUIET };
         self.open.take_if(|(began, _)| is_quiet || self.now - *began >= LONGEST).map(|(_, before)| before)
+    }
+
+    /// Whether further looks make no difference until the album changes.
+    pub fn is_settled(&self) -> bool {
+        self.open.is_none() && !self.has_just_told()
+    }
+
+    fn has_just_told(&self) -> bool {
+        self.last_notice.is_some_and(|at| self.now - at < LONGEST)
     }
 
     pub fn note_notice(&mut self) {

@@ -51,13 +51,13 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
                 let _ = to_desktop.try_send(text.clone());
                 let _ = to_topic.try_send(text);
             }
-            node::run::sleep_to_beat(interval).await;
+            node::run::rest::sleep_or_rest_if(notifier.is_settled(), interval).await;
         }
     };
     let job_notices = JobNotices::new(node.handle(), settings);
     let follow_jobs = async move {
         loop {
-            node::run::sleep_to_beat(interval * JOBS_PAUSE).await;
+            node::run::rest::sleep_in_step(interval * JOBS_PAUSE).await;
             if let Err(failure) = job_notices.look().await {
                 tracing::debug!("the jobs were not looked at: {failure}");
             }
@@ -67,7 +67,7 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
     let follow_alarms = async move {
         let mut schedule = LossSchedule::default();
         loop {
-            node::run::sleep_to_beat(interval * ALARMS_PAUSE).await;
+            node::run::rest::sleep_in_step(interval * ALARMS_PAUSE).await;
             if let Err(failure) = alarm_notices.look_for_alarms(&mut schedule).await {
                 tracing::debug!("the alarms were not looked at: {failure}");
             }
@@ -125,6 +125,10 @@ impl Followed {
 }
 
 impl Notifier {
+    fn is_settled(&self) -> bool {
+        self.albums.values().flat_map(|album| &album.subjects).all(|(_, bursts)| bursts.is_settled())
+    }
+
     /// Looks at each album once. Fails when the node has ended.
     async fn due_texts(&mut self) -> Result<Vec<String>> {
         let mut albums = std::mem::take(&mut self.albums);

@@ -116,7 +116,7 @@ pub async fn run(handle: Handle) {
             });
         }
         while tasks.try_join_next().is_some() {}
-        crate::run::sleep_to_beat(CODES_CHECK_INTERVAL).await;
+        crate::run::rest::sleep_or_rest_if(hosted.is_empty(), CODES_CHECK_INTERVAL).await;
     }
 }
 

@@ -22,6 +22,7 @@ use tokio::time::Instant;
 use crate::address_book::{ADDRESSES_MAX, KnownDevice};
 use crate::code::nearby;
 use crate::returning::calls::{self, Call, Calls};
+use crate::run::rest::{sleep_or_rest, sleep_or_rest_if};
 use crate::run::{Handle, Node};
 use crate::without_duplicates;
 
@@ -63,7 +64,7 @@ pub async fn run(handle: Handle) {
             return;
         };
         let Some(own) = own else {
-            crate::run::sleep_to_beat(CHECK_INTERVAL).await;
+            sleep_or_rest(CHECK_INTERVAL).await;
             continue;
         };
         let is_network_usable = match own.start() {
@@ -101,32 +102,36 @@ fn may_announce(has_mdns: bool, address: SocketAddr) -> bool {
 async fn handle_announcements(handle: &Handle, mut lan: Lan, announced: OwnAnnouncement) -> bool {
     let until = Instant::now() + SALT_RENEWAL_INTERVAL;
     let mut calls = Calls::default();
-    let mut own_check = std::pin::pin!(crate::run::sleep_to_beat(CHECK_INTERVAL));
+
+    // All keys but the device's own belong to codes and searches, which end with time.
+    let is_lasting = announced.keys.len() <= 1;
+    let pause = || sleep_or_rest_if(is_lasting, CHECK_INTERVAL);
+    let mut own_check = std::pin::pin!(pause());
     loop {
         tokio::select! {
-                    heard = lan.next() => match heard {
-                        Some(Heard::Peer(found)) => {
-                            let follow = move |node: &mut Node| {
-                                node.dial_announced_device(&found);
-                                Call::for_announcement(node, &found)
-                            };
-                            match handle.with(follow).await {
-                                Ok(Some(call)) => calls.start(call),
-                                Ok(None) => {}
-                                Err(_) => return true,
-                            }
-                        }
-                        Some(Heard::Central(_) | Heard::KnownCentral(_)) => {}
-                        None => return false,
-                    },
-                    () = &mut own_check => {
-        own_check.set(crate::run::sleep_to_beat(CHECK_INTERVAL));
-                        let own = handle.with(|node| own_announcement(node)).await;
-                        if own.ok().flatten().as_ref() != Some(&announced) || Instant::now() >= until {
-                            return true;
-                        }
+            heard = lan.next() => match heard {
+                Some(Heard::Peer(found)) => {
+                    let follow = move |node: &mut Node| {
+                        node.dial_announced_device(&found);
+                        Call::for_announcement(node, &found)
+                    };
+                    match handle.with(follow).await {
+                        Ok(Some(call)) => calls.start(call),
+                        Ok(None) => {}
+                        Err(_) => return true,
                     }
                 }
+                Some(Heard::Central(_) | Heard::KnownCentral(_)) => {}
+                None => return false,
+            },
+            () = &mut own_check => {
+                own_check.set(pause());
+                let own = handle.with(|node| own_announcement(node)).await;
+                if own.ok().flatten().as_ref() != Some(&announced) || Instant::now() >= until {
+                    return true;
+                }
+            }
+        }
     }
 }
 

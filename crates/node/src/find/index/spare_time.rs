@@ -39,8 +39,10 @@ pub(crate) async fn run(handle: Handle) {
     let period = period();
     let (mut has_warned, mut filled_at) = (false, None);
     loop {
-        let is_woken =
-            tokio::time::timeout(period, handle.finding.caches.filling.wake.notified()).await.is_ok();
+        let is_woken = tokio::select! {
+            () = handle.finding.caches.filling.wake.notified() => true,
+            () = crate::run::rest::sleep_in_step(period) => false,
+        };
         handle.running_commands.wait_for_pause().await;
         let Ok(stamp) = stamp_of_all(&handle).await else { return };
         let is_due = is_woken || filled_at.as_ref() != Some(&stamp);
