@@ -13,7 +13,7 @@
 //! The state belongs to the process, since the gallery's server shares it with the node. A process without a node never rests.
 
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use platform::wakeups::{Changes, Ticks};
@@ -27,6 +27,12 @@ const QUIET: Duration = Duration::from_secs(10);
 pub const LONGEST: Duration = Duration::from_secs(60);
 /// The period of the links' heartbeats. A resting process wakes at its multiples anyway.
 pub(crate) const STEP: Duration = Duration::from_secs(3);
+
+/// Replaces [`QUIET`] in tests. A rest then has no end in time, so that a missing call of [`wake`] shows.
+static TEST_QUIET: LazyLock<Option<Duration>> = LazyLock::new(|| {
+    let ms = std::env::var("CALOTYPE_TEST_REST_MS").ok()?;
+    ms.parse().ok().map(Duration::from_millis)
+});
 
 static STATE: Mutex<State> = Mutex::new(State { last_activity: None, busy_count: 0 });
 static WOKEN: Notify = Notify::const_new();
@@ -49,7 +55,7 @@ pub(super) fn allow() {
 
 pub fn is_resting() -> bool {
     let state = state();
-    state.busy_count == 0 && state.last_activity.is_some_and(|at| at.elapsed() >= QUIET)
+    state.busy_count == 0 && state.last_activity.is_some_and(|at| at.elapsed() >= TEST_QUIET.unwrap_or(QUIET))
 }
 
 /// Says that something has happened from which background work may follow.
@@ -93,7 +99,7 @@ pub async fn sleep_or_rest_if(has_nothing_due: bool, pause: Duration) {
 
     let mut ticks = Ticks::every(LONGEST);
     tokio::select! {
-        () = ticks.tick() => {}
+        () = ticks.tick(), if TEST_QUIET.is_none() => {}
         // The command or edit that has ended the rest goes first. A task that polls also comes after half a pause on average.
         () = woken => sleep_to_beat(pause / 2).await,
     }
