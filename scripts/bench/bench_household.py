@@ -121,7 +121,8 @@ def fill(peers: Peers, options: argparse.Namespace) -> None:
         peers.run(home_of(person), "sync", "--album", "trip")
 
 
-def measure_idling(peers: Peers, options: argparse.Namespace) -> list[Row]:
+def restart_and_settle(peers: Peers) -> int:
+    """Returns the process id of the service, once it is idle."""
     # A service runs for weeks, and does not keep the memory of an import.
     peers.down("a")
     peers.up("a")
@@ -132,7 +133,11 @@ def measure_idling(peers: Peers, options: argparse.Namespace) -> list[Row]:
     deadline = time.monotonic() + QUIET_WAIT_SECONDS
     while is_reading(service) and time.monotonic() < deadline:
         pass
+    return service
 
+
+def measure_idling(peers: Peers, options: argparse.Namespace) -> list[Row]:
+    service = restart_and_settle(peers)
     percent = percent_of_core(service, options.seconds)
     processes = f"{len(process_ids(service))} processes"
     return [

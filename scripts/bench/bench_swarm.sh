@@ -5,7 +5,7 @@
 #                                           With OLDER, a released calotype, every third home runs that, and Syncthing does not run
 #   bench_swarm.sh edits [HOMES]            the messages of one edit, idle bytes and links, beside those of 12 homes
 #
-# HOMES is by default 12 and 40. CALOTYPE names the program, UPLINK another rate for `tc`.
+# HOMES is by default 12 and 40. CALOTYPE names the program, UPLINK another rate for `tc`. SYNCTHING_SECONDS=0 leaves Syncthing out.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 case "${1:-}" in
@@ -54,7 +54,7 @@ photos() {
     on "home$n" status | grep -o '"refused":{[^}]\+}' | sed "s/^/  home$n: /" || true
     ends "home$n"
   done
-  if [ -z "$OLDER" ] && command -v syncthing >/dev/null; then
+  if [ -z "$OLDER" ] && [ "${SYNCTHING_SECONDS:-}" != 0 ] && command -v syncthing >/dev/null; then
     before="$(sent_by 1)"
     took="$(python3 scripts/bench/syncthing_homes.py "$WORLD" "$HOMES" "${SYNCTHING_SECONDS:-600}")"
     held "Syncthing: ${took#* } after $((${took%% *} / 1000)) s, $(ratio "${took%% *}" "$one_copy") × one copy; the author sent" \
