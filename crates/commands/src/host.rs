@@ -17,6 +17,7 @@ use crate::registry::DoorTask;
 use crate::settings::{Origin, Settings};
 use crate::system::notices::JobNotices;
 use crate::ui::Ui;
+use node::loading::OneAlbum;
 use node::{self, RunningNode};
 
 /// How long to wait for another process that has locked the home.
@@ -53,6 +54,10 @@ pub struct Host {
 impl Host {
     /// Connects to the running node, or starts one.
     pub async fn open(settings: &Settings) -> Result<Self> {
+        Host::open_with(settings, None).await
+    }
+
+    async fn open_with(settings: &Settings, need: Option<OneAlbum>) -> Result<Self> {
         let deadline = Instant::now() + LOCK_WAIT;
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
@@ -67,7 +72,7 @@ impl Host {
                 });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
-            match start_node(settings, LOCK_TRY).await {
+            match start_node_for(settings, LOCK_TRY, need.clone()).await {
                 Ok(running) => {
                     running.limit_rates(settings.rate_limits());
                     running.delay_purges(settings.purge_delay.value);
@@ -106,6 +111,17 @@ impl Host {
         }
         host.stand_in = Some(folder);
         Ok(host)
+    }
+
+    /// As [`Host::open_for`], if no other task follows. A node of our own may then load only the task's album.
+    #[doc(hidden)]
+    pub async fn open_only_for(task: &DoorTask, settings: &Settings) -> Result<Self> {
+        match task.only_album() {
+            Some(need) if !missing_home::is_missing(&settings.home.value) => {
+                Host::open_with(settings, Some(need)).await
+            }
+            _ => Host::open_for(task, settings).await,
+        }
     }
 
     /// What people have to be told with each answer, if the node's home only stands in for a missing one.
@@ -226,6 +242,14 @@ pub fn warn_if_home_is_missing(settings: &Settings) {
 
 /// Starts a node in this process. If that waits long for a computer that had the home open, the user is told.
 pub async fn start_node(settings: &Settings, lock_wait: Duration) -> Result<RunningNode> {
+    start_node_for(settings, lock_wait, None).await
+}
+
+async fn start_node_for(
+    settings: &Settings,
+    lock_wait: Duration,
+    need: Option<OneAlbum>,
+) -> Result<RunningNode> {
     // This is read first, because a start that is only slow has this process in the lease by then.
     let home = &settings.home.value;
     let last_computer = store::Home::computer_using(home);
@@ -234,7 +258,8 @@ pub async fn start_node(settings: &Settings, lock_wait: Duration) -> Result<Runn
     crate::published::answering::set_strip_gps(settings.strip_gps.value);
     let mut start = std::pin::pin!(async {
         let running =
-            crate::registry::start(settings.node_config(lock_wait), settings.start_choices()).await?;
+            crate::registry::start_for(settings.node_config(lock_wait), settings.start_choices(), need)
+                .await?;
         running.use_router(settings.router());
         Ok(running)
     });

@@ -7,6 +7,7 @@
 //! | | folder or file |
 //! |---|---|
 //! | start and end | `startup` ([`start`]), `config` |
+//! | loading only the album of one command | `loading` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
 //! | the user's keys, devices and login | [`account`] |
@@ -50,6 +51,8 @@ mod health;
 pub mod household;
 mod images;
 pub mod keep;
+#[doc(hidden)]
+pub mod loading;
 pub mod news;
 #[doc(hidden)]
 pub mod overruled;
@@ -80,6 +83,8 @@ use run::slot;
 pub use run::{activity, watchdog};
 pub use storage::{blobs, checkpoint, delivery, disk_room, fsck};
 use storage::{copied_home, incarnation, small_blobs, stored_state};
+#[doc(hidden)]
+pub use verify::self_test;
 pub use verify::{verify_clip, verify_version, version_audit};
 
 use messages::{Code, Failure};
@@ -96,6 +101,8 @@ pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, 
 pub use socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
+#[doc(hidden)]
+pub use startup::start_for;
 pub use startup::{RunningNode, start, start_with};
 pub use stored_state::{keep_album, note_seen, set_device_blocked};
 

@@ -14,7 +14,7 @@ use messages::{Code, Failure};
 use net::Net;
 use store::{Blobs, Db, Home};
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -25,6 +25,7 @@ use crate::control::{Requests, Sockets};
 use crate::incarnation::load_incarnation;
 use crate::internet::Internet;
 use crate::internet::open_port::{self, RouterSettings};
+use crate::loading::{OneAlbum, WholeHome, load_rest_when_needed};
 use crate::run::{Handle, Input, Node, NodeParts};
 use crate::signing_in::sign_in;
 use crate::watchdog::{Heartbeat, Watchdog};
@@ -48,11 +49,20 @@ pub async fn start<R: Requests>(config: Config) -> Result<RunningNode, Failure> 
 
 /// As [`start`], with what the user chose for this start.
 pub async fn start_with<R: Requests>(config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
+    start_for::<R>(config, choices, None).await
+}
+
+/// As [`start_with`]. With `need`, the other albums may be loaded only when something asks for them.
+pub async fn start_for<R: Requests>(
+    config: Config,
+    choices: StartChoices,
+    need: Option<OneAlbum>,
+) -> Result<RunningNode, Failure> {
     let serve: Serve = |sockets, listeners, handle, requests| {
         tokio::spawn(control::serve::<R>(sockets, listeners, handle, requests))
     };
     platform::process::return_large_blocks();
-    boxed_start(config, choices, serve).await
+    boxed_start(config, choices, need, serve).await
 }
 
 /// Starts the task that serves the control socket.
@@ -63,12 +73,18 @@ type Serve = fn(Sockets, control::NewListeners, Handle, TaskTracker) -> JoinHand
 fn boxed_start(
     config: Config,
     choices: StartChoices,
+    need: Option<OneAlbum>,
     serve: Serve,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode, Failure>> + Send>> {
-    Box::pin(start_node(config, choices, serve))
+    Box::pin(start_node(config, choices, need, serve))
 }
 
-async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> Result<RunningNode, Failure> {
+async fn start_node(
+    mut config: Config,
+    choices: StartChoices,
+    need: Option<OneAlbum>,
+    serve: Serve,
+) -> Result<RunningNode, Failure> {
     // 1. Open what is on the disk.
     let home = open_home(config.home.clone(), config.lock_wait).await?;
     crate::backup::refuse_unfinished_restore(&home)?;
@@ -98,7 +114,7 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         node.internet = Internet::new(node.config.internet.clone());
     }
     node.sockets = sockets.clone();
-    node.open_albums()?;
+    node.open_albums(need.as_ref())?;
     let stored_op_counts = node.engine.albums().map(|album| (album.id(), album.received())).collect();
     let handle = node.handle.clone();
     let signs_in = node.account.as_ref().is_some_and(|account| account.confirmed) && !is_logged_out;
@@ -124,26 +140,15 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
     if signs_in {
         sign_in(&handle).await?;
     }
-    handle.with(Node::check_unread_ops).await?;
-    // A crash may have come between a purge and its deleting.
-    crate::purge::sweep(&handle).await;
-    let purging = tokio::spawn(crate::purge::run(handle.clone()));
-    let albums = tokio::spawn(crate::albums::run(handle.clone()));
-    let parts = tokio::spawn(blobs::find_parts(handle.clone()));
-    let keep = tokio::spawn(crate::keep::start(handle.clone()).await);
-    let vaults = tokio::spawn(crate::vaults::start(handle.clone()).await?);
+    let chores = match handle.with(|node| node.whole_home()).await? {
+        Some(whole_home) => tokio::spawn(keep_running(start_chores(&handle, whole_home).await?)),
+        None => tokio::spawn(load_rest_when_needed(handle.clone())),
+    };
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
-    let version_audit = tokio::spawn(version_audit::run(handle.clone()));
-    let household = tokio::spawn(crate::household::run(handle.clone()));
-    let file_check = tokio::spawn(crate::file_check::run(handle.clone()));
-    let find = tokio::spawn(crate::find::run(handle.clone()));
-    let overruled = tokio::spawn(crate::overruled::run(handle.clone()));
-    let previews = tokio::spawn(crate::poster::run(handle.clone()));
     let central = tokio::spawn(central::run(handle.clone()));
     let lan = tokio::spawn(lan::run(handle.clone()));
     let more_centrals = tokio::spawn(more_centrals::run(handle.clone()));
-    let hosting = tokio::spawn(code::hosting::run(handle.clone()));
     let networks = tokio::spawn(networks::watch(handle.clone()));
     let stop_mapping = CancellationToken::new();
     let mapping_task = tokio::spawn(open_port::keep_mapping(handle.clone(), stop_mapping.clone()));
@@ -160,15 +165,40 @@ async fn start_node(mut config: Config, choices: StartChoices, serve: Serve) -> 
         requests,
         node_task,
         needed_tasks: [central, beating],
-        input_tasks: [
-            serving, version_audit, lan, more_centrals, hosting, networks, parts, file_check, keep, purging,
-            albums, find, overruled, previews, vaults, household,
-        ],
+        input_tasks: [serving, lan, more_centrals, networks, chores],
         stop_mapping,
         mapping_task,
         loop_beat,
         _watchdog: watchdog,
     })
+}
+
+/// Starts the *chores*: the background work on albums and files. They run until the result is dropped.
+pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSet<()>, Failure> {
+    handle.with(Node::check_unread_ops).await?;
+    // A crash may have come between a purge and its deleting.
+    crate::purge::sweep(handle).await;
+
+    let mut chores = JoinSet::new();
+    chores.spawn(crate::purge::run(handle.clone()));
+    chores.spawn(crate::albums::run(handle.clone()));
+    chores.spawn(blobs::find_parts(handle.clone()));
+    chores.spawn(crate::keep::start(handle.clone()).await);
+    chores.spawn(crate::vaults::start(handle.clone()).await?);
+    chores.spawn(version_audit::run(handle.clone()));
+    chores.spawn(crate::household::run(handle.clone()));
+    chores.spawn(crate::file_check::run(handle.clone()));
+    chores.spawn(crate::find::run(handle.clone()));
+    chores.spawn(crate::overruled::run(handle.clone()));
+    chores.spawn(crate::poster::run(handle.clone()));
+    chores.spawn(code::hosting::run(handle.clone()));
+    chores.spawn(crate::self_test::run_ahead(handle.clone()));
+    Ok(chores)
+}
+
+/// Holds tasks until all have ended. Dropping the future stops them.
+pub(crate) async fn keep_running(mut tasks: JoinSet<()>) {
+    while tasks.join_next().await.is_some() {}
 }
 
 /// Opens the home folder and takes its lock. If another process has the lock, waits at most `lock_wait`.
@@ -220,7 +250,7 @@ pub struct RunningNode {
     /// Tasks that the node needs until it has ended.
     needed_tasks: [JoinHandle<()>; 2],
     /// Tasks that bring the node new work. They are stopped first.
-    input_tasks: [JoinHandle<()>; 16],
+    input_tasks: [JoinHandle<()>; 5],
     /// Tells `mapping_task` to give the router's port back, and to end.
     stop_mapping: CancellationToken,
     mapping_task: JoinHandle<()>,
@@ -298,6 +328,7 @@ impl RunningNode {
         self.input_tasks.iter().for_each(JoinHandle::abort);
         self.stop_mapping.cancel();
         self.sockets.close();
+        self.handle.loading.give_up();
         self.requests.close();
         if tokio::time::timeout(LAST_REQUESTS_TIMEOUT, self.requests.wait()).await.is_err() {
             tracing::warn!("requests were cut off");

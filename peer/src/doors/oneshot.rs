@@ -49,7 +49,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     let deadline = Instant::now() + LOCK_WAIT;
     let (host, people, code) = loop {
         let host = tokio::select! {
-            host = Host::open_for(&task, &invocation.settings) => host?,
+            host = Host::open_only_for(&task, &invocation.settings) => host?,
             () = interrupt.pressed() => return Ok(CANCELLED),
         };
         let people = tokio::select! {

@@ -45,6 +45,10 @@ pub(crate) async fn start(node: Handle) {
 }
 
 async fn follow_all(node: &Handle, folder: &GalleryFolder) {
+    if node.wait_for_whole_home().await.is_err() {
+        return;
+    }
+
     let mut tasks: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
         sleep_or_rest_if(tasks.is_empty(), LOOK_INTERVAL).await;

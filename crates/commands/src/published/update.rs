@@ -43,6 +43,8 @@ pub(super) async fn update(
     care: Care,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
+    node.load_whole_home().await?;
+
     let Some(mut link) = files.link().await? else { return files.remove(turn).await };
     add_missing_keys(node, files, &mut link).await?;
     let link = Arc::new(link);

@@ -5,6 +5,7 @@
 
 use std::pin::Pin;
 
+use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
@@ -22,8 +23,17 @@ pub fn start(
     config: node::Config,
     start_choices: node::StartChoices,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
+    start_for(config, start_choices, None)
+}
+
+/// As [`start`], for a command that may need only one album.
+pub(crate) fn start_for(
+    config: node::Config,
+    start_choices: node::StartChoices,
+    need: Option<OneAlbum>,
+) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
     Box::pin(async move {
-        let running = node::start_with::<Request>(config, start_choices).await?;
+        let running = node::start_for::<Request>(config, start_choices, need).await?;
         crate::backup::first_start::notice_new_place(running.handle()).await;
         crate::published::keeper::start(running.handle().clone()).await;
         Ok(running)
@@ -95,6 +105,13 @@ impl Requests for Request {
         match self {
             Request::Extended(extended) => extended.request.pauses_background_work(),
             request => request.pauses_background_work(),
+        }
+    }
+
+    fn need(&self) -> Need {
+        match self {
+            Request::Unsent(unsent) if unsent.only_new => Need::WhateverIsLoaded,
+            request => request.only_album().map_or(Need::WholeHome, Need::OneAlbum),
         }
     }
 

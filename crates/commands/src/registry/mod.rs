@@ -44,10 +44,12 @@ mod enums;
 pub(crate) mod door_task;
 pub(crate) mod extended;
 mod in_node;
+mod one_album;
 mod short_names;
 
 pub use door_task::{DoorTask, LocalAnswer, PasswordCommand};
 pub use in_node::start;
+pub(crate) use in_node::start_for;
 
 // The code that `commands!` writes uses these names.
 use clap::Subcommand;

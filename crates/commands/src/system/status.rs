@@ -239,7 +239,7 @@ impl Status {
         let vaults = crate::vaults::waiting::first_look(node, current).await?;
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
-        let inexact = blocking(|| codec::selftest::here().failures()).await;
+        let inexact = Box::pin(node::self_test::failures(node)).await;
         let aside_folders = SetAsideFolder::all(node).await;
         let set_aside: u64 = aside_folders.iter().map(|folder| folder.files.len() as u64).sum();
         let set_aside_bytes =
@@ -247,14 +247,20 @@ impl Status {
         let phones = crate::phones::connections::warnings(node).await?;
         let jobs = jobs::statuses(node).await?;
         let not_shown = Box::pin(node::overruled::recent(node)).await?;
-        let count = |node: &Snapshot| {
+        let whole_home = node.load_whole_home().await?;
+        let count = move |node: &Snapshot| {
             let mut counts = CopyCounts::default();
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
                 let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
                 counts.add(node, album, losses);
             }
-            (Transfers::of(node, node.engine.albums()), counts, Safety::of(node), cautions::of(node))
+            (
+                Transfers::of(node, node.engine.albums()),
+                counts,
+                Safety::of(node, whole_home),
+                cautions::of(node),
+            )
         };
         let (Transfers { missing, coming, unsent, has_new_images }, counts, safety, cautions) =
             node.read_snapshot(count).await?;

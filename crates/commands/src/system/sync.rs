@@ -148,7 +148,16 @@ impl Command for Sync {
             other => return other,
         };
 
-        report.jobs = jobs::statuses(node).await?;
+        // Asking the jobs takes all albums. After an edit in one, that is done only if a last report is bad.
+        let is_any_job_troubled = || {
+            node.jobs()
+                .list()
+                .iter()
+                .any(|(_, health)| health.state(clock_ms()) != node::jobs::JobState::Fine)
+        };
+        if !node.is_partly_loaded() || is_any_job_troubled() {
+            report.jobs = jobs::statuses(node).await?;
+        }
         report.jobs.retain(|job| job.state != node::jobs::JobState::Fine);
 
         // The sync after a change only warns of a job, since the change itself has succeeded.

@@ -99,8 +99,7 @@ impl Snapshot {
         let (Some(user), Some(device)) = (self.user(), self.device()) else {
             return false;
         };
-        self.revocations.contains_key(&device)
-            || self.engine.albums().any(|album| album.device_revoked(&user, &device))
+        self.revocations.contains_key(&device) || self.is_revoked_in_any_album(&user, &device)
     }
 }
 

@@ -44,7 +44,7 @@ impl Snapshot {
     /// The name that a user's account, an album or the central states.
     pub fn stated_name(&self, user: &UserId) -> Option<String> {
         let own_account = self.account.as_ref().filter(|account| account.certificate.user() == *user);
-        let name_in_albums = || self.engine.albums().find_map(|album| album.name_of(user));
+        let name_in_albums = || self.name_in_albums(user);
         // The central states these names.
         let name_of_device = || {
             let mut devices = self.known_devices.values();
@@ -59,8 +59,8 @@ impl Node {
     /// Called when members, their names, or what this home knows of them have changed.
     pub fn update_names(&mut self) {
         let mut names: BTreeMap<UserId, String> = BTreeMap::new();
-        for member in self.engine.albums().flat_map(|album| album.members()) {
-            names.entry(member.user).or_insert(member.name);
+        for (user, name) in self.members_of_all_albums() {
+            names.entry(user).or_insert(name);
         }
         let own_user = self.user();
         if let Some((own_user, name)) = own_user.zip(own_user.and_then(|user| self.stated_name(&user))) {

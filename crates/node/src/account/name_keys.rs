@@ -70,8 +70,8 @@ impl Node {
         if let Some(user) = own_account.map(|account| account.certificate.user()).or(bound_user) {
             return BTreeSet::from([user]);
         }
-        let members = self.engine.albums().flat_map(|album| album.members());
-        members.filter(|member| member.name == name).map(|member| member.user).collect()
+        let members = self.members_of_all_albums();
+        members.filter(|(_, stated)| stated == name).map(|(user, _)| user).collect()
     }
 
     /// Called when somebody says that this user has the name. The first time, the name is bound to the user.

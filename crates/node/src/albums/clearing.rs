@@ -16,6 +16,7 @@ const UNNAMED_FOLDER: &str = "files without a name";
 
 /// Empties the store. The node fetches nothing more for its albums, until it is started again.
 pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(), Failure> {
+    handle.require_whole_home().await?;
     let turn = handle.with(|node| node.album_states.turn.clone()).await?;
     let _turn = turn.lock().await;
     handle.with(crate::keep::housemates::begin_removal).await?;

@@ -14,6 +14,7 @@ use terminal::human;
 use super::{Quit, files_only_of};
 use crate::blobs::blocking;
 use crate::keep::{self, proofs};
+use crate::loading::WholeHome;
 use crate::run::{Handle, Node, Snapshot};
 use crate::{ProgressSender, news};
 
@@ -38,6 +39,7 @@ pub(super) struct Emptying {
     album: AlbumId,
     album_name: String,
     plan: Quitting,
+    whole_home: WholeHome,
 }
 
 /// What came of one group of files.
@@ -58,6 +60,7 @@ pub fn plan_quit(node: &Snapshot, album: &Album) -> Quitting {
 impl Emptying {
     /// Lists the album's files, and takes their pins away.
     pub(super) async fn plan(handle: &Handle, id: AlbumId) -> Result<Self, Failure> {
+        let whole_home = handle.require_whole_home().await?;
         keep::wait_for_selection(handle).await?;
         let read = move |node: &Snapshot| {
             let empty = Album::empty(id);
@@ -76,7 +79,7 @@ impl Emptying {
                 keep::change_policy(handle, move |policy| policy.pinned.retain(|it| !pinned.contains(it)))
                     .await;
         }
-        Ok(Emptying { handle: handle.clone(), album: id, album_name, plan })
+        Ok(Emptying { handle: handle.clone(), album: id, album_name, plan, whole_home })
     }
 
     /// Adds to `quit` what it does. After a failure it goes on with the other files, which may make the room that was lacking.
@@ -159,7 +162,7 @@ impl Emptying {
         let mut gone = Vec::new();
         match self.plan.decide(&node.engine, purger, blobs, &freeing) {
             Some((permit, _)) => {
-                let deleted = keep::delete(&self.handle, permit);
+                let deleted = keep::delete(&self.handle, permit, self.whole_home);
                 outcome.failure = outcome.failure.or(deleted.error.map(|error| file_failure(&error)));
                 (outcome.bytes, gone) = (deleted.bytes - deleted.shared_bytes, deleted.gone);
             }

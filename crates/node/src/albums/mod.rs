@@ -27,7 +27,7 @@ pub use engine::QUIT_LINE;
 pub use quit_lines::{confirms_quit, quitters};
 pub(crate) use quitting::was_ever_quit;
 pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, quit_with_progress, unheard_quits};
-pub(crate) use quitting::{note_listing, note_removal, on_entering};
+pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.
 pub const SUMMARIES_SPACE: &str = "summaries";
@@ -61,11 +61,20 @@ pub(crate) struct AlbumStates {
 
 /// Reads what earlier runs have stored. It comes after the albums.
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
-    for album in node.readable.engine.albums().filter(|album| album.has_genesis()) {
-        node.readable.album_states.told.insert(album.id(), (album.name().to_owned(), album.is_deleted()));
-        node.readable.album_states.unconfirmed.insert(album.id(), 0);
-    }
+    note_loaded(node);
     quitting::load(node)
+}
+
+/// Takes the albums that were just read from the disk as the user knows them.
+pub(crate) fn note_loaded(node: &mut Node) {
+    for album in node.readable.engine.albums().filter(|album| album.has_genesis()) {
+        node.readable
+            .album_states
+            .told
+            .entry(album.id())
+            .or_insert_with(|| (album.name().to_owned(), album.is_deleted()));
+        node.readable.album_states.unconfirmed.entry(album.id()).or_insert(0);
+    }
 }
 
 /// The album on this machine that had this name first.

@@ -93,6 +93,12 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     Ok(())
 }
 
+/// It can be asked before the albums are loaded. A step that cannot be read counts as unfinished.
+pub(crate) fn is_any_quit_unfinished(db: &store::Db) -> bool {
+    let Ok(steps) = db.scan(SPACE, b"") else { return true };
+    steps.iter().any(|(_, step)| !matches!(serde_json::from_slice(step), Ok(Step::Gone | Step::Unlisted)))
+}
+
 fn step_of(node: &Snapshot, id: &AlbumId) -> Option<Step> {
     node.album_states.quits.get(id).copied()
 }

@@ -25,6 +25,7 @@ use tokio::task::JoinSet;
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
+use crate::loading::Need;
 use crate::run::Handle;
 use crate::run::rest::{Busy, Lookout};
 use sockets::Listener;
@@ -45,6 +46,12 @@ pub trait Requests: DeserializeOwned + Send + 'static {
 
     /// Whether background work has to wait for this request. It does not for what the prompt asks by itself.
     fn is_work(&self) -> bool;
+
+    /// What the node has to load first, if it was started with one album.
+    #[doc(hidden)]
+    fn need(&self) -> Need {
+        Need::WholeHome
+    }
 
     /// Carries the request out. Dropping the future cancels it where it waits.
     fn carry_out(
@@ -143,6 +150,14 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
             return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);
         }
     };
+    // This comes before `Accepted`. If the node ends meanwhile, the door knows that nothing was done, and asks the next node.
+    if handle.is_partly_loaded() {
+        let need = request.need();
+        if handle.load_for(need).await.is_err() {
+            return;
+        }
+    }
+
     // Subscribed before the door hears that it watches, so that it misses nothing.
     let notices = request.watches().then(|| handle.notices());
     if send_answer(&mut write_half, &Answer::<R::Reply>::Accepted).await.is_err() {

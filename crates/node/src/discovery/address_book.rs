@@ -98,7 +98,7 @@ impl Node {
         mut addresses: Vec<SocketAddr>,
     ) {
         let user = certificate.user();
-        let name_in_albums = self.engine.albums().find_map(|album| album.name_of(&user));
+        let name_in_albums = self.name_in_albums(&user);
         if !self.known_devices.contains_key(&device) && !self.make_room_for_device() {
             return;
         }

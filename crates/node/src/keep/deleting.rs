@@ -1,4 +1,5 @@
-//! The only place where the files of albums are deleted. It takes the engine's permit, which names them.
+//! The only place where the files of albums are deleted. It takes the engine's permit, which names them. The engine knows only the
+//! albums that are loaded, so it also takes the proof that all are.
 
 use std::error::Error;
 use std::fs::File;
@@ -7,6 +8,7 @@ use crdt::id::BlobHash;
 use engine::Permit;
 use platform::deleting::{self, Reason};
 
+use crate::loading::WholeHome;
 use crate::run::Handle;
 
 /// The system frees a file's room when it is closed. Above this size that takes long, and happens off the node's loop.
@@ -26,7 +28,7 @@ pub(crate) struct Deleted {
 }
 
 /// If one blob fails, the others are still deleted.
-pub(crate) fn delete(handle: &Handle, permit: Permit<'_>) -> Deleted {
+pub(crate) fn delete(handle: &Handle, permit: Permit<'_>, _: WholeHome) -> Deleted {
     let (store, mut deleted) = (&handle.blobs, Deleted::default());
     let reason = if permit.is_chosen() { Reason::Chosen } else { Reason::Proved };
 

@@ -106,6 +106,7 @@ pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterato
 /// Frees what can be freed of one group. The future must not be dropped while the node runs, or its files stay marked.
 /// Returns the bytes that have left this home but not the disk.
 pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<u64, Failure> {
+    let whole_home = handle.require_whole_home().await?;
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
     let begin = move |node: &mut Node| {
@@ -116,7 +117,7 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
         Box::pin(vault.prove(&mut freeing)).await;
     }
     let end = move |node: &mut Node| {
-        let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing));
+        let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing), whole_home);
         if let Some(error) = deleted.error {
             tracing::warn!("cannot free a file: {error}");
         }

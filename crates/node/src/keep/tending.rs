@@ -250,6 +250,12 @@ async fn tend_aside(handle: &Handle) {
 /// Has files downloaded before all others. For those that are left out it makes room first. Returns false if they take the
 /// home above its limit, and nothing could be freed.
 pub async fn borrow(handle: &Handle, blobs: Vec<BlobHash>) -> Result<bool, Failure> {
+    // A missing file may be in a vault, and making room for it concerns all albums.
+    if handle.is_partly_loaded() && blobs.iter().any(|blob| !handle.blobs.has(&blob.0)) {
+        handle.load_whole_home().await?;
+        handle.vaults.loaded().await?;
+    }
+
     let mut has_room = true;
     let all = blobs.clone();
     let is_coming =

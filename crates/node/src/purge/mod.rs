@@ -25,6 +25,7 @@ use messages::{Failure, News};
 use store::{Db, Write};
 use tokio::sync::{Mutex, Notify};
 
+use crate::loading::WholeHome;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 
@@ -178,7 +179,14 @@ impl Purging {
     }
 
     /// Returns whether more is to be deleted at once.
-    fn turn(&mut self, engine: &mut Engine, handle: &Handle, now: u64, device: Option<PublicKey>) -> bool {
+    fn turn(
+        &mut self,
+        engine: &mut Engine,
+        handle: &Handle,
+        now: u64,
+        device: Option<PublicKey>,
+        whole_home: WholeHome,
+    ) -> bool {
         if self.needs_step(engine) {
             self.left = self.step(engine, handle, now, device).into();
         }
@@ -188,7 +196,7 @@ impl Purging {
             return false;
         }
         self.effects.clears_stage = true;
-        if let Err(error) = self.delete(engine, handle, now, &blobs) {
+        if let Err(error) = self.delete(engine, handle, now, &blobs, whole_home) {
             self.warn_once(&error);
             self.left.clear();
         }
@@ -267,8 +275,9 @@ impl Purging {
         handle: &Handle,
         now: u64,
         blobs: &[BlobHash],
+        whole_home: WholeHome,
     ) -> Result<(), Box<dyn std::error::Error>> {
-        let mut deleted = crate::keep::delete(handle, self.purger.permit(engine, blobs));
+        let mut deleted = crate::keep::delete(handle, self.purger.permit(engine, blobs), whole_home);
         self.index_rows.add(blobs);
         if !deleted.has_copies_left {
             deleted.gone.iter().for_each(|blob| self.purger.note_deleted(*blob));
@@ -354,13 +363,14 @@ pub(crate) async fn run(handle: Handle) {
 
 /// Deletes all that is due now.
 pub async fn sweep(handle: &Handle) {
-    delete_due(handle).await;
+    let Ok(whole_home) = handle.require_whole_home().await else { return };
+    delete_due(handle, whole_home).await;
 
     // The purger has read the albums by now, and has held back the user's own photos.
     match Box::pin(own_photos::set_aside_stored(handle)).await {
         Ok(false) => {}
         Ok(true) => {
-            delete_due(handle).await;
+            delete_due(handle, whole_home).await;
             handle.enqueue(|node| node.purging.wake.notify_one());
         }
         Err(failure) => {
@@ -369,7 +379,7 @@ pub async fn sweep(handle: &Handle) {
     }
 }
 
-async fn delete_due(handle: &Handle) {
+async fn delete_due(handle: &Handle, whole_home: WholeHome) {
     let Ok((device, own_handle)) = handle.with(|node| (node.device(), node.handle.clone())).await else {
         return;
     };
@@ -384,7 +394,7 @@ async fn delete_due(handle: &Handle) {
         let turn = move |it: &mut Purging, engine: &mut Engine, now| {
             rehearsal.into_iter().for_each(|rehearsal| it.purger.adopt(rehearsal));
             (may_try_again && engine.albums().any(|album| it.purger.is_behind(album)))
-                || it.turn(engine, &handle_there, now, device)
+                || it.turn(engine, &handle_there, now, device, whole_home)
         };
         if !with(handle, turn).await.unwrap_or(false) {
             break;

@@ -50,7 +50,7 @@ pub fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<Result<(
         incarnation,
         seed: [7; 32],
     });
-    node.open_albums().unwrap();
+    node.open_albums(None).unwrap();
     node.engine.sign_in(Some(me));
     (node.handle.clone(), tokio::spawn(node.run(input_queues)))
 }

@@ -44,6 +44,7 @@ pub struct Handle {
     pub vaults: crate::vaults::Vaults,
     pub(crate) job_records: crate::jobs::JobRecords,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
+    pub(crate) loading: crate::loading::Loading,
     pub edit_turns: Arc<super::EditTurns>,
 }
 

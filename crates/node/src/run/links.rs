@@ -90,6 +90,7 @@ impl Node {
             net::Event::Gossip { topic, from, payload } => {
                 self.feed(Event::Gossip { album: topic, from, payload })
             }
+            net::Event::Request { body, .. } if !self.can_answer(&body) => {}
             net::Event::Request { peer, body, reply } if ::together::is_rows_request(&body) => {
                 // A member asks this machine to compute a part of a picture.
                 self.serve_rows(peer, &body, reply);
@@ -139,7 +140,7 @@ impl Node {
     /// Called when members may have changed: renews the rules on who may connect (the gate), subscribes to the live messages of
     /// the albums that are here, and dials known devices.
     pub fn access_changed(&mut self) {
-        self.gate.set_access(self.engine.access());
+        self.gate.set_access(self.access_of_home());
         self.update_names();
         self.update_stage_members();
         let albums_here: BTreeSet<AlbumId> = self.engine.albums().map(crdt::Album::id).collect();

@@ -48,7 +48,7 @@ pub use origin::Origin;
 pub(crate) use snapshot::releasing_memory;
 pub use state::{InputQueues, Node, NodeParts, Snapshot};
 pub use storage::Durable;
-pub(crate) use storage::write_of;
+pub(crate) use storage::{StoredAlbum, write_of};
 
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.
 const LONG_TURN: Duration = Duration::from_millis(5);
@@ -129,8 +129,14 @@ impl Node {
         }
         self.end().await;
         self.write_checkpoints();
+        self.write_stubs();
         self.finish_writes().await;
         Ok(())
+    }
+
+    /// Has the loop end after this turn.
+    pub(crate) fn end_with(&mut self, failure: Failure) {
+        self.fatal_failure = Some(failure);
     }
 
     async fn end(&mut self) {
@@ -175,6 +181,7 @@ impl Node {
                 Action::Persist { token, album, ops } => {
                     self.persist(token, album, &ops);
                     self.learn_authors(album, &ops);
+                    self.look_for_files_of(&ops);
                 }
                 Action::Remember { incarnation } => self.adopt_incarnation(incarnation),
                 Action::Reload { album } => {

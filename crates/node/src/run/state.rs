@@ -37,6 +37,7 @@ use crate::find::Finding;
 use crate::gate::Gate;
 use crate::internet::Internet;
 use crate::keep::Keep;
+use crate::loading::{Loading, Stubs};
 use crate::news::ToldMembership;
 use crate::purge::Purging;
 use crate::refused::Refusals;
@@ -82,6 +83,8 @@ pub struct Snapshot {
     pub current_album: Option<AlbumId>,
     /// Albums that were entered, even if nothing of them has arrived yet.
     pub entered_albums: BTreeSet<AlbumId>,
+    /// The albums that are stored but not in the engine, because the node runs for a command in another one.
+    pub(crate) left_out: Stubs,
     /// Which albums were renamed, deleted or quit.
     pub(crate) album_states: AlbumStates,
     /// Decides which devices may connect, and which albums they may read.
@@ -232,6 +235,7 @@ impl Node {
             job_records: crate::jobs::JobRecords::load(&db),
             offline: crate::access::offline::OfflineSwitch::load(&db),
             edit_turns: Arc::default(),
+            loading: Loading::default(),
         };
         let engine_config =
             engine::Config { strategy: config.replication, anti_entropy: config.anti_entropy };
@@ -247,6 +251,7 @@ impl Node {
             incarnation,
             current_album: None,
             entered_albums: BTreeSet::new(),
+            left_out: Stubs::default(),
             album_states: AlbumStates::default(),
             gate: Arc::new(Gate::default()),
             known_devices: BTreeMap::new(),
@@ -328,6 +333,7 @@ impl Node {
             incarnation: self.incarnation,
             current_album: self.current_album,
             entered_albums: self.entered_albums.clone(),
+            left_out: self.left_out.clone(),
             album_states: self.album_states.clone(),
             gate: self.gate.clone(),
             known_devices: self.known_devices.clone(),

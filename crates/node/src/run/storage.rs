@@ -16,15 +16,52 @@ use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use engine::{Event, Me, Token};
 use messages::{Code, Failure};
-use store::{CommitError, Write};
+use store::{CommitError, Db, Home, Write};
 use tokio::sync::oneshot;
 
 use super::Node;
 use super::clock::clock_ms;
+use crate::checkpoint::{self, Coverage};
 use crate::{disk_room, news, random_bytes};
 
 /// The result of a write that is under way. Await it before anything is acknowledged.
 pub type Durable = oneshot::Receiver<Result<(), Failure>>;
+
+/// An album that was read from the disk, and is not in the engine yet.
+pub(crate) struct StoredAlbum {
+    start: Box<Album>,
+    coverage: Option<Coverage>,
+    damaged_count: u64,
+}
+
+impl StoredAlbum {
+    /// Blocks.
+    pub(crate) fn read(home: &Home, db: &Db, album: AlbumId) -> Result<Self, Failure> {
+        let (checkpoint, coverage) = checkpoint::read(home, db, album).unzip();
+        let first_op = coverage.as_ref().map(Coverage::next_op);
+
+        let mut start = Box::new(checkpoint.unwrap_or_else(|| Album::empty(album)));
+        let mut unreadable_count = 0;
+        let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
+            // One by one: a list of all would take more memory than the album.
+            Some(Ok(op)) => {
+                start.receive(Arc::new(op), Trust::Stored);
+                start.drain_changes();
+            }
+            _ => unreadable_count += 1,
+        };
+        let loaded = db.ops(&album.0, first_op.unwrap_or(0), &mut decode_op).map_err(|error| {
+            let message = format!("cannot read album {}: {error}", album.hex());
+            Failure::new(Code::Damaged, message, "end calotype and run `calotype fsck`")
+        })?;
+        let damaged_count = loaded.missing() + unreadable_count;
+        Ok(StoredAlbum { start, coverage, damaged_count })
+    }
+
+    pub(crate) fn album(&self) -> &Album {
+        &self.start
+    }
+}
 
 impl Node {
     /// Writes ops of an album to the disk. [`Node::on_persisted`] is called with the result.
@@ -114,22 +151,19 @@ impl Node {
 
     /// Reads an album from the database into the engine: its checkpoint, if there is a good one, and the ops after that.
     pub fn load_album(&mut self, album: AlbumId) -> Result<(), Failure> {
-        let (checkpoint, first_op) = self.read_checkpoint(album).unzip();
-        let mut start = Box::new(checkpoint.unwrap_or_else(|| Album::empty(album)));
-        let mut unreadable_count = 0;
-        let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
-            // One by one: a list of all would take more memory than the album.
-            Some(Ok(op)) => {
-                start.receive(Arc::new(op), Trust::Stored);
-                start.drain_changes();
-            }
-            _ => unreadable_count += 1,
-        };
-        let loaded = self.db.ops(&album.0, first_op.unwrap_or(0), &mut decode_op).map_err(|error| {
-            let message = format!("cannot read album {}: {error}", album.hex());
-            Failure::new(Code::Damaged, message, "end calotype and run `calotype fsck`")
-        })?;
-        let damaged_count = loaded.missing() + unreadable_count;
+        let stored = StoredAlbum::read(&self.home, &self.db, album)?;
+        self.adopt_album(stored);
+        Ok(())
+    }
+
+    /// Gives the engine an album that was read from the disk.
+    pub(crate) fn adopt_album(&mut self, stored: StoredAlbum) {
+        let StoredAlbum { start, coverage, damaged_count } = stored;
+        let album = start.id();
+
+        if let Some(coverage) = coverage {
+            self.checkpoints.note_read(coverage);
+        }
         if damaged_count > 0 {
             let text = format!(
                 "{damaged_count} damaged entries of an album on disk were left out; other members will send them again, and \
@@ -143,7 +177,6 @@ impl Node {
         // After a failed write the store refuses the album's ops. The engine now knows exactly those that are stored,
         // so the store may accept further ones.
         self.db.readmit(&album.0);
-        Ok(())
     }
 
     /// Makes this device go on with a new incarnation, as a restored copy does. Ops are missing, and they may be its own last

@@ -10,12 +10,12 @@ use engine::Event;
 use messages::{Code, Failure};
 
 use crate::explain_read_error;
+use crate::loading::OneAlbum;
 use crate::run::Node;
 
 impl Node {
     /// Reads all that earlier runs have stored.
-    pub(crate) fn open_albums(&mut self) -> Result<(), Failure> {
-        self.list_image_files()?;
+    pub(crate) fn open_albums(&mut self, need: Option<&OneAlbum>) -> Result<(), Failure> {
         let (db, now) = (self.db().clone(), self.now());
         self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
         self.load_entered_albums()?;
@@ -30,22 +30,12 @@ impl Node {
         self.new_devices = crate::account::new_devices::NewDevices::load(&db);
         // Reading them now means that a home is known before it can be removed.
         self.housemates.current(self);
-        crate::run::releasing_memory(|| self.load_album_contents())?;
+        let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
+        self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
+        crate::run::releasing_memory(|| self.load_album_contents(need))?;
         let user = self.account.as_ref().map(|account| account.certificate.user());
         self.purging = crate::purge::Purging::load(self.db(), self.now(), user);
         crate::albums::load(self).map_err(explain_read_error)?;
-        let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
-        self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
-        Ok(())
-    }
-
-    /// Tells the engine of which images the bytes (*blobs*) are here.
-    fn list_image_files(&mut self) -> Result<(), Failure> {
-        let blobs = self.handle.blobs.list().map_err(|error| {
-            Failure::new(Code::Damaged, format!("cannot list the image bytes: {error}"), "check the disk")
-        })?;
-        let blobs = blobs.into_iter().map(|(hash, _)| BlobHash(hash)).collect();
-        self.feed(Event::BlobsHere { blobs });
         Ok(())
     }
 
@@ -54,8 +44,6 @@ impl Node {
         for (key, _) in self.read_space("entered")? {
             if let Ok(id) = key.try_into().map(AlbumId) {
                 self.entered_albums.insert(id);
-                let now = self.now();
-                self.engine.open(now, id);
             }
         }
         Ok(())
@@ -97,14 +85,37 @@ impl Node {
         Ok(())
     }
 
-    /// Reads each stored album into the engine. Snapshot files (*checkpoints*) of albums that are not stored are deleted.
-    fn load_album_contents(&mut self) -> Result<(), Failure> {
+    /// Reads the stored albums into the engine: all of them, unless the one that is needed will do.
+    fn load_album_contents(&mut self, need: Option<&OneAlbum>) -> Result<(), Failure> {
+        if let Some(need) = need
+            && self.try_one_album(need)?
+        {
+            return Ok(());
+        }
+
+        let blobs = list_image_files(&self.handle.blobs)?;
+        self.feed(Event::BlobsHere { blobs });
+        self.drop_other_checkpoints()?;
+
+        for id in self.db().albums().map_err(explain_read_error)?.into_iter().map(AlbumId) {
+            if self.engine.album(&id).is_none() {
+                self.load_album(id)?;
+            }
+        }
+
+        // Of some entered albums nothing has arrived yet.
+        let now = self.now();
+        for id in self.entered_albums.clone() {
+            self.engine.open(now, id);
+        }
+        Ok(())
+    }
+
+    /// Deletes the snapshot files (*checkpoints*) of albums that are not stored.
+    pub(crate) fn drop_other_checkpoints(&self) -> Result<(), Failure> {
         let albums = self.db().albums().map_err(explain_read_error)?;
         if let Err(error) = self.home.keep_checkpoints_of(&albums) {
             tracing::info!("checkpoints of other albums stay: {error}");
-        }
-        for id in albums {
-            self.load_album(AlbumId(id))?;
         }
         Ok(())
     }
@@ -131,6 +142,14 @@ impl Node {
             None => self.delete("node", b"album"),
         }
     }
+}
+
+/// The images whose bytes (*blobs*) are here.
+pub(crate) fn list_image_files(store: &store::Blobs) -> Result<Vec<BlobHash>, Failure> {
+    let blobs = store.list().map_err(|error| {
+        Failure::new(Code::Damaged, format!("cannot list the image bytes: {error}"), "check the disk")
+    })?;
+    Ok(blobs.into_iter().map(|(hash, _)| BlobHash(hash)).collect())
 }
 
 /// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].

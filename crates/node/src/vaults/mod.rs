@@ -56,6 +56,7 @@ pub use spare_key::SpareKey;
 pub use status::{VaultReader, VaultState, VaultStatus};
 pub use visiting::Vault;
 
+use crate::loading::WholeHome;
 use crate::run::Handle;
 use schedule::Pace;
 use settings::Settings;
@@ -165,6 +166,15 @@ impl Vaults {
         lock(&self.0).running.range(keys).map(|(_, (vault, _))| vault.clone()).collect()
     }
 
+    /// Whether an album may have a vault. It can be asked while none runs.
+    pub(crate) fn may_take(&self, album: &crdt::Album) -> bool {
+        let shared = lock(&self.0);
+
+        !shared.libraries.is_empty()
+            || shared.choices.keys().any(|(id, _)| *id == album.id())
+            || !shared_vaults(album).is_empty()
+    }
+
     /// Waits until all know what earlier runs have read. It asks no storage.
     pub async fn loaded(&self) -> Result<()> {
         for vault in self.all() {
@@ -194,7 +204,14 @@ impl Vaults {
         change(lock(&self.0).choices.entry(key).or_default());
     }
 
-    fn follow_albums(&self, handle: &Handle, engine: &mut Engine, current_album: Option<AlbumId>, now: u64) {
+    fn follow_albums(
+        &self,
+        handle: &Handle,
+        engine: &mut Engine,
+        current_album: Option<AlbumId>,
+        now: u64,
+        _: WholeHome,
+    ) {
         let shared = &mut *lock(&self.0);
         let me = engine.me().map(|me| me.author.user()).filter(|_| !shared.has_ended);
         let mut wanted = BTreeMap::<Key, Settings>::new();
@@ -271,9 +288,11 @@ fn paces_of(
 pub async fn refresh(handle: &Handle) -> Result<()> {
     handle
         .with(|node| {
+            let Some(whole_home) = node.whole_home() else { return };
             let now = node.now();
             node.readable.handle.vaults.follow_albums(
                 &node.readable.handle, &mut node.readable.engine, node.readable.current_album, now,
+                whole_home,
             );
         })
         .await

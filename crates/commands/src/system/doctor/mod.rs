@@ -117,7 +117,8 @@ impl Command for Doctor {
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
         diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
 
-        let safety = node.read_snapshot(Safety::of).await?;
+        let whole_home = node.load_whole_home().await?;
+        let safety = node.read_snapshot(move |node| Safety::of(node, whole_home)).await?;
         let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");
         let household = household.await.map_err(not_asked)?;
         photos::add_findings(&mut diagnosis, &safety, &household);

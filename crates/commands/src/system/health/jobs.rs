@@ -33,6 +33,7 @@ pub struct JobStatus {
 
 /// Asks the features that store the state of their jobs themselves, and drops the jobs that have ended. It asks no storage.
 pub(crate) async fn refresh(node: &Handle) -> Result<()> {
+    node.load_whole_home().await?;
     node.vaults.loaded().await?;
     crate::vaults::for_household::wait_for_keys(node, Duration::from_millis(200)).await;
     keeper::report_all(node).await?;

@@ -31,7 +31,9 @@ impl Command for Health {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let jobs = jobs::statuses(node).await?;
-        let (safety, cautions) = node.read_snapshot(|node| (Safety::of(node), cautions::of(node))).await?;
+        let whole_home = node.load_whole_home().await?;
+        let (safety, cautions) =
+            node.read_snapshot(move |node| (Safety::of(node, whole_home), cautions::of(node))).await?;
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
         Ok(Reply::Health(LibraryHealth { safety, jobs }).change_keys(|keys| keys.cautions = cautions))

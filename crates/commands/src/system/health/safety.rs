@@ -1,6 +1,7 @@
 //! Adds up the verdicts (`node::custody`) about the photos of all albums, and puts the sum into words.
 
 use node::custody::{Custody, Level, Verdict, was_removed_from};
+use node::loading::WholeHome;
 use node::view::Losses;
 
 use super::jobs::album_flag;
@@ -44,7 +45,7 @@ struct Tally {
 
 impl Safety {
     /// Looks at each entry of each album once, so it belongs in `Handle::read_snapshot`.
-    pub(crate) fn of(node: &Snapshot) -> Self {
+    pub(crate) fn of(node: &Snapshot, _: WholeHome) -> Self {
         let albums: Vec<&Album> =
             node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())).collect();
 

@@ -125,6 +125,7 @@ async fn change(
 
 /// Looks at each photo, and makes a notice due for those that are newly lost.
 pub(super) async fn look_for_losses(node: &Handle) -> Result<()> {
+    node.wait_for_whole_home().await?;
     change(node, Alarms::follow_losses).await.map(drop)
 }
 

@@ -28,7 +28,7 @@ pub async fn find_members(handle: &Handle, client: &Client, album: AlbumId) -> R
 /// central's word enough. A device that is let in so can bring the album's signed history, and can read nothing.
 pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
     let has_arrived = has_arrived(node.engine.album(&album), node.user().as_ref());
-    let is_awaited = node.entered_albums.contains(&album) && !has_arrived;
+    let is_awaited = node.entered_albums.contains(&album) && !has_arrived && !node.left_out.contains(&album);
     for peer in peers {
         if !peer.cert.is_valid() || peer.cert.user() != peer.user {
             node.note_refusal("central_peer", None, 1, "a device that its user did not certify");

@@ -122,7 +122,9 @@ async fn update_session(
         let _ = noted.await;
     }
     // Asks who has used this home's invitation codes. If that fails, only news are missing.
-    let _ = own_codes::update_states(handle, client).await;
+    if !handle.is_partly_loaded() {
+        let _ = own_codes::update_states(handle, client).await;
+    }
     announce_address(handle, client).await?;
     if is_new_session {
         compare_devices(handle, client).await?;
@@ -144,6 +146,11 @@ pub(crate) async fn announce_address(handle: &Handle, client: &Client) -> Result
 
 /// Handles a message that a central sends without being asked (a *push*).
 pub(crate) async fn handle_push(handle: &Handle, client: &Client, push: Push) {
+    let is_about_albums = !matches!(push, Push::Peer { .. } | Push::Relay { .. });
+    if is_about_albums && handle.load_whole_home().await.is_err() {
+        return;
+    }
+
     let Some(push) = answer::handle_code_push(handle, client, push).await else {
         return;
     };

@@ -175,7 +175,7 @@ impl Snapshot {
         let restorer = (view.user != view.added_by).then_some(view.user);
         let tags: Vec<String> = album.tags(&image.hash).map(str::to_owned).collect();
         let copies = holdings.custody.verdict_of_homes(&image.hash).homes;
-        let lost = copies == 0 && holdings.losses.is_lost(&view);
+        let lost = copies == 0 && self.whole_home().is_some() && holdings.losses.is_lost(&view);
         ImageEntry {
             name: view.name,
             hash: image.hash.hex(),

@@ -29,28 +29,56 @@ pub struct Checkpoints {
     is_writing: bool,
 }
 
+/// How much of an album came from its checkpoint.
+pub(crate) struct Coverage {
+    history_size: usize,
+    unread: UnreadOps,
+}
+
+impl Coverage {
+    /// The arrival number of the first op that the checkpoint does not cover.
+    pub(crate) fn next_op(&self) -> u64 {
+        self.unread.until
+    }
+}
+
+impl Checkpoints {
+    pub(crate) fn note_read(&mut self, coverage: Coverage) {
+        self.covered.insert(coverage.unread.album, coverage.history_size);
+        self.unread.push(coverage.unread);
+    }
+}
+
+/// Restores an album from its checkpoint, if it has a good one.
+pub(crate) fn read(home: &store::Home, db: &store::Db, id: AlbumId) -> Option<(Album, Coverage)> {
+    let bytes = home.checkpoint(&id.0)?;
+    let ignore = |why: &dyn std::fmt::Display| {
+        tracing::info!(album = id.hex(), "checkpoint ignored: {why}");
+        None
+    };
+    let album = match Album::from_checkpoint(id, bytes) {
+        Ok(album) => album,
+        Err(error) => return ignore(&error),
+    };
+    // The checkpoint counts only if its ops are exactly the first ones that the database has of this album.
+    let next_op = match db.stands_for(&id.0, &mut album.hashes().map(|hash| hash.0)) {
+        Ok(Some(next_op)) => next_op,
+        Ok(None) => return ignore(&"the store has other ops"),
+        Err(error) => return ignore(&error),
+    };
+
+    let unread = UnreadOps { album: id, count: album.op_count(), until: next_op };
+    let coverage = Coverage { history_size: album.history_size(), unread };
+    Some((album, coverage))
+}
+
 impl Node {
     /// Restores an album from its checkpoint. Also returns the arrival number of the first op that the checkpoint does
     /// not cover.
     pub fn read_checkpoint(&mut self, id: AlbumId) -> Option<(Album, u64)> {
-        let bytes = self.home.checkpoint(&id.0)?;
-        let ignore = |why: &dyn std::fmt::Display| {
-            tracing::info!(album = id.hex(), "checkpoint ignored: {why}");
-            None
-        };
-        let album = match Album::from_checkpoint(id, bytes) {
-            Ok(album) => album,
-            Err(error) => return ignore(&error),
-        };
-        // The checkpoint counts only if its ops are exactly the first ones that the database has of this album.
-        let next_op = match self.db().stands_for(&id.0, &mut album.hashes().map(|hash| hash.0)) {
-            Ok(Some(next_op)) => next_op,
-            Ok(None) => return ignore(&"the store has other ops"),
-            Err(error) => return ignore(&error),
-        };
-        let count = album.op_count();
-        self.checkpoints.covered.insert(id, album.history_size());
-        self.checkpoints.unread.push(UnreadOps { album: id, count, until: next_op });
+        let (album, coverage) = read(&self.home, self.db(), id)?;
+        let next_op = coverage.next_op();
+        self.checkpoints.note_read(coverage);
         Some((album, next_op))
     }
 

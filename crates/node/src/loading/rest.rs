@@ -1,0 +1,61 @@
+//! Turns a node with one album into an ordinary one.
+
+use std::time::Duration;
+
+use engine::Event;
+use messages::Failure;
+use tokio::task::JoinSet;
+
+use super::{Stage, Stubs};
+use crate::blobs::blocking;
+use crate::run::{Handle, Node, StoredAlbum, releasing_memory};
+use crate::startup::{keep_running, start_chores};
+use crate::stored_state::list_image_files;
+
+/// A command that has taken so long hardly notices the loading, and the members of the other albums should not wait for its end.
+const PARTIAL_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// Waits until the other albums are needed, loads them, and then runs the chores until it is dropped.
+pub(crate) async fn load_rest_when_needed(handle: Handle) {
+    let _ = tokio::time::timeout(PARTIAL_TIME_MAX, handle.loading.rest_is_needed.notified()).await;
+
+    match load_rest(&handle).await {
+        Ok(chores) => {
+            tracing::debug!("the other albums are loaded");
+            handle.loading.finish(Stage::Whole);
+            keep_running(chores).await;
+        }
+        // The same failure would have stopped an ordinary start.
+        Err(failure) => {
+            handle.loading.give_up();
+            handle.enqueue(move |node| node.end_with(failure));
+        }
+    }
+}
+
+async fn load_rest(handle: &Handle) -> Result<JoinSet<()>, Failure> {
+    let (home, db, stubs) =
+        handle.with(|node| (node.home.clone(), node.db().clone(), node.left_out.clone())).await?;
+
+    // Nothing writes to an album that is left out, so it can be read beside the loop.
+    let read_all =
+        move || stubs.iter().map(|(id, _)| StoredAlbum::read(&home, &db, id)).collect::<Result<Vec<_>, _>>();
+    let albums = blocking(move || releasing_memory(read_all)).await?;
+
+    let store = handle.blobs.clone();
+    let blobs = blocking(move || list_image_files(&store)).await?;
+
+    // It is one turn of the loop, so that nobody sees a state in between.
+    let adopt_all = move |node: &mut Node| {
+        node.feed(Event::BlobsHere { blobs });
+        for album in albums {
+            node.adopt_album(album);
+        }
+        node.left_out = Stubs::default();
+        crate::albums::note_loaded(node);
+        node.drop_other_checkpoints()
+    };
+    handle.with(adopt_all).await??;
+
+    start_chores(handle, handle.require_whole_home().await?).await
+}

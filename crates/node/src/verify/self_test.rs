@@ -1,0 +1,65 @@
+//! Remembers that this program has passed the self-test of its filters on this computer, so that `status` need not wait for it after
+//! each start. Whatever makes or checks a version does not rely on this, and runs the test in its own process.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use crdt::Album;
+use serde::{Deserialize, Serialize};
+
+use crate::blobs::blocking;
+use crate::jobs::DAY_MS;
+use crate::run::{Handle, clock_ms, releasing_memory};
+
+const SPACE: &str = "node";
+const KEY: &[u8] = b"self-test";
+/// A computer keeps its id when its processor is replaced, so a result does not count for ever.
+const REMEMBERED_MS: u64 = 7 * DAY_MS;
+/// With so many entries `status` has enough to do by itself, and the test's memory does not matter.
+const TESTED_AHEAD_ENTRIES_MIN: usize = 30_000;
+/// How long such a node runs before it tests unasked.
+const TESTED_AHEAD_AFTER: Duration = Duration::from_secs(10);
+
+#[derive(Serialize, Deserialize)]
+struct Passed {
+    subject: String,
+    at_ms: u64,
+}
+
+/// Tells this program file on this computer from all others, if that is possible.
+fn subject() -> Option<String> {
+    let computer = crate::computers::own_tag()?;
+    let program = std::env::current_exe().ok()?.metadata().ok()?;
+    let built = program.modified().ok()?.duration_since(UNIX_EPOCH).ok()?;
+
+    Some(format!("{computer} {} {} {}", env!("CARGO_PKG_VERSION"), program.len(), built.as_nanos()))
+}
+
+/// What this computer computes differently from others, in words. A failed test is never remembered.
+pub async fn failures(handle: &Handle) -> Vec<String> {
+    let subject = blocking(subject).await;
+    let stored = handle.with(|node| serde_json::from_slice::<Passed>(&node.db().get(SPACE, KEY).ok()??).ok());
+
+    if let Ok(Some(passed)) = stored.await
+        && Some(&passed.subject) == subject.as_ref()
+        && clock_ms().abs_diff(passed.at_ms) < REMEMBERED_MS
+    {
+        return Vec::new();
+    }
+
+    let failures = blocking(|| releasing_memory(|| codec::selftest::here().failures())).await;
+    if let Some(subject) = subject.filter(|_| failures.is_empty()) {
+        // If it is not stored, the test only runs again.
+        let _ = handle.keep_json(SPACE, KEY, &Passed { subject, at_ms: clock_ms() }).await;
+    }
+    failures
+}
+
+/// In a large home, has the result ready before somebody asks.
+pub(crate) async fn run_ahead(handle: Handle) {
+    tokio::time::sleep(TESTED_AHEAD_AFTER).await;
+
+    let entries = handle.with(|node| node.engine.albums().map(Album::image_count).sum::<usize>()).await;
+    if entries.is_ok_and(|count| count >= TESTED_AHEAD_ENTRIES_MIN) {
+        failures(&handle).await;
+    }
+}
