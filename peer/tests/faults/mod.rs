@@ -10,6 +10,8 @@ pub mod helpers;
 mod homes;
 mod kills;
 pub mod liar;
+#[cfg(target_os = "linux")]
+mod rest;
 mod shared_disk;
 mod stage;
 mod together;

@@ -233,7 +233,7 @@ impl Home<'_> {
         let mut command = Command::new(env!("CARGO_BIN_EXE_calotype"));
         let keep = std::env::vars_os().filter(|(name, _)| {
             let name = name.to_string_lossy();
-            matches!(&*name, "PATH" | "TMPDIR") || name.starts_with("LLVM_")
+            matches!(&*name, "PATH" | "TMPDIR" | "CALOTYPE_TEST_REST_MS") || name.starts_with("LLVM_")
         });
         command.env_clear().envs(keep).current_dir(self.world.dir.path()).stdin(Stdio::null());
         command
