@@ -93,16 +93,26 @@ impl KeyPair {
 
     /// Signs `domain ‖ bytes`.
     pub fn sign(&self, domain: Domain, bytes: &[u8]) -> Signature {
-        Signature(self.0.sign(&domain.message(bytes)).to_bytes())
+        self.sign_message(&domain.message(bytes))
+    }
+
+    /// Signs a message that begins with a domain of its own. [`Domain`] was released as it is, and cannot gain one.
+    pub(crate) fn sign_message(&self, message: &[u8]) -> Signature {
+        Signature(self.0.sign(message).to_bytes())
     }
 }
 
 /// Whether `signature` over `domain ‖ bytes` is `key`'s. Always the strict rule (`verify_strict`: canonical
 /// encodings, no small-order keys), never a batch, so that all peers agree on every signature.
 pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
+    verify_message(key, &domain.message(bytes), signature)
+}
+
+/// The same for what [`KeyPair::sign_message`] has signed.
+pub(crate) fn verify_message(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
     let Ok(key) = VerifyingKey::from_bytes(&key.0) else { return false };
     let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-    key.verify_strict(&domain.message(bytes), &signature).is_ok()
+    key.verify_strict(message, &signature).is_ok()
 }
 
 /// The X25519 form of an Ed25519 public key, by which others seal messages for its holder. `None` where the bytes are

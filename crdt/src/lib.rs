@@ -25,6 +25,7 @@
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
 //! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `overruled`, `held`, `since`, `inspect` |
+//! | an album that goes on under another owner | `succession` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
@@ -51,6 +52,8 @@ mod packed;
 pub mod purge;
 mod rights;
 pub mod story;
+#[doc(hidden)]
+pub mod succession;
 mod sync;
 pub mod text;
 pub mod tree;

@@ -35,7 +35,11 @@ impl Engine {
         }
         self.note_departures(id, last_ops);
         let may_change_members = last_ops.iter().any(|op| op.facts.iter().any(|fact| fact.fact.is_member()));
-        if may_change_members {
+        let may_revoke = self.album(&id).is_some_and(|album| {
+            let is_record = |it: &Change| matches!(it, Change::Live { id } if album.is_about_succession(id));
+            album.inherited_revocations().next().is_some() && changes.iter().any(is_record)
+        });
+        if may_change_members || may_revoke {
             self.update_members(now, id);
             self.outbox.push_fenced(Action::Access);
         }

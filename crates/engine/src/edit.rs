@@ -50,6 +50,33 @@ impl Engine {
     pub fn create(&mut self, name: &str, at_ms: u64) -> Result<(AlbumId, Token), EditError> {
         let me = self.me.as_ref().ok_or(EditError::NoUser)?;
         let (album, genesis) = Album::create(&me.author, AlbumSeed(self.rng.r#gen()), name, &me.name, at_ms)?;
+        Ok(self.take_up_new(album, genesis))
+    }
+
+    /// Begins an album that continues another one. It is hidden until the user follows it.
+    #[doc(hidden)]
+    pub fn create_successor(&mut self, from: AlbumId, at_ms: u64) -> Result<(AlbumId, Token), EditError> {
+        let seed = AlbumSeed(self.rng.r#gen());
+        let me = self.me.as_ref().ok_or(EditError::NoUser)?;
+        let old = self.album(&from).ok_or(EditError::NoAlbum)?;
+        let (album, genesis) = Album::create_successor(&me.author, seed, old, &me.name, at_ms)?;
+
+        self.transfer.selection.shelves.insert(album.id(), crate::Shelf::Offered { from });
+        Ok(self.take_up_new(album, genesis))
+    }
+
+    /// As [`Engine::write`], for a command about succession.
+    #[doc(hidden)]
+    pub fn write_statement(
+        &mut self,
+        now: u64,
+        album: AlbumId,
+        statement: &crdt::succession::Statement,
+    ) -> Result<Written, EditError> {
+        self.write_ops(now, album, |album, author| album.author_statement(author, statement))
+    }
+
+    fn take_up_new(&mut self, album: Album, genesis: Arc<Op>) -> (AlbumId, Token) {
         let id = album.id();
         let replica = self.new_replica(album);
         self.albums.insert(id, replica);
@@ -58,7 +85,7 @@ impl Engine {
         // at once.
         let now = 0;
         self.follow_changes(now, id, &[genesis], EditedBy::Me);
-        Ok((id, token))
+        (id, token)
     }
 
     /// Adds facts and removes others, as one command: all or nothing, durable once the token comes back.

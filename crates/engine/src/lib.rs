@@ -21,6 +21,7 @@
 //! | fetching blobs, and telling peers which have arrived | `transfer`, `tell` |
 //! | which blobs to keep, who else has them, and when one may be deleted | `keep` |
 //! | when the bytes of purged images are deleted | [`purge`] |
+//! | albums that are hidden because another one is used instead | `shelves` |
 //! | with whom to keep links, and who is online | `neighbours` |
 //! | peers, requests and answers | `links`, `membership`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
@@ -47,6 +48,7 @@ mod receive;
 mod replica;
 mod requests;
 mod serve;
+mod shelves;
 mod small_set;
 mod status;
 mod storage;
@@ -73,6 +75,8 @@ use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
 use replica::Replica;
+#[doc(hidden)]
+pub use shelves::Shelf;
 pub use status::MissingBlob;
 pub use sync::{Lag, Standing};
 use tell::Followers;
@@ -280,9 +284,10 @@ impl Engine {
         self.albums.get(album).map(|replica| &*replica.album)
     }
 
-    /// All albums here, including those whose first op has not arrived yet.
+    /// All albums here, including those whose first op has not arrived yet. Of an album and its successors, only the one that
+    /// the user follows is among them.
     pub fn albums(&self) -> impl Iterator<Item = &Album> {
-        self.albums.values().map(|replica| &*replica.album)
+        self.all_albums().filter(|album| self.shelf(&album.id()).is_none())
     }
 
     /// Panics if two tables of the engine contradict each other. For tests.

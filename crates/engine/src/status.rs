@@ -36,6 +36,7 @@ impl Engine {
                 users.entry(*id).or_default().insert(member.user);
             }
             access.revoked.extend(album.revoked_devices());
+            access.revoked.extend(album.inherited_revocations());
         }
         access
     }

@@ -55,6 +55,7 @@ impl Album {
         let first_change = self.changes.len();
         let may_rename = self.apply_facts(&effects);
         self.graph.facts_of(new_op).for_each(|fact| self.rare_files.receive(&self.graph, fact));
+        self.graph.facts_of(new_op).for_each(|fact| self.succession.receive(&self.graph, fact));
         self.late_previews.receive(&self.graph, self.graph.facts_of(new_op));
         self.update_purges(new_op, &effects.facts.keys().copied().collect::<Vec<_>>(), first_change);
         self.apply_roles(&effects);

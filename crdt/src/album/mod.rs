@@ -57,6 +57,7 @@ pub struct Album {
     pub(crate) purges: Purges,
     pub(crate) late_previews: LatePreviews,
     pub(crate) rare_files: RareFiles,
+    pub(crate) succession: crate::succession::Records,
     /// Lookup tables over the live facts.
     pub(crate) live: Live,
     /// The last ops of each author (see `is_head`), in the hash tree by which devices find out what the other lacks.
@@ -104,6 +105,7 @@ impl Album {
             purges: Purges::default(),
             late_previews: LatePreviews::default(),
             rare_files: RareFiles::default(),
+            succession: Default::default(),
             live: Live::default(),
             heads: Tree::default(),
             held_ops: 0,

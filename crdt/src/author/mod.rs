@@ -8,6 +8,7 @@
 
 mod check;
 mod split;
+mod succession;
 mod writer;
 
 use std::sync::Arc;

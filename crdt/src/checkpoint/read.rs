@@ -71,6 +71,7 @@ impl Album {
         album.derive_purges();
         let graph = &album.graph;
         let facts = graph.numbers().flat_map(|op| graph.facts_of(op));
+        let facts = facts.inspect(|fact| album.succession.receive(graph, *fact));
         album.late_previews.receive(graph, facts.inspect(|fact| album.rare_files.receive(graph, *fact)));
         Ok(album)
     }

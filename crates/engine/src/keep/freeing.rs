@@ -225,7 +225,7 @@ impl Engine {
 
     fn vouched(&self, peer: PublicKey, id: &AlbumId, blobs: &[BlobHash]) -> BTreeSet<BlobHash> {
         let album = self.album(id).filter(|_| self.may_read(peer, id) && !self.is_quitting(id));
-        let Some(album) = album else { return BTreeSet::new() };
+        let Some(album) = album.filter(|_| self.shelf(id).is_none()) else { return BTreeSet::new() };
         let held = blobs.iter().filter(|blob| self.is_here(blob) && !self.being_freed.contains(blob));
         let (mut vouched, others): (BTreeSet<BlobHash>, _) = held.partition(|blob| album.names_blob(blob));
         if !others.is_empty() {

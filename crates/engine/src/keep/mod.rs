@@ -110,7 +110,7 @@ impl Engine {
         if are_few {
             let concerned =
                 |album: &Album| changed.iter().flat_map(|blob| blobs_with_hash(album, *blob)).collect();
-            let named = self.albums().map(|album| (album.id(), concerned(album))).collect();
+            let named = self.all_albums().map(|album| (album.id(), concerned(album))).collect();
             self.transfer.select(now, named);
         } else {
             self.begin_pass(now, Job::Select);
@@ -148,14 +148,14 @@ impl Engine {
 
     /// The size of a blob, as an album states it.
     pub fn stated_size(&self, blob: BlobHash) -> Option<u64> {
-        self.albums().find_map(|album| Some(blobs_with_hash(album, blob).first()?.size))
+        self.albums_and_archives().find_map(|album| Some(blobs_with_hash(album, blob).first()?.size))
     }
 
     /// Notes that somebody uses a blob now. One that is left out is borrowed.
     pub fn use_blob(&mut self, now: u64, blob: BlobHash) {
         if self.transfer.note_use(now, blob) {
             self.want_again(blob);
-            if !self.albums().any(|album| album.names_blob(&blob)) {
+            if !self.albums_and_archives().any(|album| album.names_blob(&blob)) {
                 self.transfer.selection.borrowed.remove(&blob);
             }
         }
@@ -207,7 +207,7 @@ impl Engine {
         let selection = &self.transfer.selection;
         let mut needed = selection.policy.pinned.clone();
         let mut spares: BTreeMap<BlobHash, (i32, Spare)> = BTreeMap::new();
-        for (id, replica) in &self.albums {
+        for (id, replica) in self.albums.iter().filter(|(id, _)| self.shelf(id).is_none()) {
             // A copy in another album says nothing about who has a file of this one's trash.
             needed.extend(trash_files(&replica.album, |file| self.is_here(file)));
             for named in blobs_of_album(&replica.album).into_iter().filter(|it| self.is_here(&it.blob)) {

@@ -107,8 +107,10 @@ impl Quitting {
 
     fn read_other_albums(&mut self, engine: &Engine, purger: &Purger) {
         let is_emptied = |id| engine.transfer.selection.quitting.get(&id) == Some(&true);
-        let albums: Vec<&Album> =
-            engine.albums().filter(|it| it.id() != self.album && !is_emptied(it.id())).collect();
+        let mut albums: Vec<&Album> =
+            engine.all_albums().filter(|it| it.id() != self.album && !is_emptied(it.id())).collect();
+        // The album's own archives are quit after it.
+        albums.retain(|it| engine.shelf(&it.id()).is_none_or(|shelf| shelf.in_use() != self.album));
         let others = Some(albums.iter().map(|album| (album.id(), album.op_count())).collect());
         if others != self.others {
             (self.others, self.unshared) = (others, self.sizes.keys().copied().collect());

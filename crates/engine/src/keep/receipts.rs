@@ -211,7 +211,7 @@ impl Engine {
     pub(super) fn stays_in(&self, album: &Album, user: &UserId, device: &PublicKey) -> bool {
         membership(album, user, device) == Membership::Member
             // Guards refuse a device for all albums if it was revoked in one.
-            && !self.albums().any(|album| album.device_revoked(user, device))
+            && !self.all_albums().any(|album| album.device_revoked(user, device))
             && !self.albums.get(&album.id()).is_some_and(|replica| replica.quitters.includes(user, device))
     }
 

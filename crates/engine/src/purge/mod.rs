@@ -30,7 +30,7 @@ use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::purge::{Purge, PurgeMark, PurgedUnasked};
 use serde::{Deserialize, Serialize};
 
-use crate::{Engine, Standing};
+use crate::{Engine, Shelf, Standing};
 pub use edits::{draft, plans_for_trash};
 pub use timers::Timers;
 
@@ -135,6 +135,8 @@ pub struct Purger {
     overdue_since: BTreeMap<HeaderHash, u64>,
     /// The moment of each album for which `doomed` and `blobs_by_op` hold.
     planned_at: Vec<PurgeMark>,
+    /// The albums that were hidden then.
+    planned_shelves: Vec<(AlbumId, Shelf)>,
     /// The blobs that must not be here.
     doomed: BTreeSet<BlobHash>,
     /// Those of them that the shell has deleted since the start.
@@ -228,7 +230,7 @@ impl Purger {
         self.advance(now);
         // An album that is being read again may name any blob, and a purge that is not durable may be lost.
         let is_unsure = |album: &Album| album.knows_purges() && engine.outbox.is_writing(album.id());
-        if !engine.failed_albums.is_empty() || engine.albums().any(is_unsure) {
+        if !engine.failed_albums.is_empty() || engine.all_albums().any(is_unsure) {
             return Sweep::default();
         }
         self.are_timers_behind |= self.read_albums(engine);
@@ -236,6 +238,7 @@ impl Purger {
         let has_new_timers = self.update_timers(engine) | self.end_delays(engine, now);
         if self.plan(engine, device) || may_be_adopted {
             self.swept.retain(|blob| self.doomed.contains(blob));
+            engine.keep_from_archives(now, &self.doomed);
         }
         self.expire_trash(engine, now, at_ms);
         let blobs = self.doomed.iter().filter(|blob| !self.is_swept(engine, blob)).copied().collect();
@@ -256,7 +259,8 @@ impl Purger {
     /// Spares the next step that work. It decides nothing: the step holds all of it against the albums and its own timers, and
     /// until then no permit is given.
     pub fn adopt(&mut self, Rehearsal(rehearsed): Rehearsal) {
-        let Purger { albums, planned_at, doomed, blobs_by_op, .. } = rehearsed;
+        let Purger { albums, planned_at, planned_shelves, doomed, blobs_by_op, .. } = rehearsed;
+        self.planned_shelves = planned_shelves;
         (self.albums, self.planned_at, self.doomed, self.blobs_by_op) =
             (albums, planned_at, doomed, blobs_by_op);
         self.are_timers_behind = true;
@@ -296,7 +300,7 @@ impl Purger {
         let count_before = self.albums.len();
         self.albums.retain(|id, _| engine.album(id).is_some_and(Album::knows_purges));
         let mut has_changed = self.albums.len() != count_before;
-        for album in engine.albums().filter(|album| album.knows_purges()) {
+        for album in engine.all_albums().filter(|album| album.knows_purges()) {
             has_changed |= self.albums.entry(album.id()).or_default().read(album, self.user);
         }
         has_changed
@@ -357,13 +361,14 @@ impl Purger {
             .map(|(op, _)| *op);
         let due_ops: BTreeSet<HeaderHash> = due_ops.collect();
         let holds = self.blobs_by_op.keys().eq(&due_ops) && self.does_plan_hold(engine);
-        self.planned_at = engine.albums().map(PurgeMark::of).collect();
+        self.planned_at = engine.all_albums().map(PurgeMark::of).collect();
+        self.planned_shelves = engine.shelves().collect();
         if holds {
             return false;
         }
         self.blobs_by_op = due_ops.iter().map(|op| (*op, OnceLock::new())).collect();
         let mut due_by_album = Vec::new();
-        for album in engine.albums() {
+        for album in engine.all_albums() {
             let mut due: Vec<Purge> = Vec::new();
             if let Some(known) = self.albums.get_mut(&album.id()) {
                 due.extend(
@@ -377,7 +382,14 @@ impl Purger {
         }
         self.doomed = self.albums.values().flat_map(|it| &it.purged).copied().collect();
         for (album, due) in due_by_album {
+            // An archive names all that was carried on from it. If it held those files, no purge would delete any.
+            let later_albums = engine.albums_after(album.id());
+            let later_purges = later_albums.iter().filter_map(|id| self.albums.get(id));
+            let given_up: Vec<BlobHash> =
+                later_purges.flat_map(|it| it.purged.intersection(&self.doomed)).copied().collect();
+
             album.keep_named(&mut self.doomed, &due);
+            self.doomed.extend(given_up);
         }
         true
     }
@@ -391,14 +403,18 @@ impl Purger {
     }
 
     fn all_marks(&self, engine: &Engine, holds: impl Fn(&PurgeMark, &Album) -> bool) -> bool {
-        self.planned_at.len() == engine.albums().count()
-            && self.planned_at.iter().zip(engine.albums()).all(|(mark, album)| holds(mark, album))
+        self.planned_at.len() == engine.all_albums().count()
+            && engine.shelves().eq(self.planned_shelves.iter().copied())
+            && self.planned_at.iter().zip(engine.all_albums()).all(|(mark, album)| holds(mark, album))
     }
 
     /// As the owner, purges what has been in the trash for longer than its expiry, and since the expiry was set.
     fn expire_trash(&mut self, engine: &mut Engine, now: u64, at_ms: u64) {
         let Some(user) = engine.me().map(|me| me.author.user()) else { return };
         for (id, known) in &mut self.albums {
+            if engine.shelf(id).is_some() {
+                continue;
+            }
             // In a deleted album nobody could call the purge back.
             let is_tended = |album: &&Album| album.owner() == Some(user) && !album.is_deleted();
             let Some(album) = engine.album(id).filter(is_tended) else { continue };

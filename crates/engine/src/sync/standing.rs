@@ -23,7 +23,19 @@ impl Engine {
     pub fn standing(&self, id: &AlbumId) -> Vec<(PublicKey, Standing)> {
         let Some(replica) = self.albums.get(id) else { return Vec::new() };
         let our_roots = replica.roots();
-        let standing = self.linked_members(id).into_iter().map(|peer| {
+
+        // Members who stay in the old album are linked for its sake and refuse the successor. Nobody waits for them.
+        let mut members = self.linked_members(id);
+        if replica.album.continues().is_some() {
+            let followers = replica.album.followers();
+            members.retain(|peer| {
+                let round = self.links.round_state(peer, id);
+                let refuses = round.is_some_and(|round| round.failures > 0 && round.their_roots.is_none());
+                !refuses || self.links.user(peer).is_some_and(|user| followers.get(&user) == Some(id))
+            });
+        }
+
+        let standing = members.into_iter().map(|peer| {
             let round = self.links.round_state(&peer, id);
             let is_equal = round.is_some_and(|round| {
                 let is_settled = !round.needs_comparison && round.request.is_none();

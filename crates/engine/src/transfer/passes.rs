@@ -154,7 +154,7 @@ impl Engine {
         // An image has a file and a preview.
         let of_album = |album: &crdt::Album| 2 * album.image_count();
         match job {
-            Job::Select => self.albums().map(of_album).sum(),
+            Job::Select => self.all_albums().map(of_album).sum(),
             Job::Drop(_) | Job::AskAgain(_) | Job::List(..) => self.transfer.wants.len(),
             Job::AskStock(_, id, _) | Job::TakeStock(_, id, _) | Job::AnswerStock(_, id, _) => {
                 self.album(id).map_or(0, of_album)

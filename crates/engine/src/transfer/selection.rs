@@ -10,6 +10,7 @@ use crdt::shared::{Shared, SharedMap};
 
 use super::named::{NamedBlob, Rank};
 use super::{Transfer, WantedBlob};
+use crate::Shelf;
 use crate::keep::{Intake, Policy, Room};
 use crate::limits::BORROWED_MS;
 
@@ -21,6 +22,10 @@ pub(crate) struct Selection {
     pub(crate) policy: Shared<Policy>,
     /// Albums that the user has quit, of which nothing is wanted; each with whether its files have been dealt with.
     pub(crate) quitting: BTreeMap<AlbumId, bool>,
+    /// The hidden albums (`crate::shelves`).
+    pub(crate) shelves: BTreeMap<AlbumId, Shelf>,
+    /// Blobs that no archive fetches.
+    pub(crate) purged: Shared<BTreeSet<BlobHash>>,
     /// Blobs that were wanted and did not fit.
     pub(crate) without_room: SharedMap<BlobHash, LeftOut>,
     /// Blobs that are wanted or here only because somebody has asked for them.
@@ -48,6 +53,15 @@ impl From<&WantedBlob> for LeftOut {
 
 impl Selection {
     fn keeps(&self, album: AlbumId, named: &NamedBlob) -> bool {
+        let album = match self.shelves.get(&album) {
+            None => album,
+            Some(Shelf::Archive { followed })
+                if !self.purged.contains(&named.blob) && !self.quitting.contains_key(followed) =>
+            {
+                *followed
+            }
+            Some(_) => return false,
+        };
         named.is_for_browsing || self.policy.keeps(album, named.blob) || self.borrowed.contains(&named.blob)
     }
 

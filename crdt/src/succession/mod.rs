@@ -1,0 +1,23 @@
+//! How an album outlives its owner (docs/internals/protocol.md, "Succession").
+//!
+//! An album never changes its owner. Instead a member, the *heir*, begins a *successor*: an ordinary new album that repeats the
+//! old one's members and content. Each member then *follows* it or stays. For a follower the old album becomes a hidden *archive*.
+//!
+//! | file | what it decides |
+//! |---|---|
+//! | `records` | how all this is written into facts, which older programs keep without reading them |
+//! | `offers` | whom the owner has named, and which successors a member may be asked about |
+//! | `founding` | what the heir writes into a successor besides its content |
+//! | `following` | which album a user follows, and what their devices do unasked |
+//!
+//! Nothing here changes a verdict, a role or a digest.
+
+mod following;
+mod founding;
+mod offers;
+mod records;
+
+pub use following::{Following, Step};
+pub use offers::{Offer, Unfit};
+pub(crate) use records::Records;
+pub use records::Statement;
