@@ -135,6 +135,14 @@ impl Host {
             || (missing_home::is_missing(&settings.home.value) && !missing_home::may_make_home(task))
     }
 
+    /// Has a node of this process keep the folder of the setting `export_folder` current. For doors that stay open.
+    #[doc(hidden)]
+    pub fn keep_export_folder(&self, settings: &Settings) {
+        if let Some(running) = &self.own_node {
+            crate::keep_export_folder(running.handle(), settings);
+        }
+    }
+
     /// Whether the node runs in this process.
     pub fn is_own(&self) -> bool {
         self.own_node.is_some()

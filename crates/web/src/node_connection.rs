@@ -38,6 +38,7 @@ impl NodeConnection {
     /// Connects to the running node, or starts one.
     pub async fn open(settings: Settings) -> Result<Self> {
         let host = Host::open(&settings).await?;
+        host.keep_export_folder(&settings);
         Ok(Self::new(host.control.clone(), Some(host), settings))
     }
 
@@ -157,6 +158,7 @@ impl NodeConnection {
 
     async fn open_again(&self) -> Result<()> {
         let new_host = Host::open(&self.shared.settings).await?;
+        new_host.keep_export_folder(&self.shared.settings);
         *self.shared.control.write().unwrap_or_else(PoisonError::into_inner) = new_host.control.clone();
         *self.shared.host.write().await = Some(new_host);
         self.shared.node_changed.notify_one();

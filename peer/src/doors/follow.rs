@@ -34,11 +34,14 @@ pub async fn run(
 
 /// What a round has left unwritten. Images that are not downloaded yet come by themselves; a clash does not end by itself.
 fn health_after(report: &ExportReport) -> JobHealth {
+    // A sidecar that another program has changed is that program's work, and no trouble.
+    let clashes: Vec<String> =
+        report.clashes.iter().filter(|name| !name.ends_with(".xmp")).cloned().collect();
+
     let mut health =
-        JobHealth { lacking: (report.missing.len() + report.clashes.len()) as u64, ..JobHealth::default() };
-    if !report.clashes.is_empty() {
-        let message =
-            format!("other files have the names of {}", terminal::human::list_names(&report.clashes, 5));
+        JobHealth { lacking: (report.missing.len() + clashes.len()) as u64, ..JobHealth::default() };
+    if !clashes.is_empty() {
+        let message = format!("other files have the names of {}", terminal::human::list_names(&clashes, 5));
         health.error = Some(Failure::new(Code::Exists, message, "move those files out of the folder"));
     }
     health

@@ -25,6 +25,9 @@ pub struct AddedFlags {
     /// `export --shown`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) shown: bool,
+    /// `export --all-albums`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) tree: bool,
     /// Of `backup`, when `household remove --to` sends it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) moving_out: bool,
@@ -62,6 +65,7 @@ impl AddedFlags {
 
         let edit = editing::read_edit_kind(command, matches);
         let shown = editing::read_shown(command, matches);
+        let tree = command == "export" && matches.get_flag("all_albums");
 
         let says_yes = matches!(matches.try_get_one::<bool>("yes"), Ok(Some(true)));
         let only_copies =
@@ -69,7 +73,7 @@ impl AddedFlags {
 
         let room_of_all = matches!(matches.try_get_one::<bool>(ROOM_OF_ALL), Ok(Some(true)));
 
-        Ok(Self { room_of_all, rating, edit, shown, moving_out: false, only_copies })
+        Ok(Self { room_of_all, rating, edit, shown, tree, moving_out: false, only_copies })
     }
 
     /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
@@ -90,6 +94,7 @@ impl AddedFlags {
         }
         if matches!(request, Request::Export(_) | Request::ExportZip(_)) {
             flags.shown = self.shown;
+            flags.tree = self.tree;
         }
 
         flags

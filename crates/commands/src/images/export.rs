@@ -23,12 +23,16 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// --shown writes the finished photos instead, as for a print shop: one upright file of full size for each, with its edit,
 /// under the photo's name.
 ///
-/// --sidecars writes x.jpg.xmp beside each x.jpg, with caption, tags, people, comments, stars, date, place and turn. Other photo
-/// programs read these files, and add-image gives it all back. Lightroom and Capture One look for x.xmp: add --lightroom.
+/// --sidecars writes x.jpg.xmp beside each x.jpg, with caption, tags, people, comments, stars, date, place, turn and who added
+/// it. Other photo programs read these files, and so does add-image. Lightroom and Capture One look for x.xmp: add --lightroom.
 /// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
 ///
 /// --follow keeps the folder current until you stop it: new images appear, renamed ones move, removed ones go. A file that
 /// somebody has changed or put there is never overwritten or deleted, and nothing in the folder changes the album.
+///
+/// --all-albums gives each album of this computer a folder, by date and with sidecars, and an album.txt with its description,
+/// members, comments and chat. The same command again brings them up to date, as --follow would. The setting export_folder
+/// does that whenever calotype runs.
 ///
 /// --web writes a page that any browser shows, from a stick or a web space: smaller pictures with their captions, and films
 /// if ffmpeg is installed. No file of it tells where it was taken. Another export into the same folder brings it up to date.
@@ -36,9 +40,10 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
 /// its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
-#[command(arg = crate::extension::editing::shown_flag())]
+#[command(arg = crate::extension::editing::shown_flag(), arg = all_albums_flag())]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
+  calotype export /media/disk/photos --all-albums
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/prints --shown --tag print
@@ -67,6 +72,15 @@ pub struct Arguments {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: StackFlags,
+}
+
+fn all_albums_flag() -> clap::Arg {
+    clap::Arg::new("all_albums")
+        .long("all-albums")
+        .help("Write each album into a folder of its own, with all that was typed")
+        .help_heading(None::<&str>)
+        .action(clap::ArgAction::SetTrue)
+        .conflicts_with_all(["zip", "web", "follow", "shown", "lightroom"])
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use crdt::story::Undos;
 
 use crate::images::export::{Export, ExportReport, chosen_images};
-use crate::images::writing::{Cleared, FollowedFolder, Leftover, write_images};
+use crate::images::writing::{Cleared, FollowedFolder, ImageToWrite, Leftover, write_and_fetch};
 use crate::prelude::*;
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
@@ -49,27 +49,48 @@ impl Command for ExportRound {
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.id(), album.name().to_owned(), album.received(), images))
         };
-        let (id, album, ops, mut images) = node.read_snapshot(choose).await??;
-        // The ledger knows a file by one name.
-        images.iter_mut().for_each(|image| image.file.former_name.clone_from(&image.file.name));
-        let mut report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
-        let open = move || {
-            FollowedFolder::open(dir, id, run, is_first).map(|it| (it.leftovers(&images), it, images))
-        };
-        let (leftovers, mut folder, images) = blocking(open).await?;
-        let (spare, leftovers) =
-            node.read_snapshot(move |node| (spare_among(node, id, &leftovers), leftovers)).await?;
-        let (spare, blobs) = (spare?, node.blobs.clone());
-        let clear = move || {
-            let cleared = folder.clear(&blobs, leftovers, &spare);
-            folder.announce(&blobs, &images).map(|()| (cleared, folder, images))
-        };
-        let (cleared, folder, images) = blocking(clear).await?;
+        let (id, album, ops, images) = node.read_snapshot(choose).await??;
+        let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
+        let folder = blocking(move || FollowedFolder::open(dir, id, run, is_first)).await?;
+
+        let RoundOutcome { mut report, cleared, .. } =
+            bring_up_to_date(node, id, folder, images, report, progress_sender).await?;
         report.follow = Some(Box::new(Followed { album_id: id.hex(), ops, cleared }));
-        // What is missing or clashes is in the report, and ends nothing.
-        let written = write_images(node, progress_sender, images, || Ok(folder), report).await;
-        written.or_else(|failure| Reply::from_failure(&failure).ok_or(failure))
+        Ok(Reply::Exported(report))
     }
+}
+
+pub(super) struct RoundOutcome {
+    pub report: ExportReport,
+    pub cleared: Cleared,
+    /// What to do about the images that are missing.
+    pub hint: Option<String>,
+}
+
+/// Deletes from a folder what is no longer wanted, and writes these images. What is missing or clashes is in the report, and is no error.
+pub(super) async fn bring_up_to_date(
+    node: &Handle,
+    album: AlbumId,
+    folder: FollowedFolder,
+    mut images: Vec<ImageToWrite>,
+    report: ExportReport,
+    progress_sender: &ProgressSender,
+) -> Result<RoundOutcome> {
+    images.iter_mut().for_each(|image| folder.adopt(image));
+
+    let (leftovers, mut folder, images) = blocking(move || (folder.leftovers(&images), folder, images)).await;
+    let (spare, leftovers) =
+        node.read_snapshot(move |node| (spare_among(node, album, &leftovers), leftovers)).await?;
+
+    let (spare, blobs) = (spare?, node.blobs.clone());
+    let clear = move || {
+        let cleared = folder.clear(&blobs, leftovers, &spare);
+        folder.announce(&blobs, &images).map(|()| (cleared, folder, images))
+    };
+    let (cleared, folder, images) = blocking(clear).await?;
+
+    let (report, hint) = write_and_fetch(node, progress_sender, images, || Ok(folder), report).await?;
+    Ok(RoundOutcome { report, cleared, hint })
 }
 
 /// The images that were purged, or that the album or its trash can give again. After a restored backup the album may not know an

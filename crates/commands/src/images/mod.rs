@@ -7,6 +7,7 @@ pub(crate) mod details;
 pub(crate) mod export;
 pub(crate) mod export_follow;
 pub(crate) mod export_shown;
+pub(crate) mod export_tree;
 pub(crate) mod export_web;
 pub(crate) mod file_names;
 pub(crate) mod files;

@@ -4,6 +4,7 @@ use crate::editing::filter::EditPhotos;
 use crate::extension::AddedFlags;
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 use crate::images::export_shown::ExportShown;
+use crate::images::export_tree::ExportTree;
 use crate::prelude::*;
 use crate::selection::at_place::AtPlace;
 
@@ -12,7 +13,7 @@ impl Command for Extended {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // Each field is named, so that a new flag does not compile until it is obeyed here.
-        let AddedFlags { room_of_all, rating, edit, shown, moving_out, only_copies } = self.flags;
+        let AddedFlags { room_of_all, rating, edit, shown, tree, moving_out, only_copies } = self.flags;
         let mut request = *self.request;
 
         if room_of_all {
@@ -22,6 +23,10 @@ impl Command for Extended {
             request = EditPhotos::instead_of(request, kind)
                 .ok_or_else(|| not_taken("--show or --separate"))?
                 .into();
+        }
+        if tree {
+            let Request::Export(export) = request else { return Err(not_taken("--all-albums")) };
+            request = ExportTree::instead_of(export)?.into();
         }
         if shown {
             request = ExportShown::instead_of(request).ok_or_else(|| not_taken("--shown"))?.into();

@@ -77,8 +77,8 @@ use crate::find::{duplicates, index, keep_best, places, search, similar};
 use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};
 use crate::history::{get_or_set, last_change, log, seen, undo, why};
 use crate::images::{
-    add_image, export, export_follow, export_shown, export_web, get_images, get_metadata, info, rate_image,
-    remove_image, save, watch_folder,
+    add_image, export, export_follow, export_shown, export_tree, export_web, get_images, get_metadata, info,
+    rate_image, remove_image, save, watch_folder,
 };
 use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
 use crate::notes::naming::{
@@ -163,6 +163,7 @@ commands! {
     export: typed Export(Arguments) asks Export asks ExportZip answers Exported(ExportReport);
     export_follow: asks ExportRound asks AwaitChange;
     export_shown: asks ExportShown;
+    export_tree: asks ExportTree answers ExportedTree(TreeReport);
     export_web: asks ExportWeb;
 
     // Dates, words and order.

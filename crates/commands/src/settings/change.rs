@@ -109,6 +109,7 @@ impl SettingChange {
         // A flag or a variable would hide a wrong value in the file, until the day on which it is not given.
         let without_own_variables =
             |name: &str| std::env::var_os(name).filter(|_| !name.starts_with("CALOTYPE_"));
+        let export_folder = file.export_folder.clone();
         let settings = Settings::combine(
             &ProcessFlags::default(),
             &NodeFlags::default(),
@@ -122,7 +123,7 @@ impl SettingChange {
         let settings = settings
             .map_err(|failure| Failure { message: failure.message.replace(&origin, ""), ..failure })?;
 
-        let setting = settings.list().into_iter().find(|setting| setting.key == self.key);
+        let setting = settings.list_with(export_folder).into_iter().find(|setting| setting.key == self.key);
         Ok(setting.map(|setting| setting.value).unwrap_or_default())
     }
 }
@@ -136,7 +137,8 @@ fn toml_value(key: &str, words: &[String], context: &Context<'_>) -> Result<Opti
     let value = match (key, text.to_lowercase().as_str()) {
         _ if words.is_empty() => return Ok(None),
         // `config show` prints these words for a setting that has no value.
-        ("listen", "automatic") | ("watch_folder" | "notify_url" | "forwarded_port", "none") => {
+        ("listen", "automatic")
+        | ("watch_folder" | "export_folder" | "notify_url" | "forwarded_port", "none") => {
             return Ok(None);
         }
         ("lan" | "mdns" | "internet" | "port_mapping" | "verify" | "share_work" | "strip_gps", word) => {
@@ -152,7 +154,7 @@ fn toml_value(key: &str, words: &[String], context: &Context<'_>) -> Result<Opti
                 }
             }
         }
-        ("home" | "central_dir" | "watch_folder", _) => {
+        ("home" | "central_dir" | "watch_folder" | "export_folder", _) => {
             // A relative path in the file would mean another folder wherever calotype is started.
             let folder = paths::make_absolute(Path::new(&text), context);
             match folder.to_str() {
@@ -256,6 +258,9 @@ impl ChangedSetting {
         }
         if self.needs_restart {
             notes.push_str("calotype is running, and uses this only after you restart it\n");
+        }
+        if key == "export_folder" && self.is_set && !self.needs_restart {
+            notes.push_str("the folder is kept current while the service, the prompt or the gallery runs\n");
         }
         if key == "home" {
             notes.push_str("your account and albums are not moved there\n");

@@ -34,6 +34,7 @@ pub(super) struct ConfigFile {
     pub color: Option<Color>,
     pub strip_gps: Option<bool>,
     pub watch_folder: Option<PathBuf>,
+    pub export_folder: Option<PathBuf>,
     pub notify_url: Option<String>,
     pub device_name: Option<String>,
 }
@@ -70,7 +71,7 @@ impl ConfigFile {
             Failure::new(
                 Code::Usage,
                 format!("{}, line {line}: {}", path.display(), wrong.message()),
-                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, port_mapping, forwarded_port, verify, share_work, upload_limit, download_limit, purge_delay, color, strip_gps, watch_folder, notify_url and device_name",
+                "the settings are home, central, central_dir, replication, listen, lan, mdns, internet, dht, port_mapping, forwarded_port, verify, share_work, upload_limit, download_limit, purge_delay, color, strip_gps, watch_folder, export_folder, notify_url and device_name",
             )
         })
     }
@@ -99,7 +100,9 @@ pub(crate) fn fits_any_machine(path: &Path) -> bool {
         let has_address = file.listen.is_some_and(|address| !address.ip().is_unspecified());
         !has_address
             && file.forwarded_port.is_none()
-            && [file.home, file.central_dir, file.watch_folder].iter().all(Option::is_none)
+            && [file.home, file.central_dir, file.watch_folder, file.export_folder]
+                .iter()
+                .all(Option::is_none)
     })
 }
 

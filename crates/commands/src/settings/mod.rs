@@ -87,6 +87,29 @@ pub struct Settings {
 impl Settings {
     /// The settings as `config show` lists them.
     pub fn list(&self) -> Vec<Setting> {
+        self.list_with(self.export_folder())
+    }
+
+    /// The folder in which all albums are kept as plain files. It is read from the file at each call, because this struct was
+    /// released and cannot get another field.
+    pub(crate) fn export_folder(&self) -> Option<PathBuf> {
+        // All homes of a household read the same file, but the others' albums are not for the user of the first home.
+        if node::household::Household::person_of(&self.home.value).is_some() {
+            return None;
+        }
+        let folder = file::ConfigFile::read(&self.file).ok()?.export_folder?;
+        if folder.as_os_str().is_empty() {
+            return None;
+        }
+
+        // A relative path starts at the user's home, so that the service and a terminal write the same tree.
+        let user_home = platform::dirs::UserFolders::OWN.home().unwrap_or_else(|| "/".into());
+        Some(user_home.join(folder.strip_prefix("~").unwrap_or(&folder)))
+    }
+
+    fn list_with(&self, export_folder: Option<PathBuf>) -> Vec<Setting> {
+        let export_origin =
+            export_folder.as_ref().map_or(Origin::Default, |_| Origin::File(self.file.clone()));
         let line = |key, value: String, origin: &Origin| Setting { key, value, origin: origin.to_string() };
         let or_word = |value: Option<String>, other: &str| value.unwrap_or_else(|| other.to_owned());
         let variant_name = |value: &dyn std::fmt::Debug| format!("{value:?}").to_lowercase();
@@ -138,6 +161,11 @@ impl Settings {
                 "notify_url",
                 or_word(self.notify_url.value.as_ref().map(ToString::to_string), "none"),
                 &self.notify_url.origin,
+            ),
+            line(
+                "export_folder",
+                or_word(export_folder.map(|dir| dir.display().to_string()), "none"),
+                &export_origin,
             ),
         ]
     }
@@ -373,6 +401,7 @@ mod tests {
         upload_limit=none (default)
         download_limit=none (default)
         notify_url=none (default)
+        export_folder=none (default)
         ");
     }
 }

@@ -72,6 +72,7 @@ pub fn run(invocation: &Invocation) -> u8 {
             host = Host::open(&invocation.settings) => host?,
             _ = tokio::signal::ctrl_c() => return Ok(CANCELLED),
         };
+        host.keep_export_folder(&invocation.settings);
         tokio::spawn(web::Server::beside_node(&invocation.settings).run());
         Prompt::open(invocation, host, ui).await?.run().await
     });
@@ -336,6 +337,7 @@ impl<'a> Prompt<'a> {
             return Ok(None);
         }
         self.host = Host::open(&self.invocation.settings).await?;
+        self.host.keep_export_folder(&self.invocation.settings);
         self.is_node_lost = false;
         self.suspended_node = None;
         self.reader.completion_source().follow(self.host.control.clone());

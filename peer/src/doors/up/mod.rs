@@ -85,6 +85,7 @@ async fn run_node(
         control.ask_at_once(EnterAlbum::new(album).into()).await?;
     }
     tokio::spawn(server.run());
+    commands::keep_export_folder(running.handle(), &invocation.settings);
     // What the prompt would show has the names of the user and the album.
     let facts: PromptFacts = control.get(Request::Prompt).await?;
     let ready = Ready {

@@ -4,6 +4,7 @@ mod names;
 mod places;
 mod regions;
 mod side_files;
+mod tree;
 
 use std::collections::BTreeMap;
 use std::io::Write as _;

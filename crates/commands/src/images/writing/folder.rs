@@ -47,6 +47,9 @@ impl FolderWriter {
 /// Creates a folder if it does not exist.
 pub fn create_folder(dir: &Path) -> Result<()> {
     std::fs::create_dir_all(dir).map_err(|error| {
+        if error.kind() == io::ErrorKind::StorageFull {
+            return io_failure(dir, error);
+        }
         let (message, hint) = match error.kind() {
             std::io::ErrorKind::AlreadyExists => (
                 format!("{} is a file, not a folder", dir.display()),
@@ -190,7 +193,7 @@ impl ImageWriter for FolderWriter {
     }
 }
 
-pub(super) fn io_failure(path: &Path, source: io::Error) -> Failure {
+pub fn io_failure(path: &Path, source: io::Error) -> Failure {
     write_failure(&match source.kind() {
         io::ErrorKind::StorageFull => BlobError::DiskFull { path: path.to_owned(), needed: 4096 },
         _ => BlobError::Io { path: path.to_owned(), source },

@@ -18,7 +18,9 @@ use node::stacks::Stacks;
 use store::Blobs;
 
 pub use self::archive::{ArchiveWriter, archive_time};
+pub(super) use self::folder::io_failure;
 pub use self::folder::{FolderWriter, create_folder, file_time};
+pub(super) use self::followed::LEDGER_NAME;
 pub use self::followed::{Cleared, FollowedFolder, Leftover};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::common::holders::holders_hint;
@@ -55,6 +57,10 @@ pub struct ImageToWrite {
     owns_stem: bool,
     /// What its sidecar says, if it gets one.
     words: Option<Box<metadata::Words>>,
+    /// Who added it, and when, in milliseconds since 1970.
+    added: (UserId, u64),
+    /// That member's name, if it gets a sidecar.
+    author: String,
 }
 
 impl ImageToWrite {
@@ -72,6 +78,9 @@ impl ImageToWrite {
             for name in [&mut self.file.name, &mut self.file.former_name] {
                 *name = format!("{folder}/{name}");
             }
+        }
+        if layout.sidecars {
+            self.author = node.name_of(&self.added.0);
         }
         self.words = layout.sidecars.then(|| Box::new(words_of(node, album, &view.image)));
         if let Some(words) = self.words.as_mut().filter(|_| layout.lightroom && self.owns_stem) {
@@ -91,10 +100,13 @@ impl ImageToWrite {
 /// whichever images are chosen.
 pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<ImageToWrite> {
     let (mut ids, mut names, mut ranks) = (Vec::new(), Vec::new(), Vec::new());
+    // Two entries of one file may share a sidecar, so both name whoever added it first.
+    let mut first_added = BTreeMap::new();
     let stacks = Stacks::within(
         album,
         album.images().inspect(|view| {
             ids.push(view.id);
+            first_added.entry(view.image.hash).or_insert((view.added_by, view.image.at));
             ranks.push(sidecars::rank(&view.image));
             names.push((view.image.name.clone(), view.image.hash));
         }),
@@ -116,6 +128,8 @@ pub fn images_to_write(album: &Album, chosen: Vec<crdt::ImageView>) -> Vec<Image
             album: album.id(),
             photo: stacks.photo_of_pair(&view.image.hash),
             words: None,
+            added: *first_added.get(&view.image.hash)?,
+            author: String::new(),
             is_turned,
         })
     };
@@ -159,8 +173,20 @@ pub async fn write_images<W: ImageWriter>(
     progress_sender: &ProgressSender,
     images: Vec<ImageToWrite>,
     open_writer: impl FnOnce() -> Result<W> + Send + 'static,
-    mut report: ExportReport,
+    report: ExportReport,
 ) -> Result<Reply> {
+    let (report, hint) = write_and_fetch(node, progress_sender, images, open_writer, report).await?;
+    report.into_reply(hint.as_deref().unwrap_or("/sync fetches what online members have"))
+}
+
+/// As [`write_images`], but returns the report whatever it says, and a hint if images are missing.
+pub(super) async fn write_and_fetch<W: ImageWriter>(
+    node: &Handle,
+    progress_sender: &ProgressSender,
+    images: Vec<ImageToWrite>,
+    open_writer: impl FnOnce() -> Result<W> + Send + 'static,
+    mut report: ExportReport,
+) -> Result<(ExportReport, Option<String>)> {
     let mut writer = blocking(open_writer).await?;
     let total = images.len() as u64 + report.written + report.already;
     report.turned += images.iter().filter(|image| image.is_turned).count() as u64;
@@ -209,7 +235,7 @@ pub async fn write_images<W: ImageWriter>(
     report.missing.extend(missing.into_iter().map(|image| image.shown_name));
     let was_stopped = progress_sender.is_closed();
     blocking(move || writer.finish(was_stopped)).await?;
-    report.into_reply(hint.as_deref().unwrap_or("/sync fetches what online members have"))
+    Ok((report, hint))
 }
 
 /// Writes images until all are done or the user stops the command. Counts them in `report`, except those that are

@@ -60,6 +60,8 @@ pub(crate) fn finished_images(
             photo: None,
             owns_stem: false,
             words: None,
+            added: (named.added_by, named.image.at),
+            author: String::new(),
         };
         images.push((image, finishing));
     }

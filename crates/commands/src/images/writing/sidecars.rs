@@ -87,7 +87,7 @@ impl Sidecar {
             }
             _ => file_name,
         };
-        let xmp = metadata::write_xmp(&words);
+        let xmp = metadata::write_xmp_with_author(&words, &image.author, &rfc3339(image.added.1));
         Some(Sidecar {
             name: format!("{stem}.xmp"),
             text: format!("{xmp}{}", seal(&image.album, &image.hash, xmp.as_bytes())),

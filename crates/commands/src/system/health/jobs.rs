@@ -137,6 +137,9 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             let id = job.id.split('/').next().unwrap_or_default();
             format!("/connections shows more; /connections --end {id} ends it")
         }
+        JobKind::Export if job.id == node::jobs::EXPORT_FOLDER_JOB => {
+            "the export goes on by itself".to_owned()
+        }
         JobKind::Export => "/export --follow goes on by itself".to_owned(),
         JobKind::Watch => "/watchFolder tries again when it is started anew".to_owned(),
         JobKind::Index if job.album.is_some() => format!("/index --faces{in_album} tries again"),

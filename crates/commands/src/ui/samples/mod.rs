@@ -479,6 +479,18 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             }),
         ),
         (
+            "all albums exported",
+            serde_json::from_value(serde_json::json!({"exported-tree": {
+                "dir": "/home/alice/out",
+                "albums": [
+                    {"album": "trip", "folder": "trip", "written": 12, "already": 3, "sidecars": 15},
+                    {"album": evil(), "folder": evil(), "missing": [evil()], "edited": ["album.txt"]},
+                ],
+                "not_entered": [evil()],
+            }}))
+            .unwrap(),
+        ),
+        (
             "saved",
             Reply::Saved(SavedFile {
                 name: evil(),

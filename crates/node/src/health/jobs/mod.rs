@@ -35,6 +35,9 @@ const SPACE: &str = "jobs";
 const SUCCESS_STORED_EVERY_MS: u64 = 60 * 60 * 1000;
 /// A job that runs in another process leaves the list if it has not reported for this long.
 pub const SILENCE_MAX: Duration = Duration::from_secs(20);
+/// The id of the job that keeps the folder of the setting `export_folder`. Unlike other exports, it runs in the node.
+#[doc(hidden)]
+pub const EXPORT_FOLDER_JOB: &str = "export_folder";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -44,7 +47,7 @@ pub enum JobKind {
     Link,
     /// A connection of a phone's app or of a file manager.
     Phone,
-    /// The folder of `export --follow`.
+    /// The folder of `export --follow`, or of the setting `export_folder`.
     Export,
     /// A watched folder.
     Watch,
@@ -110,6 +113,9 @@ struct Record {
 impl Record {
     /// The record of an outside job outlasts its process, so that a day of failure is counted across restarts.
     fn is_listed(&self) -> bool {
+        if self.job.kind == JobKind::Export && self.job.id == EXPORT_FOLDER_JOB {
+            return self.heard_at.is_some();
+        }
         !self.job.kind.runs_outside() || self.heard_at.is_some_and(|time| time.elapsed() < SILENCE_MAX)
     }
 }

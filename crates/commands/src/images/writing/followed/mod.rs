@@ -8,7 +8,8 @@ use std::path::Path;
 use platform::deleting::{Permit, Reason};
 use store::Blobs;
 
-use self::ledger::{Entry, LEDGER_NAME, Ledger, Origin, Stamp};
+pub use self::ledger::LEDGER_NAME;
+use self::ledger::{Entry, Ledger, Origin, Stamp};
 use super::folder::{io_failure, read_sidecar};
 use super::sidecars::is_of_earlier_export;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
@@ -65,10 +66,28 @@ impl FollowedFolder {
             }
             Some(_) => {}
         }
+        Self::with_ledger(dir, album, run, stored)
+    }
+
+    /// For an album's folder in the tree of all albums, which has a lock and knows whose each folder is. After an album was
+    /// continued, the ledger and the seals of the sidecars keep the id of the first one.
+    pub fn open_in_tree(dir: PathBuf, album: AlbumId) -> Result<Self> {
+        let stored = Ledger::read(&dir)?;
+        let first_album = stored.as_ref().and_then(|ledger| AlbumId::from_hex(&ledger.album));
+        Self::with_ledger(dir, first_album.unwrap_or(album), 0, stored)
+    }
+
+    fn with_ledger(dir: PathBuf, album: AlbumId, run: u32, stored: Option<Ledger>) -> Result<Self> {
         let files = stored.as_ref().map(|ledger| ledger.files.clone()).unwrap_or_default();
         let (writer, ledger) =
             (FolderWriter::open(dir.clone(), false)?, Ledger { album: album.hex(), run, files });
         Ok(Self { dir, album, writer, ledger, stored })
+    }
+
+    /// Prepares an image for this folder, whose ledger knows a file by one name, and whose sidecars are sealed for one album.
+    pub fn adopt(&self, image: &mut ImageToWrite) {
+        image.file.former_name.clone_from(&image.file.name);
+        image.album = self.album;
     }
 
     pub fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
@@ -187,6 +206,10 @@ impl FollowedFolder {
 
 impl ImageWriter for FollowedFolder {
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
+        // If the disk was pulled out, the rest must not be written to where it was mounted.
+        let ledger = self.dir.join(LEDGER_NAME);
+        ledger.metadata().map_err(|error| io_failure(&ledger, error))?;
+
         let mut outcomes = Vec::with_capacity(images.len());
         while let rest @ [first, others @ ..] = &images[outcomes.len()..] {
             if let Some(outcome) = self.known_outcome(first) {

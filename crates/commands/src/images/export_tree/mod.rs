@@ -1,0 +1,124 @@
+//! `export DIR --all-albums`, and the setting `export_folder`: all albums as one *tree* of plain files.
+//!
+//! ```text
+//! DIR/.calotype-tree                 locked while the tree is written           root.rs
+//! DIR/trip/.calotype-album           which album the folder belongs to          folders.rs
+//! DIR/trip/album.txt                 description, members, comments and chat    album_text.rs
+//! DIR/trip/2024/07/a.jpg, a.jpg.xmp  written as by `export --follow`            one_album.rs
+//! ```
+//!
+//! The folders themselves say all that is needed to go on, so a tree can be moved, or written by another computer.
+
+mod album_text;
+mod folders;
+pub(crate) mod keeping;
+mod listing;
+mod memory;
+mod one_album;
+mod report;
+mod root;
+mod wanted;
+
+use self::folders::AlbumFolders;
+use self::memory::Memory;
+use self::report::AlbumReport;
+pub use self::report::TreeReport;
+use self::root::{Root, Starter};
+use self::wanted::WantedAlbum;
+use super::export::Export;
+use crate::albums::list::known_albums;
+use crate::prelude::*;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct ExportTree {
+    dir: PathBuf,
+}
+
+impl ExportTree {
+    /// What a request of `export` means with the flag.
+    pub(crate) fn instead_of(export: Export) -> Result<Self> {
+        if export.select.narrows() {
+            let why = "--all-albums writes all images, so it takes no flag that selects some";
+            return Err(Failure::new(Code::Usage, why, "leave that flag out, or export one album"));
+        }
+        Ok(ExportTree { dir: export.dir })
+    }
+}
+
+impl Command for ExportTree {
+    const ACCESS: Access = Access::Terminal;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let (has_albums, not_entered) = node.read_snapshot(survey).await?;
+        if !has_albums {
+            let hint = "/list shows your albums, and /enterAlbum NAME fetches one";
+            return Err(Failure::new(Code::NotFound, "this computer has no album to export", hint));
+        }
+
+        let albums = write_tree(node, self.dir.clone(), Starter::Person, progress_sender).await?;
+        let report = TreeReport { dir: self.dir.display().to_string(), albums, not_entered };
+        report.into_reply(progress_sender.is_closed())
+    }
+}
+
+/// Whether there is anything to export, and the names of the user's albums that this computer does not have.
+fn survey(node: &Snapshot) -> (bool, Vec<String>) {
+    let elsewhere = known_albums(node).into_iter().filter(|album| !album.here);
+    (!WantedAlbum::all(node).is_empty(), elsewhere.map(|album| album.name).collect())
+}
+
+/// Brings a tree up to date. An album that fails does not stop the others, unless the disk is full or gone.
+async fn write_tree(
+    node: &Handle,
+    dir: PathBuf,
+    starter: Starter,
+    progress_sender: &ProgressSender,
+) -> Result<Vec<AlbumReport>> {
+    let mut memory = Memory::load(node, &dir).await?;
+    let root = Root::open(&dir, memory.disk.clone(), starter, progress_sender).await?;
+    memory.disk = Some(root.disk.clone());
+    memory.store(node, &dir).await?;
+
+    let albums = node.read_snapshot(WantedAlbum::all).await?;
+    let folders_dir = dir.clone();
+    let mut folders = blocking(move || AlbumFolders::read(folders_dir)).await?;
+
+    let mut reports = Vec::new();
+    for album in albums {
+        if progress_sender.is_closed() {
+            break;
+        }
+        // One edit should not make the disk list the files of all other albums.
+        if starter == Starter::Change && memory.lacking_of(&album) == 0 {
+            continue;
+        }
+
+        let wanted = album.clone();
+        let (folder, returned) = blocking(move || (folders.folder_for(&wanted), folders)).await;
+        folders = returned;
+        let written = match folder {
+            Ok(folder) => Box::pin(one_album::write(node, &album, folder, progress_sender)).await,
+            Err(failure) => Err(failure),
+        };
+
+        let report = match written {
+            Ok(report) => report,
+            Err(failure) => {
+                root.require_presence().await?;
+                AlbumReport { error: Some(failure), ..AlbumReport::empty(&album) }
+            }
+        };
+        memory.note(&album, report.is_settled() && !progress_sender.is_closed());
+        memory.store(node, &dir).await?;
+
+        if let Some(failure) = report.error.as_ref().filter(|failure| failure.code == Code::DiskFull) {
+            let hint =
+                "free some space on that disk; what is written stays, and the next export goes on from there";
+            return Err(Failure::new(Code::DiskFull, failure.message.clone(), hint));
+        }
+        reports.push(report);
+    }
+    Ok(reports)
+}

@@ -1,0 +1,161 @@
+//! What an export of all albums has done, and what of that counts as a failure.
+
+use super::wanted::WantedAlbum;
+use crate::images::export_follow::RoundOutcome;
+use crate::prelude::*;
+
+/// Most files that a line names.
+const NAMED_MAX: usize = 5;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[doc(hidden)]
+pub struct TreeReport {
+    pub(super) dir: String,
+    pub(super) albums: Vec<AlbumReport>,
+    /// The user's albums that this computer does not have.
+    pub(super) not_entered: Vec<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct AlbumReport {
+    pub album: String,
+    pub album_id: String,
+    /// Its name in the tree; `None` after an error.
+    pub folder: Option<String>,
+    pub written: u64,
+    pub already: u64,
+    pub sidecars: u64,
+    /// Unchanged copies of images that the album no longer has under that name and date.
+    pub deleted: u64,
+    /// Images whose originals could not be fetched, and what to do about that.
+    pub missing: Vec<String>,
+    pub missing_hint: Option<String>,
+    /// Files that have the names of images, but other bytes.
+    pub clashes: Vec<String>,
+    /// Sidecars and texts that somebody has changed. They stay as they are.
+    pub edited: Vec<String>,
+    /// Files that are no longer exported, and stay since somebody has changed them or put them there.
+    pub kept: Vec<String>,
+    /// Those that stay for now, since they may be the last copies.
+    pub waiting: Vec<String>,
+    pub error: Option<Failure>,
+}
+
+impl AlbumReport {
+    pub fn empty(album: &WantedAlbum) -> Self {
+        AlbumReport { album: album.name.clone(), album_id: album.id.hex(), ..Self::default() }
+    }
+
+    /// `image_paths` tells the clashes of images from those of sidecars.
+    pub fn add(&mut self, round: RoundOutcome, image_paths: &BTreeSet<String>) {
+        let RoundOutcome { report, cleared, hint } = round;
+        self.written = report.written;
+        self.already = report.already;
+        self.sidecars = report.sidecars;
+        self.missing_hint = hint.filter(|_| !report.missing.is_empty());
+        self.missing = report.missing;
+
+        for path in report.clashes {
+            let list = if image_paths.contains(&path) { &mut self.clashes } else { &mut self.edited };
+            list.push(path);
+        }
+
+        self.deleted = cleared.deleted;
+        self.kept = cleared.kept;
+        self.waiting = cleared.waiting;
+    }
+
+    /// Whether another export would have nothing to try.
+    pub fn is_settled(&self) -> bool {
+        self.failure().is_none() && self.waiting.is_empty()
+    }
+
+    /// Why the folder does not have the whole album. The code `unreachable` means that this may end by itself.
+    pub fn failure(&self) -> Option<Failure> {
+        let (code, why, hint) = if let Some(error) = &self.error {
+            (error.code, error.message.clone(), error.hint.clone())
+        } else if !self.clashes.is_empty() {
+            let why =
+                format!("other files have the names of {}", human::list_names(&self.clashes, NAMED_MAX));
+            (Code::Exists, why, "rename those files, or move them out of the folder".to_owned())
+        } else if !self.missing.is_empty() {
+            let why = format!("cannot fetch {} now", human::list_names(&self.missing, NAMED_MAX));
+            (Code::Unreachable, why, self.missing_hint.clone().unwrap_or_default())
+        } else {
+            return None;
+        };
+        Some(Failure::new(code, format!("{}: {why}", self.album), hint))
+    }
+
+    fn line(&self) -> String {
+        let Some(folder) = &self.folder else { return format!("  {}: failed\n", clean(&self.album)) };
+        let counts = [
+            (self.written, "written"),
+            (self.already, "already there"),
+            (self.deleted, "deleted"),
+            ((self.missing.len() + self.clashes.len()) as u64, "not written"),
+        ];
+        let parts: Vec<String> = counts
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!("{count} {what}"))
+            .collect();
+
+        let summary = if parts.is_empty() { "no images".to_owned() } else { parts.join(", ") };
+        format!("  {}: {summary}\n", clean(folder))
+    }
+
+    fn notes(&self) -> String {
+        let remarks = [
+            (&self.edited, "changed by somebody, so not brought up to date"),
+            (&self.kept, "no longer exported, but somebody changed it or put it there, so it stays"),
+            (&self.waiting, "no longer exported, but it may be the last copy, or cannot be deleted now"),
+        ];
+
+        let mut notes =
+            self.failure().map(|failure| format!("{}\n", clean(&failure.message))).unwrap_or_default();
+        for (names, remark) in remarks.iter().filter(|(names, _)| !names.is_empty()) {
+            notes += &format!("{}: {remark}: {}\n", clean(&self.album), human::list_names(names, NAMED_MAX));
+        }
+        notes
+    }
+}
+
+impl TreeReport {
+    /// The reply, or if some album is not whole, a failure that carries it.
+    pub(super) fn into_reply(self, was_stopped: bool) -> Result<Reply> {
+        let failures: Vec<Failure> = self.albums.iter().filter_map(AlbumReport::failure).collect();
+        let reply = Reply::ExportedTree(self);
+
+        let mut failure = if was_stopped {
+            Failure::new(Code::Partial, "stopped", "run it again; it goes on where it was")
+        } else if let Some(first) = failures.first() {
+            let albums = human::count(failures.len() as u64, "album is", "albums are");
+            Failure::new(Code::Partial, format!("{albums} not written whole"), first.hint.clone())
+        } else {
+            return Ok(reply);
+        };
+        failure.reply = reply.for_failure();
+        Err(failure)
+    }
+}
+
+impl Show for TreeReport {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let files = human::count(self.albums.iter().map(|album| album.written).sum(), "file", "files");
+        let sidecars =
+            human::count(self.albums.iter().map(|album| album.sidecars).sum(), "sidecar", "sidecars");
+        let mut out = format!("wrote {files} and {sidecars} to {}\n", clean(&self.dir));
+        out.extend(self.albums.iter().map(AlbumReport::line));
+
+        let mut notes: String = self.albums.iter().map(AlbumReport::notes).collect();
+        if !self.not_entered.is_empty() {
+            let albums = human::list_names(&self.not_entered, NAMED_MAX);
+            notes += &format!(
+                "not on this computer, so not written: {albums}; /enterAlbum NAME fetches an album\n"
+            );
+        }
+        Page { out, notes, next: None }
+    }
+}
