@@ -13,23 +13,32 @@ const NAME_COLUMNS: usize = 40;
 pub struct KeptByAdder {
     pub user: String,
     pub images: Vec<String>,
-    /// Those that none of their computers is known to have, and that this one sets aside for them.
+    /// Those of which this computer may have the last copy, and which it sets aside for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub here: Vec<String>,
+    /// Whether one of their computers may run a release that deletes them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_delete: bool,
 }
 
 impl KeptByAdder {
     pub(super) fn line(&self) -> String {
         let user = shorten(&self.user, NAME_COLUMNS);
         let images = human::list_names(&self.images, 5);
-        let mut text = format!(
-            "{user} first added {images}, and is told: what their computers or vaults have of that is set aside, not deleted\n"
-        );
+        let mut text = if self.may_delete {
+            format!(
+                "{user} first added {images}, and may lose that too: their computer may run calotype 0.1.0, which deletes it\n"
+            )
+        } else {
+            format!(
+                "{user} first added {images}, and is told: what their computers or vaults have of that is set aside, not deleted\n"
+            )
+        };
 
         if !self.here.is_empty() {
             let names = human::list_names(&self.here, 5);
             text += &format!(
-                "{user} may have no copy of {names}, so this computer sets one aside, until you delete it\n"
+                "{user} may have no copy of {names}, so this computer sets one aside, until they confirm theirs or you delete it\n"
             );
         }
         text

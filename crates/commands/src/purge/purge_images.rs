@@ -135,8 +135,8 @@ impl Purge {
         Self { consent: Consent::Listed(question.fingerprint.clone()), ..self }
     }
 
-    /// Returns the reply without its id and its devices, the images to set aside first, and what is to be written.
-    fn plan(self, node: &Snapshot) -> Result<((Reply, Vec<Image>), AlbumId, Wish)> {
+    /// Returns the reply without its id and its devices, and what is to be written.
+    fn plan(self, node: &Snapshot) -> Result<(Reply, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -158,7 +158,7 @@ impl Purge {
         let keys = AddedKeys { set_aside_by, ..AddedKeys::default() };
         let last_copies = plans
             .iter()
-            .filter(|plan| !kept_here.contains_key(&plan.file))
+            .filter(|plan| !kept_here.contains(&plan.file))
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
             .count() as u64;
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
@@ -169,7 +169,7 @@ impl Purge {
             Consent::Ask if !plans.is_empty() => {
                 let question = PurgeQuestion { album, images, last_copies, delay, fingerprint };
                 let reply = Reply::PurgeQuestion(question).with_keys(keys).with_overruled(overruled);
-                return Ok(((reply, Vec::new()), id, Wish::draft(Vec::new(), Vec::new())));
+                return Ok((reply, id, Wish::draft(Vec::new(), Vec::new())));
             }
             Consent::Listed(listed) if listed != fingerprint => {
                 let message = "these images changed while you were asked; nothing was deleted";
@@ -180,7 +180,7 @@ impl Purge {
         let purged =
             PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
         let reply = Reply::Purged(purged).with_keys(keys);
-        Ok(((reply, kept_here.into_values().collect()), id, Wish::Draft(draft)))
+        Ok((reply, id, Wish::Draft(draft)))
     }
 }
 
@@ -192,11 +192,10 @@ impl Command for Purge {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let ((reply, kept_here), edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
         let keys = reply.added_keys();
         let mut reply = reply.without_keys();
 
-        Box::pin(for_adders::set_aside(node, edit.album(), kept_here)).await?;
         let (album, command) = (edit.album(), edit.write(node).await?);
         if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
             purged.id = Some(command.hex());
@@ -390,7 +389,7 @@ fn kept_by_adders(
     album: &Album,
     me: &UserId,
     plans: &[PurgePlan],
-) -> (Vec<KeptByAdder>, BTreeMap<BlobHash, Image>) {
+) -> (Vec<KeptByAdder>, BTreeSet<BlobHash>) {
     let entries = plans.iter().flat_map(|plan| &plan.entries);
     let images: BTreeMap<BlobHash, &Image> = entries.map(|entry| (entry.image.hash, &entry.image)).collect();
     let sorted_names = |files: &BTreeSet<BlobHash>| {
@@ -403,14 +402,15 @@ fn kept_by_adders(
     keepers.remove(me);
 
     let mut adders = Vec::new();
-    let mut kept_here = BTreeMap::new();
+    let mut kept_here = BTreeSet::new();
     for (user, files) in keepers {
-        let lacked = for_adders::lacked_by(node, album, user, &files);
-        kept_here.extend(lacked.iter().map(|file| (*file, images[file].clone())));
+        let owed = for_adders::owed_if_purged(node, album, user, &files);
+        kept_here.extend(owed.iter().copied());
         adders.push(KeptByAdder {
             user: node.name_of(&user),
             images: sorted_names(&files),
-            here: sorted_names(&lacked),
+            here: sorted_names(&owed),
+            may_delete: !for_adders::is_known_to_set_aside(node, album, user),
         });
     }
     (adders, kept_here)

@@ -11,7 +11,7 @@ use crate::run::{Node, Snapshot};
 /// The version of this program.
 pub const OWN: &str = env!("CARGO_PKG_VERSION");
 /// What `--version` prints in all releases that tell none to their peers.
-const UNTOLD: &str = "0.1.0";
+pub(crate) const UNTOLD: &str = "0.1.0";
 /// The longest version that is shown.
 const BYTES_MAX: usize = 32;
 

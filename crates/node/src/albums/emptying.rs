@@ -54,7 +54,11 @@ struct Outcome {
 
 /// What a quit of an album would deal with.
 pub fn plan_quit(node: &Snapshot, album: &Album) -> Quitting {
-    Quitting::plan(&node.engine, node.purging.purger(), album)
+    let mut plan = Quitting::plan(&node.engine, node.purging.purger(), album);
+    for photo in crate::purge::for_adders::owed_at_quit(node, album) {
+        plan.spare_purged(&photo.image);
+    }
+    plan
 }
 
 impl Emptying {

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{BlobHash, PublicKey};
+use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
 use vault::Survey;
 
@@ -99,6 +99,13 @@ impl<'a> Custody<'a> {
     pub fn is_sent_by_vault(&self, file: &BlobHash) -> bool {
         let leaving = self.vaults_with(file).filter(|vault| vault.is_trusted || !vault.is_folder);
         judge(leaving.map(Place::Vault)).exists()
+    }
+
+    /// Whether some of a member's homes are known, and none of them counts as a place of a file.
+    pub(crate) fn is_lacked_by(&self, user: UserId, file: &BlobHash) -> bool {
+        let is_theirs = |place: &Place| place.holder().is_some_and(|home| home.user == user);
+
+        self.homes.iter().any(|(_, home)| home.user == user) && !self.verdict_of(file, is_theirs).exists()
     }
 
     /// Whether a vault had a file, and has found it missing or damaged.

@@ -1,6 +1,7 @@
 //! Looks after the files that are set aside (`store::Aside`): tells the user of new ones, and takes those back into the store that
 //! an album shows.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -82,6 +83,32 @@ fn files_for(home: &Path) -> Vec<AsideFile> {
         files.extend(left_behind.flat_map(|folder| AsideFile::all_in(folder)));
     }
     files
+}
+
+/// Deletes the copies of purged photos in the given folders, because their first adders keep them. One that somebody has edited
+/// stays. Returns the files of which no copy is left in any folder.
+pub(crate) async fn delete_purged(
+    handle: &Handle,
+    folders_by_file: BTreeMap<BlobHash, Vec<String>>,
+) -> Result<BTreeSet<BlobHash>, Failure> {
+    let home = handle.with(|node| node.home.path().to_owned()).await?;
+
+    let delete = move || -> io::Result<BTreeSet<BlobHash>> {
+        let mut gone: BTreeSet<BlobHash> = folders_by_file.keys().copied().collect();
+        for file in files_of(&home) {
+            let Some(folders) = folders_by_file.get(&BlobHash(file.hash)) else { continue };
+
+            if folders.iter().any(|folder| file.is_in(folder))
+                && store::Aside::hash_of(&file.path)? == file.hash
+            {
+                file.delete(Permit::because(Reason::Chosen))?;
+            } else {
+                gone.remove(&BlobHash(file.hash));
+            }
+        }
+        Ok(gone)
+    };
+    blocking(delete).await.map_err(failure)
 }
 
 fn belongs_in_store(node: &Snapshot, file: &AsideFile) -> bool {

@@ -96,10 +96,17 @@ impl Keep {
 async fn send_proofs(
     handle: Handle,
     provers: Arc<Semaphore>,
-    blobs: Vec<Option<BlobHash>>,
+    mut blobs: Vec<Option<BlobHash>>,
     (nonce, me): (Digest, PublicKey),
     mut reply: Responder,
 ) -> Result<(), ReplyError> {
+    // The asker will rely on these copies, so a later purge has to know of that.
+    let vouched = blobs.iter().flatten().copied().collect();
+    if let Err(failure) = crate::purge::for_adders::note_proofs(&handle, vouched).await {
+        tracing::info!("no proofs are given: {}", failure.message);
+        blobs.fill(None);
+    }
+
     for blob in blobs {
         let mut proving = std::pin::pin!(async {
             let (blob, _permit) = (blob?, provers.acquire().await.ok()?);

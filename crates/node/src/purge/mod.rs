@@ -1,9 +1,11 @@
 //! Deletes the files of purged images. `engine::purge` decides which, and when; this file gives it its turns, stores its timers
 //! and deletes. `index_rows` takes them out of the index, and `reports` asks other devices how far they are.
-//! `own_photos` keeps what others have purged of the user's photos, and `for_adders` what the user purges of theirs.
+//! `own_photos` keeps what others have purged of the user's photos, and `for_adders` the last copies of other members' photos, until
+//! `confirmations` has their word.
 //!
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
+mod confirmations;
 #[doc(hidden)]
 pub mod for_adders;
 mod index_rows;
@@ -25,6 +27,7 @@ use messages::{Failure, News};
 use store::{Db, Write};
 use tokio::sync::{Mutex, Notify};
 
+use self::own_photos::KeptPhoto;
 use crate::loading::WholeHome;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
@@ -53,14 +56,13 @@ pub(crate) struct Purging {
     reports: reports::Reports,
     index_rows: index_rows::IndexRows,
     removed_files: removed_files::RemovedFiles,
-    /// The files that were set aside here for the members who first added them.
-    kept_for_adders: Shared<BTreeSet<BlobHash>>,
+    confirmations: confirmations::Confirmations,
     has_had_turn: bool,
     /// What is left to delete of the last step's blobs.
     left: Shared<Vec<BlobHash>>,
     /// Asks for a turn.
     wake: Arc<Notify>,
-    /// Held while the user's own photos are set aside.
+    /// Held while photos are set aside.
     setting_aside: Arc<Mutex<()>>,
     /// When the timers were last stored, in the node's time.
     stored_at: u64,
@@ -92,23 +94,25 @@ async fn with<T: Send + 'static>(
     handle: &Handle,
     work: impl FnOnce(&mut Purging, &mut Engine, u64) -> T + Send + 'static,
 ) -> Result<T, Failure> {
-    let on_loop = |node: &mut Node| {
-        let now = node.now();
-        let result = work(&mut node.readable.purging, &mut node.readable.engine, now);
-        let Effects { writes, warning, clears_stage } = std::mem::take(&mut node.purging.effects);
-        for batch in writes.chunks(store::BATCH_WRITES_MAX) {
-            node.write_later("keep how far purges are", batch.to_vec());
-        }
-        if let Some(text) = warning {
-            news::warn(node, text);
-        }
-        if clears_stage {
-            node.helper_service.clear_stage();
-        }
-        node.carry_out();
-        result
-    };
-    handle.with(on_loop).await
+    handle.with(|node| on_loop(node, work)).await
+}
+
+/// As [`with`], for code that is on the loop already.
+fn on_loop<T>(node: &mut Node, work: impl FnOnce(&mut Purging, &mut Engine, u64) -> T) -> T {
+    let now = node.now();
+    let result = work(&mut node.readable.purging, &mut node.readable.engine, now);
+    let Effects { writes, warning, clears_stage } = std::mem::take(&mut node.purging.effects);
+    for batch in writes.chunks(store::BATCH_WRITES_MAX) {
+        node.write_later("keep how far purges are", batch.to_vec());
+    }
+    if let Some(text) = warning {
+        news::warn(node, text);
+    }
+    if clears_stage {
+        node.helper_service.clear_stage();
+    }
+    node.carry_out();
+    result
 }
 
 impl Purging {
@@ -125,7 +129,7 @@ impl Purging {
         Purging {
             purger: purger.into(),
             reports: reports::Reports::load(db),
-            kept_for_adders: for_adders::load(db).into(),
+            confirmations: confirmations::Confirmations::load(db),
             ..Purging::default()
         }
     }
@@ -164,39 +168,39 @@ impl Purging {
     fn progress(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> Progress {
         match self.purger.progress(engine, album, op) {
             Progress::Deleted if self.index_rows.is_any_due() => Progress::Hidden,
-            Progress::Deleted if self.has_kept_for_adder(engine, album, op) => Progress::Kept,
             progress => progress,
         }
     }
 
-    fn has_kept_for_adder(&self, engine: &Engine, album: &AlbumId, op: &HeaderHash) -> bool {
-        let Some(album) = engine.album(album).filter(|_| !self.kept_for_adders.is_empty()) else {
-            return false;
-        };
-
-        let purges = album.purges_in(&BTreeSet::from([*op]));
-        purges.iter().any(|purge| self.kept_for_adders.contains(&purge.file))
-    }
-
-    /// Returns whether more is to be deleted at once.
-    fn turn(
+    /// The blobs that this turn is to delete.
+    fn begin_turn(
         &mut self,
         engine: &mut Engine,
         handle: &Handle,
         now: u64,
         device: Option<PublicKey>,
-        whole_home: WholeHome,
-    ) -> bool {
+    ) -> Vec<BlobHash> {
         if self.needs_step(engine) {
             self.left = self.step(engine, handle, now, device).into();
         }
         let count_for_later = self.left.len().saturating_sub(BLOBS_PER_TURN);
-        let blobs = self.left.split_off(count_for_later);
+        self.left.split_off(count_for_later)
+    }
+
+    /// Deletes them. Returns whether more is to be deleted at once.
+    fn end_turn(
+        &mut self,
+        engine: &mut Engine,
+        handle: &Handle,
+        now: u64,
+        blobs: &[BlobHash],
+        whole_home: WholeHome,
+    ) -> bool {
         if blobs.is_empty() {
-            return false;
+            return !self.left.is_empty();
         }
         self.effects.clears_stage = true;
-        if let Err(error) = self.delete(engine, handle, now, &blobs, whole_home) {
+        if let Err(error) = self.delete(engine, handle, now, blobs, whole_home) {
             self.warn_once(&error);
             self.left.clear();
         }
@@ -364,43 +368,68 @@ pub(crate) async fn run(handle: Handle) {
 /// Deletes all that is due now.
 pub async fn sweep(handle: &Handle) {
     let Ok(whole_home) = handle.require_whole_home().await else { return };
-    delete_due(handle, whole_home).await;
+    let owed = delete_due(handle, whole_home).await;
 
-    // The purger has read the albums by now, and has held back the user's own photos.
-    match Box::pin(own_photos::set_aside_stored(handle)).await {
-        Ok(false) => {}
-        Ok(true) => {
-            delete_due(handle, whole_home).await;
-            handle.enqueue(|node| node.purging.wake.notify_one());
-        }
-        Err(failure) => {
-            let _ = with(handle, move |purging, _, _| purging.warn_once(&failure.message)).await;
-        }
+    // The purger has read the albums by now, and has held back the photos that are to be set aside.
+    let set_aside = Box::pin(own_photos::set_aside_stored(handle, owed)).await;
+    if matches!(set_aside, Ok(true)) {
+        delete_due(handle, whole_home).await;
+        handle.enqueue(|node| node.purging.wake.notify_one());
+    }
+
+    let applied = Box::pin(confirmations::apply(handle)).await;
+    if let Err(failure) = set_aside.and(applied) {
+        let _ = with(handle, move |purging, _, _| purging.warn_once(&failure.message)).await;
     }
 }
 
-async fn delete_due(handle: &Handle, whole_home: WholeHome) {
-    let Ok((device, own_handle)) = handle.with(|node| (node.device(), node.handle.clone())).await else {
-        return;
-    };
+/// Deletes some of the due blobs. Returns whether more is to be deleted at once, and what stays because it is owed to its adder.
+fn take_turn(node: &mut Node, device: Option<PublicKey>, whole_home: WholeHome) -> (bool, Vec<KeptPhoto>) {
+    let handle = node.handle.clone();
+    let mut blobs = on_loop(node, |purging, engine, now| purging.begin_turn(engine, &handle, now, device));
+
+    let owed = for_adders::owed_among(node, &blobs);
+    blobs.retain(|blob| owed.iter().all(|photo| photo.file() != *blob));
+
+    let has_more =
+        on_loop(node, |purging, engine, now| purging.end_turn(engine, &handle, now, &blobs, whole_home));
+    (has_more, owed)
+}
+
+/// Returns the photos that have to be set aside for other members first.
+async fn delete_due(handle: &Handle, whole_home: WholeHome) -> Vec<KeptPhoto> {
+    let mut all_owed = Vec::new();
+    let Ok(device) = handle.with(|node| node.device()).await else { return all_owed };
+
     let mut rehearsals = 0;
     while let Ok(needs_rehearsal) = handle.with(|node| node.purging.needs_rehearsal(&node.engine)).await {
         let rehearse = move |node: &Snapshot| node.purging.purger.rehearse(&node.engine, node.now(), device);
         let rehearsal =
             if needs_rehearsal { handle.read_snapshot(rehearse).await.ok().flatten() } else { None };
         rehearsals += usize::from(needs_rehearsal);
-        let (may_try_again, handle_there) =
-            (needs_rehearsal && rehearsals < REHEARSALS_MAX, own_handle.clone());
-        let turn = move |it: &mut Purging, engine: &mut Engine, now| {
-            rehearsal.into_iter().for_each(|rehearsal| it.purger.adopt(rehearsal));
-            (may_try_again && engine.albums().any(|album| it.purger.is_behind(album)))
-                || it.turn(engine, &handle_there, now, device, whole_home)
+        let may_try_again = needs_rehearsal && rehearsals < REHEARSALS_MAX;
+        let turn = move |node: &mut Node| {
+            rehearsal.into_iter().for_each(|rehearsal| node.purging.purger.adopt(rehearsal));
+            if may_try_again && node.engine.albums().any(|album| node.purging.purger.is_behind(album)) {
+                return (true, Vec::new());
+            }
+            take_turn(node, device, whole_home)
         };
-        if !with(handle, turn).await.unwrap_or(false) {
+
+        // While edits keep coming, each turn could be given the same owed photos again, so those are set aside first.
+        let (has_more, owed) = handle.with(turn).await.unwrap_or_default();
+        let is_repeated = owed.first().is_some_and(|photo| all_owed.contains(photo));
+        if is_repeated {
+            break;
+        }
+
+        all_owed.extend(owed);
+        if !has_more {
             break;
         }
     }
     index_rows::forget(handle).await;
+    all_owed
 }
 
 #[cfg(test)]

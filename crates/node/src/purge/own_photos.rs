@@ -1,10 +1,12 @@
 //! Sets aside the photos that this user first added and somebody else has purged, each with a sidecar. That happens as soon as the
-//! purge is seen: the user can use them during the delay, and a vault still has those that were freed here.
+//! purge is seen: the user can use them during the delay, and a vault still has those that were freed here. The photos that
+//! `for_adders` names go the same way.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use crdt::Album;
 use crdt::fact::Image;
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
 use crdt::purge::PurgedUnasked;
@@ -27,8 +29,8 @@ const TOLD_OF_ABSENT: &str = "purged-absent";
 const ROUND_MAX: Duration = Duration::from_secs(2);
 
 /// A photo that has yet to be set aside.
-#[derive(Clone)]
-pub(crate) struct OwnPhoto {
+#[derive(Clone, PartialEq)]
+pub(crate) struct KeptPhoto {
     album: AlbumId,
     purged: PurgedUnasked,
 }
@@ -47,24 +49,25 @@ pub(super) fn load(db: &Db, purger: &mut Purger) {
 
 /// Forgets durably that a file was set aside, so that the next purge does that again.
 pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failure> {
-    let forget_in_memory = move |node: &mut Node| {
-        node.purging.kept_for_adders.remove(&file);
-        (node.purging.purger.forget_set_aside(&file), node.db().clone())
-    };
+    let forget_in_memory =
+        move |node: &mut Node| (node.purging.purger.forget_set_aside(&file), node.db().clone());
     let (purges, db) = handle.with(forget_in_memory).await?;
 
     let writes =
         purges.into_iter().map(move |purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
-    let writes = writes.chain([Write::Delete { space: super::for_adders::SPACE, key: file.0.to_vec() }]);
 
     blocking(move || db.commit_wait(writes.collect())).await.map_err(|error| error.failure())
 }
 
-impl OwnPhoto {
-    /// All of them, whether their files are here or not.
-    pub(crate) fn all(node: &Snapshot) -> Vec<OwnPhoto> {
+impl KeptPhoto {
+    pub(super) fn new(album: AlbumId, purged: &PurgedUnasked) -> Self {
+        KeptPhoto { album, purged: purged.clone() }
+    }
+
+    /// All of the user's own, whether their files are here or not.
+    pub(crate) fn own(node: &Snapshot) -> Vec<KeptPhoto> {
         let photos = node.purging.purger.to_set_aside(&node.engine);
-        photos.map(|(album, purged)| OwnPhoto { album, purged: purged.clone() }).collect()
+        photos.map(|(album, purged)| KeptPhoto::new(album, purged)).collect()
     }
 
     pub(crate) fn file(&self) -> BlobHash {
@@ -80,14 +83,20 @@ impl OwnPhoto {
         let (file, purge) = (self.file(), self.purged.purge);
         let note = move |node: &mut Node| {
             node.purging.purger.note_set_aside(file, purge);
+            node.purging.confirmations.are_applied = false;
             node.put(SET_ASIDE, &key_of(file, purge), Vec::new());
         };
         handle.with(note).await
     }
 }
 
+/// The name of the folder in which an album's purged photos are set aside.
+pub(super) fn folder_of(album: &Album) -> String {
+    format!("{}-purged", album.name())
+}
+
 /// Puts a photo and its sidecar into the album's folder of purged photos. Returns false if the album is not here.
-pub(super) async fn copy_aside(
+async fn copy_aside(
     handle: &Handle,
     album: AlbumId,
     image: Image,
@@ -100,7 +109,7 @@ pub(super) async fn copy_aside(
 
         // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
         words.people.iter_mut().for_each(|person| person.area = None);
-        Some((format!("{}-purged", album.name()), metadata::write_xmp(&words)))
+        Some((folder_of(album), metadata::write_xmp(&words)))
     };
     let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(false) };
 
@@ -110,17 +119,24 @@ pub(super) async fn copy_aside(
     Ok(true)
 }
 
-/// Works for one round on the photos that are in the store. Returns whether it has set any aside.
-pub(super) async fn set_aside_stored(handle: &Handle) -> Result<bool, Failure> {
-    let look = |node: &mut Node| {
-        let has_work = node.purging.purger.to_set_aside(&node.engine).next().is_some();
+/// Works for one round on the user's photos that are in the store, and on those `owed` to others. Returns whether it has set any aside.
+pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> Result<bool, Failure> {
+    let is_any_owed = !owed.is_empty();
+    let look = move |node: &mut Node| {
+        let has_work = is_any_owed || node.purging.purger.to_set_aside(&node.engine).next().is_some();
         has_work.then(|| node.purging.setting_aside.clone())
     };
     let Some(turn) = handle.with(look).await? else { return Ok(false) };
     let _turn = turn.lock().await;
 
-    let list = |node: &Snapshot| -> (Vec<OwnPhoto>, Vec<OwnPhoto>) {
-        OwnPhoto::all(node).into_iter().partition(|photo| node.engine.is_here(&photo.file()))
+    let list = move |node: &Snapshot| {
+        let (mut stored, absent): (Vec<_>, Vec<_>) =
+            KeptPhoto::own(node).into_iter().partition(|photo| node.engine.is_here(&photo.file()));
+
+        // Another round may have dealt with them while this one waited.
+        let files: Vec<BlobHash> = owed.iter().map(KeptPhoto::file).collect();
+        stored.extend(super::for_adders::owed_among(node, &files));
+        (stored, absent)
     };
     let (stored, absent) = handle.read_snapshot(list).await?;
     handle.with(move |node| tell_of_absent(node, absent)).await?;
@@ -146,14 +162,28 @@ pub(super) async fn set_aside_stored(handle: &Handle) -> Result<bool, Failure> {
 }
 
 /// Tells the user that these photos have been set aside.
-pub(crate) fn tell_of(node: &Node, photos: &[OwnPhoto]) {
-    for what in who_purged(node, photos) {
+pub(crate) fn tell_of(node: &Node, photos: &[KeptPhoto]) {
+    let me = node.account.as_ref().map(|account| account.certificate.user());
+    let (own, others): (Vec<_>, Vec<_>) =
+        photos.iter().cloned().partition(|photo| Some(photo.purged.adder) == me);
+
+    for what in who_purged(node, &own) {
         aside::tell(node, format!("{what}; this computer has set them aside"));
+    }
+
+    let adders: BTreeSet<_> = others.iter().map(|photo| (photo.album, photo.purged.adder)).collect();
+    for (id, adder) in adders {
+        let album = node.engine.album(&id).map_or("an album", Album::name);
+        let adder = node.name_of(&adder);
+        let text = format!(
+            "{adder} may have no copy of photos that they added to {album} and that were purged; this computer has set them aside, so that you can pass them on"
+        );
+        aside::tell(node, text);
     }
 }
 
 /// Tells once for each purge, and only while it can be called back.
-fn tell_of_absent(node: &Node, mut photos: Vec<OwnPhoto>) {
+fn tell_of_absent(node: &Node, mut photos: Vec<KeptPhoto>) {
     let mut purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purged.purge).collect();
     purges.retain(|purge| {
         node.purging.purger.time_left(purge) > 0
@@ -163,7 +193,7 @@ fn tell_of_absent(node: &Node, mut photos: Vec<OwnPhoto>) {
 
     for what in who_purged(node, &photos) {
         let text = format!(
-            "{what}, and this computer lacks their originals; unless a vault has them, ask for the purge to be called back"
+            "{what}, and this computer lacks their originals; unless a vault has them, ask for the purge to be called back, or ask the member whose computer keeps them (/purges)"
         );
         aside::tell(node, text);
     }
@@ -173,7 +203,7 @@ fn tell_of_absent(node: &Node, mut photos: Vec<OwnPhoto>) {
 }
 
 /// The beginning of a sentence for each album.
-fn who_purged(node: &Node, photos: &[OwnPhoto]) -> Vec<String> {
+fn who_purged(node: &Node, photos: &[KeptPhoto]) -> Vec<String> {
     let mut users_by_album: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for photo in photos {
         if let Some(album) = node.engine.album(&photo.album) {

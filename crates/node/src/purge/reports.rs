@@ -15,6 +15,7 @@ use store::Db;
 use tokio::task::JoinSet;
 
 use super::Purging;
+use super::confirmations::{PHOTOS_MAX, PurgedFile};
 use crate::run::{Handle, Snapshot, clock_ms};
 
 /// How each request begins.
@@ -32,6 +33,9 @@ const SPACE: &str = "purged";
 pub(super) struct Question {
     album: AlbumId,
     ops: Vec<HeaderHash>,
+    /// Photos that the asked device's user first added.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    photos: Vec<PurgedFile>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -40,6 +44,9 @@ struct Reply {
     now: u64,
     /// For each op of the question.
     purged: Vec<Progress>,
+    /// For each photo of the question: whether the device keeps it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    keeps: Vec<bool>,
 }
 
 /// What a device has said about a purge.
@@ -109,22 +116,27 @@ impl Purging {
             ops.retain(|op| progress(op) != Some(Progress::Deleted));
             ops.sort_by_cached_key(progress);
             ops.truncate(OPS_MAX);
+            let photos = self.photos_to_confirm(engine, album, peer);
             if self.reports.older.contains(&peer) {
                 self.note_progress(peer, ops.into_iter().map(|op| (op, None)));
-            } else if !ops.is_empty() || self.purger.timers().is_any_running() {
-                questions.push((peer, Question { album, ops }));
+            } else if !ops.is_empty() || !photos.is_empty() || self.purger.timers().is_any_running() {
+                questions.push((peer, Question { album, ops, photos }));
             }
         }
         questions
     }
 
-    fn on_answer(&mut self, now: u64, peer: PublicKey, ops: Vec<HeaderHash>, frame: &[u8]) {
+    fn on_answer(&mut self, engine: &Engine, now: u64, peer: PublicKey, question: Question, frame: &[u8]) {
+        let Question { ops, photos, .. } = question;
         if let Ok(reply) = serde_json::from_slice::<Reply>(frame) {
             if self.purger.timers().is_any_running() {
                 self.purger.meet(now, peer, clock_ms(), reply.now);
                 self.store_timers(now);
             }
             self.note_progress(peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
+
+            let kept = photos.into_iter().zip(reply.keeps).filter(|(_, is_kept)| *is_kept);
+            self.note_confirmed(engine, peer, kept.map(|(photo, _)| photo));
         }
     }
 
@@ -147,9 +159,13 @@ impl Purging {
         mut responder: Responder,
     ) {
         let frame = match serde_json::from_slice::<Question>(body) {
-            Ok(Question { album, ops }) if ops.len() <= OPS_MAX && may_read(&album) => {
+            Ok(Question { album, ops, photos })
+                if ops.len() <= OPS_MAX && photos.len() <= PHOTOS_MAX && may_read(&album) =>
+            {
                 let purged = ops.iter().map(|op| self.progress(engine, &album, op)).collect();
-                serde_json::to_vec(&Reply { now: clock_ms(), purged }).expect("plain data has a JSON text")
+                let keeps = photos.iter().map(|photo| self.keeps(engine, photo)).collect();
+                serde_json::to_vec(&Reply { now: clock_ms(), purged, keeps })
+                    .expect("plain data has a JSON text")
             }
             _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
         };
@@ -180,7 +196,8 @@ pub(super) async fn ask(handle: Handle, peer: PublicKey, question: Question) {
         Some(frame)
     };
     let Ok(Some(frame)) = tokio::time::timeout(ANSWER_WAIT, answer).await else { return };
-    let _ = super::with(&handle, move |it, _, now| it.on_answer(now, peer, question.ops, &frame)).await;
+    let _ =
+        super::with(&handle, move |it, engine, now| it.on_answer(engine, now, peer, question, &frame)).await;
 }
 
 pub(crate) fn is_request(body: &[u8]) -> bool {

@@ -16,7 +16,9 @@ use super::sending::read_piece;
 use super::visiting::{ROUND, Work};
 use super::{Result, Vault};
 use crate::blobs::blocking;
-use crate::run::clock_ms;
+use crate::purge::for_adders;
+use crate::purge::own_photos::KeptPhoto;
+use crate::run::{Snapshot, clock_ms};
 
 /// A pack that no log file names may be another member's upload whose log file is still on its way.
 const UNNAMED_MS: u64 = 30 * vault::DAY_MS;
@@ -34,7 +36,7 @@ fn unless_full<T>(result: Result<T>) -> Result<Option<T>> {
 impl Vault {
     /// Works for one round. `is_synced` is the user's word that a folder's files have arrived. Returns whether a purge got on.
     pub(super) async fn delete_spent(&self, is_synced: bool) -> Result<bool> {
-        let (device, survey, id) = (self.me().await?.author.certificate.device, self.survey(), self.album);
+        let (device, survey) = (self.me().await?.author.certificate.device, self.survey());
         let deleter =
             Deleter { device, now: clock_ms(), sees_storage: is_synced || !self.place().is_folder() };
         for (merged, old) in survey.spent_logs(deleter) {
@@ -45,19 +47,15 @@ impl Vault {
                 }
             }
         }
-        let read_purged = move || {
-            self.handle.with(move |node| {
-                let Some(album) = node.engine.album(&id) else { return BTreeSet::new() };
-                let purger = node.purging.purger();
 
-                let mut purged = vault::purged_blobs(album, &purger.past_delay(album));
-                for (_, photo) in purger.to_set_aside(&node.engine) {
-                    purged.remove(&photo.image.hash);
-                }
-                purged
-            })
-        };
-        let (purged, began, mut has_got_on) = (read_purged().await?, Instant::now(), false);
+        let (mut purged, owed) = self.read_purged().await?;
+        let mut set_aside = Ok(());
+        if !owed.is_empty() {
+            // If this fails, the other files can still go.
+            set_aside = Box::pin(self.set_aside(owed)).await;
+            (purged, _) = self.read_purged().await?;
+        }
+        let (began, mut has_got_on) = (Instant::now(), false);
 
         // The steps that only delete come first, since a full vault has no room for a rewrite.
         let mut steps = survey.purge_steps(&purged, deleter);
@@ -87,7 +85,7 @@ impl Vault {
                 },
             };
             // It may have been called back meanwhile.
-            if may_go && read_purged().await?.is_superset(&purged) {
+            if may_go && self.read_purged().await?.0.is_superset(&purged) {
                 self.marked_store()
                     .await?
                     .delete_with(Permit::because(Reason::Chosen), &pack.name.pack_path())
@@ -98,7 +96,25 @@ impl Vault {
                 has_got_on = true;
             }
         }
-        Ok(has_got_on)
+        set_aside.map(|()| has_got_on)
+    }
+
+    /// The purged files that may leave the vault now, and the photos that may once they are set aside for their adders.
+    async fn read_purged(&self) -> Result<(BTreeSet<BlobHash>, Vec<KeptPhoto>)> {
+        let (survey, id) = (self.survey(), self.album);
+
+        let read = move |node: &Snapshot| {
+            let Some(album) = node.engine.album(&id) else { return (BTreeSet::new(), Vec::new()) };
+            let mut purged = vault::purged_blobs(album, &node.purging.purger().past_delay(album));
+
+            let owed =
+                for_adders::owed_by_vault(node, purged.iter().copied().filter(|file| survey.holds(*file)));
+            for photo in KeptPhoto::own(node).iter().chain(&owed) {
+                purged.remove(&photo.file());
+            }
+            (purged, owed)
+        };
+        self.handle.with(move |node| read(node)).await
     }
 
     async fn rewrite(&self, pack: Arc<Pack>, staying: Vec<Piece>) -> Result<bool> {

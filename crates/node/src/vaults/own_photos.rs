@@ -1,4 +1,4 @@
-//! Fetches the user's own photos that somebody else has purged and that were freed here, so that they can be set aside.
+//! Fetches purged photos that have to be set aside: the user's own that were freed here, and those that are owed to other members.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -10,22 +10,27 @@ use vault::Piece;
 use super::{Result, Vault};
 use crate::blobs::blocking;
 use crate::keep::aside;
-use crate::purge::own_photos::{self, OwnPhoto};
+use crate::purge::own_photos::{self, KeptPhoto};
 use crate::run::Snapshot;
 
 impl Vault {
     /// Until it has set a photo aside, this computer deletes no pack with it.
     pub(super) async fn set_own_photos_aside(&self) -> Result<()> {
         let list = |node: &Snapshot| {
-            let mut photos = OwnPhoto::all(node);
+            let mut photos = KeptPhoto::own(node);
             photos.retain(|photo| !node.engine.is_here(&photo.file()));
-            (photos, node.home.path().join("tmp"))
+            photos
         };
-        let (photos, temp) = self.handle.read_snapshot(list).await?;
+        self.set_aside(self.handle.read_snapshot(list).await?).await
+    }
+
+    /// Passes over those that the vault does not give.
+    pub(super) async fn set_aside(&self, photos: Vec<KeptPhoto>) -> Result<()> {
         if photos.is_empty() {
             return Ok(());
         }
 
+        let temp = self.handle.with(|node| node.home.path().join("tmp")).await?;
         let folder = blocking(move || platform::private::temp_folder(&temp)).await.map_err(aside::failure)?;
         let path = folder.path().join("photo");
         let mut done = Vec::new();

@@ -49,12 +49,15 @@ export async function deleteForGood(api, images) {
   );
   const marked = new Set(question.overruled?.map((work) => work.hash));
   const withWork = question.images.filter((image) => marked.has(image.hash));
-  /** @type {{user: string, images: string[], here?: string[]}[]} */
+  /** @type {{user: string, images: string[], here?: string[], may_delete?: boolean}[]} */
   const keepers = question.set_aside_by ?? [];
-  const keptLines = keepers.map(({ user, images: kept, here }) => {
+  const keptLines = keepers.map(({ user, images: kept, here, may_delete: mayDelete }) => {
     const values = { who: nameOf(user), names: namesOf(kept.map((name) => ({ name }))) };
     const keptHere = here && t("{who} may have no copy of {names}, so this computer sets one aside.", { who: values.who, names: namesOf(here.map((name) => ({ name }))) });
-    return h("p", null, t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values), keptHere && ` ${keptHere}`);
+    const keptThere = mayDelete
+      ? t("{who} added {names} and may lose that too: their computer may run an older calotype, which deletes it.", values)
+      : t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values);
+    return h("p", null, keptThere, keptHere && ` ${keptHere}`);
   });
   const text = [
     h("p", null, t("{names} will be deleted for all members.", { names: namesOf(question.images) })),

@@ -1,0 +1,145 @@
+//! The word of a first adder's computer that it keeps a photo which somebody else has purged. It comes with the answer to the request
+//! `purged`. After it no other computer has to keep that photo, so a copy that was set aside for the adder is deleted.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
+use crdt::purge::PurgedUnasked;
+use crdt::shared::Shared;
+use engine::Engine;
+use messages::Failure;
+use store::Db;
+
+use super::{Purging, own_photos};
+use crate::keep::aside;
+use crate::run::{Handle, Snapshot};
+
+/// The database's space with a key for each confirmation: the file, the op of its purge, and the adder.
+const SPACE: &str = "purged-confirmed";
+/// Most photos in a request. With the most ops it stays below the limit of a request's size.
+pub(super) const PHOTOS_MAX: usize = 128;
+
+/// A file, and the op of its purge.
+pub(super) type PurgedFile = (BlobHash, HeaderHash);
+
+#[derive(Default, Clone)]
+pub(super) struct Confirmations {
+    given: Shared<BTreeSet<(PurgedFile, UserId)>>,
+    /// The file at which the next question to a device begins, so that photos which it lacks do not crowd out the others.
+    next_files: BTreeMap<(PublicKey, AlbumId), BlobHash>,
+    /// Whether the copies that are set aside have been compared with `given`, since the start and since either has changed.
+    pub(super) are_applied: bool,
+}
+
+impl Confirmations {
+    pub(super) fn load(db: &Db) -> Self {
+        let mut given = BTreeSet::new();
+        for (key, _) in db.scan(SPACE, b"").unwrap_or_default() {
+            if let [file, purge, adder] = key.as_chunks::<32>().0 {
+                given.insert(((BlobHash(*file), HeaderHash(*purge)), UserId(*adder)));
+            }
+        }
+        Confirmations { given: given.into(), ..Confirmations::default() }
+    }
+
+    pub(super) fn has(&self, photo: &PurgedUnasked) -> bool {
+        self.given.contains(&((photo.image.hash, photo.purge), photo.adder))
+    }
+}
+
+fn user_of(engine: &Engine, peer: PublicKey) -> Option<UserId> {
+    engine.linked().find(|(device, _)| *device == peer).map(|(_, user)| user)
+}
+
+impl Purging {
+    /// The photos about which a linked device is to be asked now.
+    pub(super) fn photos_to_confirm(
+        &mut self,
+        engine: &Engine,
+        album: AlbumId,
+        peer: PublicKey,
+    ) -> Vec<PurgedFile> {
+        let user = user_of(engine, peer);
+        let first = self.confirmations.next_files.remove(&(peer, album));
+
+        let all = self.purger.others_photos_in(&album).iter();
+        let open = all.filter(|photo| {
+            Some(photo.adder) == user && Some(photo.image.hash) >= first && !self.confirmations.has(photo)
+        });
+        let mut photos: Vec<PurgedFile> =
+            open.take(PHOTOS_MAX + 1).map(|photo| (photo.image.hash, photo.purge)).collect();
+
+        if let Some((next, _)) = photos.get(PHOTOS_MAX) {
+            self.confirmations.next_files.insert((peer, album), *next);
+        }
+        photos.truncate(PHOTOS_MAX);
+        photos
+    }
+
+    /// Whether this computer can confirm one of the user's own photos.
+    pub(super) fn keeps(&self, engine: &Engine, (file, purge): &PurgedFile) -> bool {
+        let is_in_other_album = || engine.is_here(file) && engine.album_showing(file).is_some();
+        let mut photos = self.purger.own_photo(file).filter(|photo| photo.purge == *purge);
+
+        photos.any(|photo| self.purger.has_set_aside(photo) || is_in_other_album())
+    }
+
+    /// Takes in which photos a linked device keeps. It speaks only for its own user.
+    pub(super) fn note_confirmed(
+        &mut self,
+        engine: &Engine,
+        peer: PublicKey,
+        photos: impl Iterator<Item = PurgedFile>,
+    ) {
+        let Some(user) = user_of(engine, peer) else { return };
+
+        for (file, purge) in photos {
+            if self.confirmations.given.insert(((file, purge), user)) {
+                self.effects.store(SPACE, &[file.0, purge.0, user.0].concat(), &true);
+                self.confirmations.are_applied = false;
+                self.wake.notify_one();
+            }
+        }
+    }
+}
+
+/// The files that are set aside only for adders who have confirmed them, each with the folders in which they lie.
+fn needless_copies(node: &Snapshot) -> BTreeMap<BlobHash, Vec<String>> {
+    let Purging { purger, confirmations, .. } = &node.purging;
+    let is_needed = |file: BlobHash| {
+        purger.own_photo(&file).next().is_some()
+            || purger.others_photos_with(file).any(|(_, photo)| !confirmations.has(photo))
+    };
+
+    let mut copies: BTreeMap<BlobHash, Vec<String>> = BTreeMap::new();
+    for album in node.engine.all_albums() {
+        for photo in purger.others_photos_in(&album.id()) {
+            if purger.has_set_aside(photo) && !is_needed(photo.image.hash) {
+                copies.entry(photo.image.hash).or_default().push(own_photos::folder_of(album));
+            }
+        }
+    }
+    copies
+}
+
+/// Deletes those copies.
+pub(super) async fn apply(handle: &Handle) -> Result<(), Failure> {
+    let begin = |purging: &mut Purging, engine: &mut Engine, _| {
+        let is_due = !purging.confirmations.given.is_empty()
+            && purging.purger.is_current(engine)
+            && !std::mem::replace(&mut purging.confirmations.are_applied, true);
+        is_due.then(|| purging.setting_aside.clone())
+    };
+    let Some(turn) = super::with(handle, begin).await? else { return Ok(()) };
+    let _turn = turn.lock().await;
+
+    let copies = handle.read_snapshot(needless_copies).await?;
+    if copies.is_empty() {
+        return Ok(());
+    }
+
+    for file in aside::delete_purged(handle, copies).await? {
+        own_photos::forget(handle, file).await?;
+    }
+    Ok(())
+}
