@@ -86,8 +86,9 @@ impl Command for FreeSpace {
         };
         let (album, images) = meant.read(node, find).await?;
 
-        let freed =
-            keep::free_now(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender).await?;
+        let (freed, reasons) =
+            keep::free_with_reasons(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender)
+                .await?;
         let is_stopped = progress_sender.is_closed();
         let report = move |node: &Snapshot| {
             let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
@@ -123,6 +124,7 @@ impl Command for FreeSpace {
         };
         let message = format!("{who} proved a copy, so not freed: {}", human::list_names(&report.kept, 10));
         let hint = "/holders shows who has them; that machine must be online, and neither a home of this household nor an older program can prove a copy";
+        let hint = reasons.into_iter().chain([hint.to_owned()]).collect::<Vec<_>>().join("; ");
         Err(Failure {
             reply: Reply::Freed(report).for_failure(),
             ..Failure::new(Code::Partial, message, hint)

@@ -30,6 +30,16 @@ pub async fn free_now(
     blobs: BTreeSet<BlobHash>,
     progress: &ProgressSender,
 ) -> Result<Freed, Failure> {
+    free_with_reasons(handle, blobs, progress).await.map(|(freed, _)| freed)
+}
+
+/// As [`free_now`]. It also returns why vaults have given no proof, in sentences for the user.
+#[doc(hidden)]
+pub async fn free_with_reasons(
+    handle: &Handle,
+    blobs: BTreeSet<BlobHash>,
+    progress: &ProgressSender,
+) -> Result<(Freed, BTreeSet<String>), Failure> {
     let (handle, progress) = (handle.clone(), progress.clone());
     // As a task it ends in order, also if the command is dropped.
     super::tending::to_the_end(async move {
@@ -60,9 +70,10 @@ pub async fn free_now(
         }
         let total = spares.iter().fold(0, |sum: u64, spare| sum.saturating_add(spare.size));
         let (mut freed, mut done) = (Freed::default(), 0u64);
+        let mut reasons = BTreeSet::new();
         for group in groups(&spares, |spare| spare.size).take_while(|_| !progress.is_closed()) {
             let _ = progress.try_send(Progress::new("checking the other copies", done, total, "bytes"));
-            let shared_bytes = free_group(&handle, group, &mut freed).await?;
+            let shared_bytes = free_group(&handle, group, &mut freed, &mut reasons).await?;
             freed.bytes -= shared_bytes;
             done = group.iter().fold(done, |sum, spare| sum.saturating_add(spare.size));
         }
@@ -72,7 +83,7 @@ pub async fn free_now(
         if !marks.is_empty() {
             change_policy(&handle, move |policy| policy.freed.retain(|it| !marks.contains(it))).await?;
         }
-        Ok(freed)
+        Ok((freed, reasons))
     })
     .await
 }
@@ -104,8 +115,13 @@ pub(crate) fn groups<T>(mut files: &[T], size_of: fn(&T) -> u64) -> impl Iterato
 }
 
 /// Frees what can be freed of one group. The future must not be dropped while the node runs, or its files stay marked.
-/// Returns the bytes that have left this home but not the disk.
-pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Freed) -> Result<u64, Failure> {
+/// Returns the bytes that have left this home but not the disk, and adds to `reasons` why vaults gave no proof.
+pub(super) async fn free_group(
+    handle: &Handle,
+    group: &[Spare],
+    freed: &mut Freed,
+    reasons: &mut BTreeSet<String>,
+) -> Result<u64, Failure> {
     let whole_home = handle.require_whole_home().await?;
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
     Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
@@ -114,7 +130,7 @@ pub(super) async fn free_group(handle: &Handle, group: &[Spare], freed: &mut Fre
     };
     let mut freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
     for vault in handle.vaults.all() {
-        Box::pin(vault.prove(&mut freeing)).await;
+        reasons.extend(Box::pin(vault.prove(&mut freeing)).await);
     }
     let end = move |node: &mut Node| {
         let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing), whole_home);

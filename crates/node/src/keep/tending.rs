@@ -345,7 +345,7 @@ async fn round(handle: Handle, asked_for: Vec<BlobHash>) -> Result<bool, Failure
         while began.elapsed() < ROUND_MAX
             && let Some(group) = groups.next()
         {
-            free_group(&handle, group, &mut freed).await?;
+            free_group(&handle, group, &mut freed, &mut BTreeSet::new()).await?;
         }
         tending.wants_to_free = excess > 0 || !spares.is_empty();
         has_room |= freed.bytes > 0;

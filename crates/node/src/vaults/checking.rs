@@ -18,6 +18,11 @@ use crate::ProgressSender;
 use crate::blobs::blocking;
 use crate::run::clock_ms;
 
+/// Two reasons why a vault proves no copy. Each follows "the vault NAME".
+const NOT_SEEN_BY_OTHERS: &str = "counts for photos that you added to somebody else's album only once another member has seen them in \
+    it, which never happens in a private vault: if you had been removed meanwhile, it would not give them back";
+const DAMAGED: &str = "has missing or damaged files, which /vaults --check repairs";
+
 /// How many packs the weekly check reads, and how many log files of a dormant vault.
 const SAMPLED_FILES: usize = 2;
 /// A node looks this often whether that check is due, and not at its start.
@@ -278,17 +283,40 @@ impl Vault {
     }
 
     /// If the user trusts this vault: reads the marked files back, and notes those that are as they are here.
-    pub(crate) async fn prove(&self, freeing: &mut Freeing) {
-        if let Err(failure) = self.try_proving(freeing).await {
+    /// Returns why it has not proved the others, in sentences for the user.
+    pub(crate) async fn prove(&self, freeing: &mut Freeing) -> Vec<String> {
+        let mut reasons = Vec::new();
+        let failure = self.try_proving(freeing, &mut reasons).await.err().map(|failure| {
             tracing::info!("vault {} proves no copy: {}", self.name(), failure.message);
-        }
+            format!("cannot be used now: {}", failure.message)
+        });
+
+        let reasons = reasons.into_iter().chain(failure.as_deref());
+        reasons.map(|reason| format!("the vault {} {reason}", self.name())).collect()
     }
 
-    async fn try_proving(&self, freeing: &mut Freeing) -> Result<()> {
+    async fn try_proving(&self, freeing: &mut Freeing, reasons: &mut Vec<&'static str>) -> Result<()> {
         let (mut blobs, is_trusted) = (freeing.unproven(&self.album), self.state().settings.is_trusted);
-        if blobs.is_empty() || !is_trusted || self.is_on_own_disk().await? {
+        if blobs.is_empty() {
             return Ok(());
         }
+        if !is_trusted {
+            reasons.push("counts only after /storage trust with its name");
+            return Ok(());
+        }
+        if self.is_on_own_disk().await? {
+            reasons.push("is on the same disk as this home");
+            return Ok(());
+        }
+
+        // Each step below may drop files, and then gives its reason.
+        let mut count = blobs.len();
+        let mut explain_dropped = |count_now: usize, reason: &'static str| {
+            if std::mem::replace(&mut count, count_now) > count_now {
+                reasons.push(reason);
+            }
+        };
+
         self.visit(true).await?;
         let user = self.me().await?.author.certificate.user();
         let accepted = self.with_album(move |album, state| {
@@ -296,11 +324,15 @@ impl Vault {
             blobs
         });
         let mut blobs = accepted.await?;
+        explain_dropped(blobs.len(), NOT_SEEN_BY_OTHERS);
+
         // A device that has not heard that a purged file was added again would delete it from the vault.
         let album = self.with_album(|album, _| album.clone()).await?;
         let purged = blocking(move || album.purged_by(&album.purges())).await;
         let purged: BTreeSet<_> = purged.into_iter().map(|entry| entry.image.hash).collect();
         blobs.retain(|blob| !purged.contains(blob));
+        explain_dropped(blobs.len(), "does not count for a photo that was purged and added again");
+
         let (survey, mut packs) = (self.survey(), BTreeMap::<Name, (Arc<Pack>, BTreeSet<Piece>)>::new());
         blobs.retain(|blob| {
             let Some(pieces) = survey.locate(*blob, &|pack| survey.is_sound(pack)) else { return false };
@@ -309,6 +341,8 @@ impl Vault {
             }
             true
         });
+        explain_dropped(blobs.len(), "does not have all of them");
+
         // A pack is worth nothing without the log file that has its key.
         let logs: Vec<Name> = {
             let state = self.state();
@@ -320,6 +354,7 @@ impl Vault {
         };
         for name in logs {
             if self.read_back_log_file(name).await?.is_none() {
+                explain_dropped(0, DAMAGED);
                 return Ok(());
             }
         }
@@ -335,6 +370,8 @@ impl Vault {
                 blobs.retain(|blob| pieces.iter().all(|piece| piece.blob != *blob));
             }
         }
+        explain_dropped(blobs.len(), DAMAGED);
+
         blobs.iter().for_each(|blob| freeing.note_read_back(&self.album, self.id, blob));
         Ok(())
     }
