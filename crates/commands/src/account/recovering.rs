@@ -196,10 +196,7 @@ impl FoundVaults {
         let reply = Reply::Recovered(reply.await??);
 
         match shortfall {
-            Some(mut failure) => {
-                failure.hint.extend(keys.links_warning().map(|warning| format!("; also, {warning}")));
-                Err(Failure { reply: reply.for_failure(), ..failure })
-            }
+            Some(failure) => Err(Failure { reply: reply.with_keys(keys).for_failure(), ..failure }),
             None => Ok(reply.with_keys(keys)),
         }
     }

@@ -55,13 +55,21 @@ pub(super) async fn bring_all(
         }
 
         match key.root() {
-            Some(root) => match bring(node, &person, root, place, progress_sender).await {
-                Ok(reply) => {
+            Some(root) => {
+                // A person is back even if some of their photos are not. The failure then carries a reply.
+                let reply = match bring(node, &person, root, place, progress_sender).await {
+                    Ok(reply) => Some(reply),
+                    Err(failure) => {
+                        problems.push(format!("{}: {}", person.name, failure.message));
+                        Reply::from_failure(&failure)
+                    }
+                };
+
+                if let Some(reply) = reply {
                     keys.recovered_people.push(person.name);
                     keys.links_left_behind.extend(reply.added_keys().links_left_behind);
                 }
-                Err(failure) => problems.push(format!("{}: {}", person.name, failure.message)),
-            },
+            }
             None if has_account => {}
             None => {
                 let words =

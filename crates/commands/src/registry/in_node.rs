@@ -119,9 +119,22 @@ impl Requests for Request {
         match self {
             // Nearly every typed command comes in this envelope. It skips `Request::run`, whose frame is large without optimisation.
             Request::Extended(extended) => crate::command::run_boxed(extended, &node, &progress_sender).await,
-            request => request.carry_out_boxed(node, progress_sender).await.map(Reply::without_keys),
+            request => request
+                .carry_out_boxed(node, progress_sender)
+                .await
+                .map(Reply::without_keys)
+                .map_err(without_keys),
         }
     }
+}
+
+/// The failure with the reply that it carries as that was released.
+fn without_keys(mut failure: Failure) -> Failure {
+    if let Some(reply @ Reply::Extended(_)) = Reply::from_failure(&failure) {
+        failure.hint.extend(reply.added_keys().links_warning().map(|warning| format!("; also, {warning}")));
+        failure.reply = reply.without_keys().for_failure();
+    }
+    failure
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.
