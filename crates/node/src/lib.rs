@@ -81,6 +81,8 @@ pub use health::{computers, diagnose, jobs, traffic_counters};
 pub use images::{import, library, pattern, poster, view};
 use run::slot;
 pub use run::{activity, watchdog};
+#[doc(hidden)]
+pub use storage::missing;
 pub use storage::{blobs, checkpoint, delivery, disk_room, fsck};
 use storage::{copied_home, incarnation, small_blobs, stored_state};
 #[doc(hidden)]

@@ -13,6 +13,7 @@ use commands::api::{Code, Failure, HomeReport, Progress, Reply, Request, Result}
 use commands::control::Control;
 use commands::extension::PersonsReport;
 use commands::ui::{Meter, Ui};
+use node::missing::{self, MissingOriginal};
 
 /// How long to wait for another process that is just leaving the home.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
@@ -20,13 +21,14 @@ const LOCK_WAIT: Duration = Duration::from_secs(5);
 pub fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
-        let (report, mut failure) = check_home(home.clone(), ui).await?;
+        let (report, missing, mut failure) = check_home(home.clone(), ui).await?;
 
         let mut household = Vec::new();
         for person in commands::fsck::homes_checked_with(&home)? {
             let mut entry = PersonsReport::about(&person);
             let found = match check_home(person.path, ui).await {
-                Ok((report, damage)) => {
+                Ok((report, missing, damage)) => {
+                    entry.missing_originals = missing;
                     entry.checked = Some(report);
                     damage
                 }
@@ -49,7 +51,10 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
             household.push(entry);
         }
 
-        let reply = Reply::Checked(report).change_keys(|keys| keys.household = household);
+        let reply = Reply::Checked(report).change_keys(|keys| {
+            keys.household = household;
+            keys.missing_originals = missing;
+        });
         match failure {
             None => Ok(exit_code_of_output(ui.print_reply(&reply))),
             Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
@@ -57,37 +62,41 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
     })
 }
 
-/// Returns what was checked in one home, and the failure that tells of its damage.
-async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Option<Failure>)> {
-    let control = Control::for_home(&home);
+/// Returns what was checked in one home, what it lacks, and the failure that tells of its damage.
+async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Vec<MissingOriginal>, Option<Failure>)> {
+    let control = Control::for_home(&home).reading_keys();
     control.wait_while_suspended(&ui).await?;
 
-    let check_here = move || {
+    let check_here = move || -> Result<_> {
         let mut meter = Meter::new(&ui);
-        node::check(&home, LOCK_WAIT, &mut |so_far| {
+        let report = node::check(&home, LOCK_WAIT, &mut |so_far| {
             meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
             // The check goes on.
             true
-        })
+        })?;
+        Ok((missing::in_resting_home(&home, LOCK_WAIT)?, report))
     };
 
     let answer = ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await;
-    let (report, healing_hint) = match answer {
-        Ok(reply) => (HomeReport::try_from(reply)?, "calotype fetches it again from other members"),
+    let ((missing, report), healing_hint) = match answer {
+        Ok(reply) => (
+            (reply.added_keys().missing_originals, HomeReport::try_from(reply)?),
+            "calotype fetches it again from other members or a vault",
+        ),
         // No node runs, it has ended meanwhile, or it is too old to know the request.
         Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => (
             run_blocking(check_here).await??,
-            "start calotype: it fetches what is missing from other members",
+            "start calotype: it fetches what is missing from other members or a vault",
         ),
         Err(failure) => return Err(failure),
     };
 
-    let damage = damage_in(&report, healing_hint);
-    Ok((report, damage))
+    let damage = damage_in(&report, &missing, healing_hint);
+    Ok((report, missing, damage))
 }
 
 /// `healing_hint` says how what was set aside comes back.
-fn damage_in(report: &HomeReport, healing_hint: &str) -> Option<Failure> {
+fn damage_in(report: &HomeReport, missing: &[MissingOriginal], healing_hint: &str) -> Option<Failure> {
     let has_bad_rows = report.bad_ops > 0 || !report.bad_settings.is_empty() || !report.problems.is_empty();
     let (message, hint) = if has_bad_rows && !report.rebuilt {
         (
@@ -96,6 +105,8 @@ fn damage_in(report: &HomeReport, healing_hint: &str) -> Option<Failure> {
         )
     } else if report.rebuilt || !report.bad_images.is_empty() {
         ("this home had damage; what was damaged is in bad/", healing_hint)
+    } else if missing.iter().any(|original| original.vanished) {
+        ("originals that this computer is to keep are gone from its disk", healing_hint)
     } else if !report.unreadable.is_empty() {
         ("some files cannot be read", "check the disk, then try again")
     } else {

@@ -34,6 +34,9 @@ pub struct AddedKeys {
     /// Of `peers`: the version of calotype that each device ran when it was linked last, by the device's id.
     #[serde(skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub program_versions: std::collections::BTreeMap<String, String>,
+    /// Of `fsck`: the originals that the home is to keep and does not have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_originals: Vec<node::missing::MissingOriginal>,
     /// Of `holders`: one for each of its images, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<ImageSafety>,

@@ -129,6 +129,9 @@ pub struct PersonsReport {
     /// Of `fsck`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checked: Option<HomeReport>,
+    /// Of `fsck`: the originals that the home is to keep and does not have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_originals: Vec<node::missing::MissingOriginal>,
     /// Of `storage`: the room that the home takes beyond the first home and those before it in the list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<u64>,

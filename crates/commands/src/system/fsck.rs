@@ -2,6 +2,7 @@
 //! `peer/src/doors/fsck.rs` asks the node, or does the work itself if none runs.
 
 use node::fsck::HomeReport;
+use node::missing::MissingOriginal;
 
 use crate::extension::AddedKeys;
 use crate::prelude::*;
@@ -29,17 +30,40 @@ impl Command for CheckHome {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        node::fsck::check_running(node, progress_sender).await.map(Reply::Checked)
+        let missing = node::missing::in_running_home(node).await;
+        let report = node::fsck::check_running(node, progress_sender).await?;
+
+        // If the albums cannot be read because the database is damaged, the report says so better.
+        let is_database_sound =
+            report.problems.is_empty() && report.bad_ops == 0 && report.bad_settings.is_empty();
+        let missing = if is_database_sound { missing? } else { missing.unwrap_or_default() };
+        Ok(Reply::Checked(report).change_keys(|keys| keys.missing_originals = missing))
     }
+}
+
+fn missing_lines(missing: &[MissingOriginal]) -> String {
+    let mut groups: BTreeMap<(&str, bool), Vec<String>> = BTreeMap::new();
+    for original in missing {
+        groups.entry((original.album.as_str(), original.vanished)).or_default().push(original.name.clone());
+    }
+
+    let mut lines = String::new();
+    for ((album, has_vanished), names) in groups {
+        let what =
+            if has_vanished { "gone from this disk" } else { "gone from this disk, or not fetched yet" };
+        lines += &format!("  {what}: {} in {}\n", human::list_names(&names, 10), clean(album));
+    }
+    lines
 }
 
 impl Show for HomeReport {
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
         let mut page = self.page(paint, columns);
+        page.out += &missing_lines(&keys.missing_originals);
 
         for person in &keys.household {
             let outcome = match &person.checked {
-                Some(report) => report.page(paint, columns).out,
+                Some(report) => report.page(paint, columns).out + &missing_lines(&person.missing_originals),
                 None => format!(
                     "not checked: {}\n",
                     shorten(person.error.as_deref().unwrap_or_default(), REASON_COLUMNS)

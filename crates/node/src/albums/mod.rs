@@ -25,8 +25,8 @@ pub use clearing::clear_store;
 pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
 pub use quit_lines::{confirms_quit, quitters};
-pub(crate) use quitting::was_ever_quit;
 pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, quit_with_progress, unheard_quits};
+pub(crate) use quitting::{has_stored_quit, was_ever_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.

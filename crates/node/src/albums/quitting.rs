@@ -108,6 +108,12 @@ pub fn has_quit(node: &Snapshot, id: &AlbumId) -> bool {
     step_of(node, id).is_some_and(|step| step != Step::Returning)
 }
 
+/// As [`has_quit`], without a node.
+pub(crate) fn has_stored_quit(db: &store::Db, id: AlbumId) -> bool {
+    let Ok(Some(stored)) = db.get(SPACE, &id.0) else { return false };
+    serde_json::from_slice(&stored).is_ok_and(|step: Step| step != Step::Returning)
+}
+
 /// Whether a quit explains that the database lacks an album. That also holds while the user is entering it again.
 pub(crate) fn was_ever_quit(node: &Snapshot, id: &AlbumId) -> bool {
     step_of(node, id).is_some()

@@ -5,12 +5,9 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use crdt::id::AlbumId;
-use crdt::op::Op;
-use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
@@ -172,13 +169,7 @@ fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, 
     let user = Account::load(home).ok().flatten().map(|account| account.certificate.user());
     let (blobs, damaged, mut lacking) = (Blobs::open(home), BTreeSet::from_iter(damaged), Vec::new());
     for id in db.albums().map_err(explain_read_error)? {
-        let mut album = Album::empty(AlbumId(id));
-        let mut receive = |_, _, bytes: &[u8]| {
-            if let Ok(Ok(op)) = std::str::from_utf8(bytes).map(Op::decode) {
-                album.receive(Arc::new(op), Trust::Stored);
-            }
-        };
-        db.ops(&id, 0, &mut receive).map_err(explain_read_error)?;
+        let album = crate::missing::read_album(&db, AlbumId(id))?;
         if user.is_some_and(|user| crate::albums::quitters(&album).contains(&user)) {
             continue;
         }

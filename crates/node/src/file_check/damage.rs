@@ -1,6 +1,8 @@
 //! Acts on a stored file that the check has found damaged or gone, and tells the user. If nobody watches the news, the warning
 //! is stored for the next prompt or `watch`.
 
+use std::collections::BTreeSet;
+
 use crdt::id::BlobHash;
 use engine::Event;
 use messages::{Failure, News};
@@ -34,26 +36,29 @@ pub(super) fn report_unreadable(handle: &Handle, blob: BlobHash, error: BlobErro
     handle.enqueue(move |node| warn(node, blob, &format!("cannot be read ({error})"), "check the disk"));
 }
 
-/// Gives up the files of albums that count as here, although something has deleted them.
-pub(crate) async fn discard_vanished(handle: &Handle) -> Result<(), Failure> {
+/// Gives up the files of albums that count as here, although something has deleted them. Returns those files.
+pub(crate) async fn discard_vanished(handle: &Handle) -> Result<BTreeSet<BlobHash>, Failure> {
     let vanished = |node: &Snapshot| {
         Vec::from_iter(node.engine.blobs_here().filter(|blob| !node.handle.blobs.has(&blob.0)))
     };
+
+    let mut given_up = BTreeSet::new();
     for blob in handle.read_snapshot(vanished).await? {
         let give_up = move |node: &mut Node| {
             // It may have been freed, or have come again, meanwhile.
-            if node.engine.is_here(&blob)
+            let has_vanished = node.engine.is_here(&blob)
                 && node.engine.albums().any(|album| album.names_blob(&blob))
                 && !node.engine.is_being_freed(&blob)
-                && !node.handle.blobs.has(&blob.0)
-            {
+                && !node.handle.blobs.has(&blob.0);
+            if has_vanished {
                 node.feed(Event::BlobGone { blob });
                 warn(node, blob, "has vanished from this disk", FETCHED_AGAIN);
             }
+            has_vanished.then_some(blob)
         };
-        handle.with(give_up).await?;
+        given_up.extend(handle.with(give_up).await?);
     }
-    Ok(())
+    Ok(given_up)
 }
 
 fn warn(node: &Node, blob: BlobHash, what: &str, next: &str) {

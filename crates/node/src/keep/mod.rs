@@ -100,17 +100,8 @@ impl Keep {
         for (key, value) in db.scan(RECEIPTS, b"").map_err(explain_read_error)? {
             engine.load_receipts(&key, &value);
         }
-        let mut policy = Policy::default();
-        for (key, value) in db.scan(CHOICES, b"").map_err(explain_read_error)? {
-            let Some((kind, ids)) = key.split_first() else { continue };
-            match (kind, ids.as_chunks::<32>().0) {
-                (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
-                (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
-                (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
-                _ if key == LIMITS_KEY => self.limits = serde_json::from_slice(&value).unwrap_or(self.limits),
-                _ => {}
-            }
-        }
+        let (policy, limits) = read_choices(db)?;
+        self.limits = limits.unwrap_or(self.limits);
         engine.set_policy(now, policy);
         self.measure_at_start(blobs, engine, now);
         Ok(())
@@ -124,6 +115,23 @@ impl Keep {
     pub(crate) fn pause(&self) -> impl Future<Output = impl Send + use<>> + use<> {
         self.tending.clone().lock_owned()
     }
+}
+
+/// What the user has chosen to keep, and the limits if any were set.
+pub(crate) fn read_choices(db: &Db) -> Result<(Policy, Option<Limits>), Failure> {
+    let mut limits = None;
+    let mut policy = Policy::default();
+    for (key, value) in db.scan(CHOICES, b"").map_err(explain_read_error)? {
+        let Some((kind, ids)) = key.split_first() else { continue };
+        match (kind, ids.as_chunks::<32>().0) {
+            (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
+            (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
+            (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
+            _ if key == LIMITS_KEY => limits = serde_json::from_slice(&value).ok(),
+            _ => {}
+        }
+    }
+    Ok((policy, limits))
 }
 
 pub fn limits(node: &Snapshot) -> Limits {

@@ -163,7 +163,7 @@ pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> R
 
 /// Tells the user that these photos have been set aside.
 pub(crate) fn tell_of(node: &Node, photos: &[KeptPhoto]) {
-    let me = node.account.as_ref().map(|account| account.certificate.user());
+    let me = node.user();
     let (own, others): (Vec<_>, Vec<_>) =
         photos.iter().cloned().partition(|photo| Some(photo.purged.adder) == me);
 

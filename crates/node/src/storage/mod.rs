@@ -7,5 +7,6 @@ pub mod delivery;
 pub mod disk_room;
 pub mod fsck;
 pub(crate) mod incarnation;
+pub mod missing;
 pub(crate) mod small_blobs;
 pub(crate) mod stored_state;

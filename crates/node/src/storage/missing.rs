@@ -1,0 +1,112 @@
+//! Finds the originals that a home is to keep and does not have, for `fsck`. It does not matter whether they can be fetched again.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crdt::id::{AlbumId, BlobHash};
+use crdt::op::Op;
+use crdt::{Album, Trust};
+use decoder::explain::ExplainedError as _;
+use messages::Failure;
+use serde::{Deserialize, Serialize};
+use store::{Blobs, Db, Home};
+
+use crate::account::device_of_home;
+use crate::blobs::blocking;
+use crate::run::Handle;
+use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
+
+/// An original that an album shows, that was not freed, and that is not on this disk.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MissingOriginal {
+    pub album: String,
+    pub name: String,
+    /// Whether it is known to have been here. Otherwise it may still be on its way.
+    pub vanished: bool,
+}
+
+/// Looks in a home in which no node runs. Blocks.
+pub fn in_resting_home(path: &Path, lock_wait: Duration) -> Result<Vec<MissingOriginal>, Failure> {
+    let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
+    let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
+
+    find(path, &db, &Blobs::open(&home), &BTreeSet::new())
+}
+
+/// Looks in the home of a running node, which then fetches them again.
+pub async fn in_running_home(handle: &Handle) -> Result<Vec<MissingOriginal>, Failure> {
+    let vanished = file_check::discard_vanished(handle).await?;
+    let (path, db) = handle.with(|node| (node.home.path().to_owned(), node.db().clone())).await?;
+    let blobs = handle.blobs.clone();
+
+    blocking(move || find(&path, &db, &blobs, &vanished)).await
+}
+
+/// Reads an album from the database, without a node.
+pub(crate) fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
+    let mut album = Album::empty(id);
+    let mut receive = |_, _, bytes: &[u8]| {
+        if let Ok(Ok(op)) = std::str::from_utf8(bytes).map(Op::decode) {
+            album.receive(Arc::new(op), Trust::Stored);
+            album.drain_changes();
+        }
+    };
+
+    db.ops(&id.0, 0, &mut receive).map_err(explain_read_error)?;
+    Ok(album)
+}
+
+/// `vanished` are the files that a node took to be here until now.
+fn find(
+    home: &Path,
+    db: &Db,
+    blobs: &Blobs,
+    vanished: &BTreeSet<BlobHash>,
+) -> Result<Vec<MissingOriginal>, Failure> {
+    let (policy, limits) = keep::read_choices(db)?;
+    let has_limit = limits.is_some_and(|limits| limits.bytes.is_some());
+    let device = device_of_home(home);
+
+    let mut given_up: BTreeSet<BlobHash> = policy.freed.iter().map(|(_, file)| *file).collect();
+    let mut missing = Vec::new();
+
+    for id in db.albums().map_err(explain_read_error)?.into_iter().map(AlbumId) {
+        let album = read_album(db, id)?;
+        if album.is_deleted() || albums::has_stored_quit(db, id) {
+            continue;
+        }
+
+        let own_actors = album.actor_views().into_iter().filter(|actor| Some(actor.device) == device);
+        let own_actors: BTreeSet<_> = own_actors.map(|actor| actor.actor).collect();
+
+        // An entry without a shape was added without a file.
+        for view in album.images().filter(|view| view.image.shape.is_some()) {
+            let file = view.image.hash;
+
+            // What was moved to bad/ is reported as damaged.
+            let is_absent = !blobs.has(&file.0) && !home.join("bad").join(file.hex()).exists();
+            if !is_absent && !vanished.contains(&file) {
+                continue;
+            }
+            if has_limit || policy.previews_only.contains(&id) {
+                given_up.insert(file);
+            }
+
+            let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
+            let original = MissingOriginal {
+                album: album.name().to_owned(),
+                name: view.name,
+                vanished: was_added_here || vanished.contains(&file),
+            };
+            missing.push((file, original));
+        }
+    }
+
+    missing.retain(|(file, _)| {
+        vanished.contains(file) || policy.pinned.contains(file) || !given_up.contains(file)
+    });
+    Ok(missing.into_iter().map(|(_, original)| original).collect())
+}
