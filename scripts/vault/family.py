@@ -118,6 +118,14 @@ class Story:
         new("sync")
         assert self.recover("third", self.disk)[1]["recovered_people"] == ["mia"]
 
+        # If photos are missing, the failure still says who is back.
+        for packs in list(self.disk.rglob("packs")):
+            shutil.rmtree(packs)
+        secrets = "--words-file", str(self.world / "words"), "--password-file", "password"
+        reply = json.loads(refused(7, Machine(self.world, "fourth"), "recover", "alice", "--vault", self.disk, *secrets))
+        assert reply["recovered_people"] == ["mia"] and list(reply["people_to_recover"]) == ["ben"], reply
+        assert "mia: " in reply["error"]["message"], reply
+
     def room(self) -> None:
         """a shared album takes its room once, also after a move to another disk, which names the phones"""
         # Whole homes are measured, and each has 4 MB of reserve even if it is empty.

@@ -8,6 +8,7 @@ mod copying;
 mod cutting_off;
 mod delivery;
 mod devices;
+mod for_adders;
 mod health;
 mod household;
 mod invite;

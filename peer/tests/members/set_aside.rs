@@ -8,13 +8,13 @@ use serde_json::json;
 use crate::world::set_ups::files_in;
 use crate::world::{World, bitmap, bmp, wait_for};
 
-fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
+pub(super) fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
     let hash = blake3::hash(bytes).to_hex();
     world.path(&format!("{home}/blobs/{}/{hash}", &hash[..2]))
 }
 
 /// It holds for the nodes that start from now on.
-fn end_purge_delay(world: &World) {
+pub(super) fn end_purge_delay(world: &World) {
     fs::create_dir_all(world.path(".config/calotype")).unwrap();
     fs::write(world.path(".config/calotype/config.toml"), "purge_delay = '0s'").unwrap();
 }

@@ -261,3 +261,26 @@ fn a_vault_is_not_deleted_for_a_copy_here_that_is_damaged() {
     alice.ok(&["remove-vault", "folder", "--delete", "--yes"]);
     assert_has(&world, &alice, "holidays", "photo1.bmp");
 }
+
+#[test]
+fn fsck_names_a_vanished_original_although_the_vault_has_it() {
+    let world = World::new();
+    let alice = begin(&world);
+    let photo = bitmap(64, 48);
+    std::fs::write(world.path("lake.bmp"), &photo).unwrap();
+    alice.ok(&["add-image", "lake.bmp"]);
+    alice.ok(&["add-vault", "stick"]);
+
+    let stored = super::set_aside::stored_file(&world, "alice", &photo);
+    for is_running in [false, true] {
+        let _up = is_running.then(|| alice.up(&[]));
+        std::fs::remove_file(&stored).unwrap();
+
+        let run = alice.run(&["fsck"], "");
+        assert!(run.code == 1 && run.out.contains("gone from this disk: lake.bmp in holidays"), "{run:?}");
+
+        alice.ok(&["sync"]);
+        crate::world::wait_for("the original", || stored.exists().then_some(()));
+        alice.ok(&["fsck"]);
+    }
+}

@@ -8,19 +8,27 @@ from .world import World
 SILENT_DAYS_MAX = 180
 
 
+def is_given_up(photo: Photo) -> bool:
+    """Whether its author has removed or purged it. A trash that expires is nobody's word."""
+    return photo.added_in.user in {user for user, _ in photo.purges} | photo.removed_by
+
+
 def must_stay_with_its_author(world: World, photo: Photo) -> bool:
     """Whatever others do, a photo stays on the computer where it was added, until its author decides otherwise."""
     home = photo.added_in
     if home not in world.homes() or home.may_free or home.computer.name in photo.destroyed_in:
         return False
 
-    purgers = {user for user, _ in photo.all_purges()}
-    return home.user not in purgers | photo.removed_by
+    return not is_given_up(photo)
 
 
 def may_be_gone(photo: Photo) -> bool:
     purged_in = {album for _, album in photo.all_purges()}
     if not purged_in:
+        return False
+
+    # Somebody else's purge leaves one copy, also of a freed photo. Only a mishap or a person's choice can take that one.
+    if not is_given_up(photo) and not photo.destroyed_in:
         return False
 
     # A purge in one album spares the photo in another, unless that album has lost its own copy.

@@ -7,7 +7,7 @@ from ..processes import SYNC
 from ..rules import believable_places, check_status
 from ..things import Album, Home, files_below
 from ..world import SMALL_LIMIT, World
-from .photos import add_photos
+from .photos import add_photos, purge_photo
 
 
 @draws("sync", may_be_disturbed=True, household=1, members=2, trash=1, vaults=2, links=1, account=1)
@@ -42,6 +42,28 @@ def free_album(world: World, home: Home, album: Album) -> None:
 @draws("free-space", may_be_disturbed=True, household=5, members=1.5, account=1, phones=0.5)
 def free_space(world: World) -> None:
     free_album(world, *world.any_album())
+
+
+@draws("free-space", "purge", trash=2, members=1, vaults=0.5)
+def purge_what_its_author_has_freed(world: World) -> None:
+    author, album = world.pick((home, album) for home, album in world.memberships() if home.user != album.owner)
+    owner = world.pick(home for home, other in world.memberships() if other is album and home.user == album.owner)
+    for home in author, owner:
+        world.switch_on(home.computer)
+
+    add_photos(world, author, album, 1)
+    world.run(author, *SYNC, "--album", album.name)
+    for home in world.pick([[author], [author, owner]]):
+        free_album(world, home, album)
+
+    photo = world.pick(photo for photo in world.listed(owner, album) if photo.added_in is author)
+    if world.pick([True, False]):
+        purge_photo(world, owner, album, photo)
+    else:
+        album.has_expiring_trash = True
+        photo.removed_by.add(owner.user)
+        world.do(owner, "trash", "--expire", "30d", "--album", album.name)
+        world.do(owner, "remove-image", photo.name, "--album", album.name)
 
 
 @draws("storage", "storage limit", "storage keep", "storage copies", household=1.5, members=1.5, vaults=1.5)

@@ -1,0 +1,112 @@
+//! A photo that its first adder has freed survives somebody else's purge, in the place that gave the proof.
+
+use std::fs;
+
+use serde_json::json;
+
+use super::set_aside::{end_purge_delay, stored_file};
+use super::vaults::{assert_fails, begin};
+use crate::world::set_ups::files_in;
+use crate::world::{World, bitmap, wait_for};
+
+fn write_photo(world: &World, name: &str, photo: Vec<u8>) -> Vec<u8> {
+    fs::write(world.path(name), &photo).unwrap();
+    photo
+}
+
+#[test]
+fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let mut peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    let purged = write_photo(&world, "purged.bmp", bitmap(64, 48));
+    let expired = write_photo(&world, "expired.bmp", bitmap(64, 49));
+    let his = write_photo(&world, "his.bmp", bitmap(64, 50));
+    write_photo(&world, "plain.bmp", bitmap(64, 51));
+    bob.ok(&["add-image", "purged.bmp", "expired.bmp", "his.bmp", "plain.bmp"]);
+    world.sync(&users);
+    let has_three_copies = |image: &serde_json::Value| image["copies"] == 3;
+    wait_for("carol to know all copies", || {
+        carol.json(&["get-images"])["images"].as_array()?.iter().all(has_three_copies).then_some(())
+    });
+
+    // Bob relies on Alice while Carol is off, and then Alice on Carol while Bob is off.
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    bob.ok(&["free-space", "purged.bmp", "expired.bmp"]);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    end_purge_delay(&world);
+    let _carol_up = carol.up(&[]);
+    let free = ["free-space", "purged.bmp", "expired.bmp", "his.bmp"];
+    wait_for("carol's proofs", || (alice.run(&free, "").code == 0).then_some(()));
+
+    alice.ok(&["purge", "purged.bmp", "his.bmp", "plain.bmp", "--yes"]);
+    alice.ok(&["remove-image", "expired.bmp"]);
+    alice.ok(&["trash", "--expire", "1s"]);
+    wait_for("an empty store", || {
+        alice.ok(&["purges"]);
+        (files_in(&world.path("carol/blobs")) == 0).then_some(())
+    });
+
+    let kept =
+        |home: &str, name: &str| fs::read(world.path(&format!("{home}/set-aside/trip-purged/{name}"))).ok();
+    assert!(kept("carol", "his.bmp").is_some() && kept("carol", "plain.bmp").is_none());
+    assert!(!world.path("alice/set-aside").exists());
+
+    // What Bob turns out to have goes after all.
+    let _bob_up = bob.up(&[]);
+    wait_for("bob's word", || kept("carol", "his.bmp").is_none().then_some(()));
+    assert_eq!(kept("bob", "his.bmp"), Some(his));
+    assert_eq!(kept("carol", "purged.bmp"), Some(purged));
+    assert_eq!(kept("carol", "expired.bmp"), Some(expired));
+}
+
+#[test]
+fn a_quit_during_the_delay_sets_the_last_copy_aside() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    let photo = write_photo(&world, "lake.bmp", bitmap(64, 48));
+    bob.ok(&["add-image", "lake.bmp"]);
+    world.sync(&users);
+    for home in [&bob, &alice] {
+        wait_for("a proof", || (home.run(&["free-space"], "").code == 0).then_some(()));
+    }
+
+    alice.ok(&["purge", "lake.bmp", "--yes"]);
+    world.sync(&users);
+    carol.ok(&["quit-album", "trip", "--yes"]);
+    assert_eq!(fs::read(world.path("carol/set-aside/trip-trash/lake.bmp")).unwrap(), photo);
+}
+
+#[test]
+fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
+    let (world, disk) = (World::new(), tempfile::tempdir_in("/dev/shm").unwrap());
+    let (alice, bob, stick) = (begin(&world), world.home("bob"), disk.path().to_str().unwrap());
+    alice.ok(&["add-vault", stick]);
+    let link = alice.ok(&["invite", "--link"]);
+    bob.ok(&["join", link.trim(), "--user", "bob", "--password-file", "pw", "--vault", stick]);
+    alice.ok(&["sync"]);
+    bob.ok(&["sync"]);
+
+    let photo = write_photo(&world, "lake.bmp", bitmap(64, 48));
+    bob.ok(&["add-image", "lake.bmp"]);
+    assert_fails(&bob, &["free-space"], "counts only after");
+    bob.ok(&["storage", "trust", "folder"]);
+    assert_fails(&bob, &["free-space"], "once another member has seen them");
+    alice.ok(&["sync"]);
+    alice.ok(&["rate-image", "lake.bmp", "5"]);
+    bob.ok(&["free-space"]);
+    assert!(bob.json(&["fsck"]).get("missing_originals").is_none());
+
+    // Their computers have never met, so nothing is promised of his.
+    let purged = alice.json(&["purge", "lake.bmp", "--yes"]);
+    assert_eq!(purged["set_aside_by"], json!([{"user": "bob", "images": ["lake.bmp"], "may_delete": true}]));
+    assert!(!stored_file(&world, "alice", &photo).exists());
+
+    end_purge_delay(&world);
+    alice.ok(&["vaults", "--tidy"]);
+    assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/lake.bmp")).unwrap(), photo);
+    assert_eq!(alice.json(&["vaults"])["vaults"][0]["purges_pending"], 0);
+}
