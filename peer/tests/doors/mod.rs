@@ -16,6 +16,7 @@ mod many_lines;
 mod names;
 #[cfg(target_os = "linux")]
 mod notices;
+mod one_album;
 mod service;
 mod slips;
 mod sockets;

@@ -17,11 +17,12 @@ const PARTIAL_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Waits until the other albums are needed, loads them, and then runs the chores until it is dropped.
 pub(crate) async fn load_rest_when_needed(handle: Handle) {
-    let _ = tokio::time::timeout(PARTIAL_TIME_MAX, handle.loading.rest_is_needed.notified()).await;
+    let needed = handle.loading.rest_is_needed.notified();
+    let was_needed = tokio::time::timeout(PARTIAL_TIME_MAX, needed).await.is_ok();
+    tracing::debug!(was_needed, "loading the other albums");
 
     match load_rest(&handle).await {
         Ok(chores) => {
-            tracing::debug!("the other albums are loaded");
             handle.loading.finish(Stage::Whole);
             keep_running(chores).await;
         }
