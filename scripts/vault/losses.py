@@ -43,7 +43,7 @@ PICTURE_COUNT = 100
 # How often further seeds are played for commands that have not worked yet.
 FURTHER_ROUNDS_MAX = 12
 # Besides commands, a whole run must have had these.
-EVENTS = ("photos from visitors", "photos back from vaults", "photos back from computers")
+EVENTS = ("photos from visitors", "photos back from vaults", "photos back from computers", "starts with one album")
 
 
 def commands_with_effects() -> set[str]:

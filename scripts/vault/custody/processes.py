@@ -23,6 +23,8 @@ CENTRAL = "127.0.0.1:7000"
 SETTINGS = 'purge_delay = "0s"\nmdns = false\ninternet = false\n'
 PASSWORD = ("--password-file", "password")
 SYNC = ("sync", "--timeout", "3s")
+# A command on a computer that is off then loads only its album, as it would beside large ones, and says so.
+ONE_ALBUM = {"CALOTYPE_TEST_LEAVE_OUT_SMALL_ALBUMS": "1", "CALOTYPE_LOG": "node::loading=debug"}
 # Exit codes above this one mean a panic.
 EXIT_CODE_MAX = 7
 
@@ -103,7 +105,7 @@ class Processes:
             variables["CALOTYPE_CENTRAL"] = CENTRAL
 
         command: Words = [PROGRAM, "--home", home.path, "--device-name", computer.name, "--no-input"]
-        return Driver(command, self.folder, environment(computer.disk.folder, **variables, **self.clock()))
+        return Driver(command, self.folder, environment(computer.disk.folder, **variables, **ONE_ALBUM, **self.clock()))
 
     def start(self, home: Home, *words: str | Path) -> Process:
         self.command_count += 1
@@ -115,6 +117,9 @@ class Processes:
             text, _ = process.communicate(timeout=PATIENCE_S)
         except subprocess.TimeoutExpired as error:
             raise Broken(f"the command has not ended after {PATIENCE_S} s") from error
+
+        if "only one album is loaded" in text:
+            self.worked["starts with one album"] += 1
 
         result = Result(process.returncode, text)
         if not 0 <= result.code <= EXIT_CODE_MAX:

@@ -71,6 +71,25 @@ def remove(world: World) -> None:
     world.do(home, "remove-image", photo.name, "--album", album.name)
 
 
+@draws(trash=2, members=1.5, household=0.5, vaults=0.5, phones=0.3, links=0.3)
+def work_in_one_album(world: World) -> None:
+    """Types commands that leave an album out, in another one that has the same file."""
+    home, album, photo = world.any_photo()
+    world.switch_off(home.computer)
+    if len(home.albums) == 1:
+        create_album_in(world, home)
+
+    other = world.pick(other for other in home.albums if other is not album)
+    world.run(home, "copy-image", photo.name, "--to", other.name, "--album", album.name)
+    if photo in world.listed(home, other) and other not in photo.albums:
+        photo.albums.append(other)
+
+    add_photos(world, home, other, 1)
+    world.do(home, "rate-image", photo.name, "4", "--album", other.name)
+    photo.removed_by.add(home.user)
+    world.do(home, "remove-image", photo.name, "--album", other.name)
+
+
 def in_trash(world: World, home: Home, album: Album) -> set[Photo]:
     return world.named(world.ask(home, "trash", "--album", album.name).get("images", []))
 
