@@ -24,13 +24,15 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `overruled`, `held`, `since`, `inspect` |
+//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `carry`, `overruled`, `held`, `since`, `inspect` |
 //! | an album that goes on under another owner | `succession` |
 //! | comparing two copies | `sync`, [`tree`] |
 
 mod admit;
 mod album;
 mod author;
+#[doc(hidden)]
+pub mod carry;
 mod change;
 mod check;
 mod checkpoint;

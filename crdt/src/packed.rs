@@ -24,6 +24,8 @@
 
 use std::borrow::Cow;
 
+use crate::canonical_reader::Reader;
+use crate::carry::format::OthersStars;
 use crate::fact::{Fact, Image, Preview, Role, Shape, Version};
 use crate::id::{BlobHash, Digest};
 use crate::note::table::THE_ALBUM;
@@ -364,12 +366,24 @@ impl<'a> Packed<'a> {
     pub(crate) fn rated(self) -> Option<BlobHash> {
         match self.class() {
             Class::Rating if self.is_without_text() => Some(BlobHash(Cursor(self.0.get(1..)?).hash())),
-            Class::Rating => match self.fact() {
+            Class::Rating => self.others_stars().map(|stars| stars.image).or_else(|| match self.fact() {
                 Fact::Rating { image, .. } => Some(image),
                 _ => None,
-            },
+            }),
             _ => None,
         }
+    }
+
+    pub(crate) fn others_stars(self) -> Option<OthersStars> {
+        OthersStars::read(&mut self.reader()?)
+    }
+
+    /// A reader for a fact of which nothing but its text is kept.
+    pub(crate) fn reader(self) -> Option<Reader<'a>> {
+        if !self.has_text() || matches!(self.class(), Class::Image | Class::Note) {
+            return None;
+        }
+        std::str::from_utf8(self.0.get(1..)?).ok().map(Reader::new)
     }
 
     fn read_image_start(self) -> ImageStart<'a> {
@@ -384,7 +398,7 @@ impl<'a> Packed<'a> {
     pub(crate) fn fact(self) -> Fact {
         if self.has_text() {
             let text = self.text();
-            if let Some(purge) = crate::canonical_reader::Reader::new(&text).purge() {
+            if let Some(purge) = Reader::new(&text).purge() {
                 return purge;
             }
             // This cannot fail: the text was read before it was kept.

@@ -253,6 +253,14 @@ impl Engine {
         self.further_actors.contains(actor) || self.me.as_ref().is_some_and(|me| me.author.actor() == *actor)
     }
 
+    /// See [`Album::set_false_claims`]. It holds until the album is read from the disk again.
+    #[doc(hidden)]
+    pub fn set_false_claims(&mut self, album: &AlbumId, facts: &[crdt::FactId]) {
+        if let Some(replica) = self.albums.get_mut(album) {
+            replica.album.set_false_claims(facts);
+        }
+    }
+
     /// Starts to replicate an album of which nothing is here yet.
     pub fn open(&mut self, now: u64, album: AlbumId) {
         if !self.albums.contains_key(&album) && !self.failed_albums.contains(&album) {

@@ -183,7 +183,9 @@ impl Survey {
         let known: BTreeMap<_, _> = known.map(|op| (op.actor, op.last)).collect();
         blobs.retain(|blob| {
             let entries = album.images_of_blob(blob);
-            entries.iter().any(|it| it.user != user || known.get(&it.id.actor) >= Some(&it.id.seq))
+            entries.iter().any(|it| {
+                album.author_of(&it.id.header) != Some(user) || known.get(&it.id.actor) >= Some(&it.id.seq)
+            })
         });
     }
 

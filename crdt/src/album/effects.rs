@@ -27,8 +27,10 @@ pub(super) struct Effects {
     pub(super) flipped_ops: Vec<OpNumber>,
     /// Users whose role may have changed.
     pub(super) users: BTreeSet<UserNumber>,
-    /// Facts, with whether they were live before.
+    /// Facts, with whether they were in the digest before.
     facts: BTreeMap<FactPosition, bool>,
+    /// Carried facts that were hidden before (`true`), or have become so.
+    were_hidden: BTreeMap<FactPosition, bool>,
     /// Ops, with whether they were heads before.
     heads: BTreeMap<OpNumber, bool>,
 }
@@ -38,7 +40,7 @@ impl Album {
         // First pass: the counters.
         let flipped_ops = std::mem::take(&mut effects.flipped_ops);
         self.note_old_state_of_facts(&flipped_ops, &mut effects);
-        for op in flipped_ops {
+        for op in flipped_ops.iter().copied() {
             let is_valid = self.graph.node(op).valid;
             self.held_ops = if is_valid { self.held_ops - 1 } else { self.held_ops + 1 };
             let header = self.graph.node(op).hash;
@@ -49,6 +51,10 @@ impl Album {
                 self.count_removal(fact, is_valid, &mut effects);
             }
             self.count_needed(op, is_valid, &mut effects);
+        }
+        effects.were_hidden = self.update_carried(new_op, &flipped_ops);
+        for fact in effects.were_hidden.keys() {
+            effects.facts.entry(*fact).or_insert(self.is_in_digest(*fact));
         }
         // Second pass: the tables.
         self.apply_heads(&effects);
@@ -77,7 +83,7 @@ impl Album {
 
     /// Notes that an op which removes `fact` has become valid, or is no longer.
     fn count_removal(&mut self, fact: FactPosition, is_valid: bool, effects: &mut Effects) {
-        let was_live = self.is_live(fact);
+        let was_live = self.is_in_digest(fact);
         effects.facts.entry(fact).or_insert(was_live);
         let count = self.removal_counts.get_or_default(fact);
         *count = if is_valid { *count + 1 } else { *count - 1 };
@@ -128,18 +134,25 @@ impl Album {
     /// Updates the tables of live facts. Returns whether the album's name may have changed.
     fn apply_facts(&mut self, effects: &Effects) -> bool {
         let mut may_rename = self.shown_name.is_empty();
-        for (fact, was_live) in &effects.facts {
-            let is_live = self.is_live(*fact);
-            if *was_live != is_live {
+        for (fact, was_in_digest) in &effects.facts {
+            let is_in_digest = self.is_in_digest(*fact);
+            if *was_in_digest != is_in_digest {
+                self.live.set_in_digest(&self.graph, *fact, is_in_digest);
+            }
+
+            let is_hidden = self.carried.hidden.contains(fact);
+            let was_live = *was_in_digest && !effects.were_hidden.get(fact).copied().unwrap_or(is_hidden);
+            let is_live = is_in_digest && !is_hidden;
+            if was_live != is_live {
                 may_rename |= self.graph.packed(*fact).class() == Class::Album;
                 let id = self.fact_id(*fact);
                 if is_live {
-                    self.live.insert(&self.graph, *fact);
+                    self.live.show(&self.graph, *fact);
                     self.changes.push(Change::Live { id });
                 } else {
                     // A purged entry was reported as dead when it was hidden.
                     let was_hidden = self.unhide(*fact);
-                    self.live.remove(&self.graph, *fact);
+                    self.live.hide(&self.graph, *fact);
                     self.changes.extend((!was_hidden).then_some(Change::Dead { id }));
                 }
             }

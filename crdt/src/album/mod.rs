@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::admit;
+use crate::carry::Carried;
 use crate::change::Change;
 use crate::fact::Role;
 use crate::graph::{FactPosition, Graph, OpNumber, UserNumber};
@@ -55,6 +56,8 @@ pub struct Album {
     pub(crate) removed_entries: RemovedEntries,
     /// Which images are deleted for good.
     pub(crate) purges: Purges,
+    /// Which facts from other albums are withdrawn, or here twice.
+    pub(crate) carried: Carried,
     pub(crate) late_previews: LatePreviews,
     pub(crate) rare_files: RareFiles,
     pub(crate) succession: crate::succession::Records,
@@ -103,6 +106,7 @@ impl Album {
             removal_counts: SharedMap::default(),
             removed_entries: RemovedEntries::default(),
             purges: Purges::default(),
+            carried: Carried::default(),
             late_previews: LatePreviews::default(),
             rare_files: RareFiles::default(),
             succession: Default::default(),
@@ -222,17 +226,25 @@ impl Album {
     /// The role that `user` needs to remove a fact; `None` if the fact was not received.
     pub fn remove_need(&self, id: &FactId, user: &UserId) -> Option<Role> {
         let fact = self.find_fact(id)?;
-        let is_own = self.graph.author(fact.op) == *user;
+        let is_own = self.graph.author(fact.op) == *user || self.is_carried_for(id, user);
         Some(self.graph.packed(fact).remove_need(is_own))
     }
 
     pub(crate) fn is_live(&self, fact: FactPosition) -> bool {
+        self.is_in_digest(fact) && !self.carried.hidden.contains(&fact)
+    }
+
+    /// Whether a fact is live for programs that know nothing of carried facts.
+    pub(crate) fn is_in_digest(&self, fact: FactPosition) -> bool {
         self.graph.node(fact.op).valid && !self.removal_counts.contains_key(&fact)
     }
 
     /// How many valid ops remove a fact.
     pub(crate) fn removal_count(&self, fact: FactPosition) -> u32 {
-        self.removal_counts.get(&fact).copied().unwrap_or_default()
+        match self.graph.label_of(fact) {
+            Some(_) => self.takers_of(fact).count() as u32,
+            None => self.removal_counts.get(&fact).copied().unwrap_or_default(),
+        }
     }
 
     /// Whether an op is a *head*: the last *needed* op of its author. Needed are the valid ops and all on which they

@@ -7,6 +7,8 @@
 
 use super::{Author, AuthorError, Draft};
 use crate::album::Album;
+use crate::canonical_reader::Reader;
+use crate::carry::format::END_OF_LABEL;
 use crate::fact::{Fact, FactError, Role};
 use crate::fail_if;
 use crate::header::OpRef;
@@ -25,7 +27,7 @@ impl Album {
         }
         fail_if(draft.facts.iter().any(is_revoke), AuthorError::RootKey)?;
         fail_if(self.device_revoked(&user, &author.certificate.device), AuthorError::Revoked)?;
-        let mut need = draft.facts.iter().map(Fact::need).max().unwrap_or(Role::Viewer);
+        let mut need = draft.facts.iter().map(need_in_draft).max().unwrap_or(Role::Viewer);
         for id in &draft.removes {
             // Facts that decide who may do what are never removed.
             let is_removable = self.find_fact(id).is_some_and(|fact| !self.graph.packed(fact).is_member());
@@ -53,8 +55,29 @@ impl Album {
     }
 }
 
+fn need_in_draft(fact: &Fact) -> Role {
+    match fact.verbatim_text() {
+        Some(text) => read_verbatim(text).map_or(Role::Viewer, |fact| fact.need()),
+        None => fact.need(),
+    }
+}
+
+fn read_verbatim(text: &str) -> Option<Fact> {
+    let mut reader = Reader::new(text);
+    let canonical = reader.fact().filter(|_| reader.is_at_end());
+    canonical.or_else(|| crate::text::check(text).ok().and_then(|()| Fact::read(text).ok()))
+}
+
 /// A fact's text, if reading it gives the same fact again.
-pub(super) fn checked_text(fact: &Fact) -> Result<String, AuthorError> {
+pub(crate) fn checked_text(fact: &Fact) -> Result<String, AuthorError> {
+    if let Some(text) = fact.verbatim_text() {
+        let is_content = text == END_OF_LABEL || read_verbatim(text).is_some_and(|fact| !fact.is_member());
+        return match is_content && text.len() <= FACT_BYTES_MAX {
+            true => Ok(text.to_owned()),
+            false => Err(AuthorError::Fact { kind: "verbatim".to_owned(), bytes: text.len() }),
+        };
+    }
+
     let text = fact.to_text();
     let bytes = text.len();
     let as_read: Result<Fact, FactError> = Fact::read(&text);

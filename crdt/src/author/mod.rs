@@ -21,8 +21,8 @@ use crate::id::{ActorId, AlbumId, AlbumSeed, Incarnation, UserId};
 use crate::keys::{Certificate, KeyPair};
 use crate::limits::FACTS_PER_OP_MAX;
 use crate::op::{Op, Refusal};
-use check::checked_text;
-use split::split_into_ops;
+pub(crate) use check::checked_text;
+use split::{OpContent, split_into_ops};
 use writer::write_genesis;
 
 /// A writer of ops: a device of a user, with one incarnation of its database.
@@ -169,7 +169,7 @@ impl Album {
         let has_revoke = draft.facts.iter().any(|fact| matches!(fact, Fact::Revoke { .. }));
         let facts_per_op = if has_revoke { 1 } else { FACTS_PER_OP_MAX };
         let texts = draft.facts.into_iter().map(|fact| checked_text(&fact)).collect::<Result<_, _>>()?;
-        let contents = split_into_ops(texts, &draft.removes, facts_per_op);
+        let contents = self.contents(author, texts, &draft.removes, facts_per_op);
         let mark = None;
         self.write_ops(author, contents, mark, keep)
     }
@@ -189,19 +189,34 @@ impl Album {
         keep: &mut dyn FnMut(Arc<Op>),
     ) -> Result<(), AuthorError> {
         // Of facts that are no member facts, the check needs only the one that takes the highest role.
-        let (mut texts, mut neediest) = (Vec::with_capacity(revision.again.len()), None);
+        let texts = self.texts_again(&author.user(), &revision.again)?;
+        let mut neediest = None;
         for id in &revision.again {
-            let element =
-                self.fact(id).filter(|element| !element.fact.is_member()).ok_or(AuthorError::Again(*id))?;
-            texts.push(element.text);
-            neediest = neediest.into_iter().chain([element.fact]).max_by_key(Fact::need);
+            let fact = self.read_fact(id).filter(|fact| !fact.is_member()).ok_or(AuthorError::Again(*id))?;
+            neediest = neediest.into_iter().chain([fact]).max_by_key(Fact::need);
         }
         self.check_draft(
             author,
             &Draft { facts: neediest.into_iter().collect(), removes: revision.removes.clone() },
         )?;
-        let contents = split_into_ops(texts, &revision.removes, FACTS_PER_OP_MAX);
+        let contents = self.contents(author, texts, &revision.removes, FACTS_PER_OP_MAX);
         self.write_ops(author, contents, Some(revision.mark.batch()), keep)
+    }
+
+    /// What each op of a checked command says.
+    fn contents(
+        &self,
+        author: &Author,
+        mut texts: Vec<String>,
+        removes: &[FactId],
+        facts_per_op: usize,
+    ) -> Vec<OpContent> {
+        if !self.has_carried_facts() {
+            return split_into_ops(texts, removes, facts_per_op);
+        }
+
+        let removes = self.withdraw(&author.user(), removes, &mut texts);
+        split_into_ops(texts, &removes, facts_per_op)
     }
 
     fn receive_own(&mut self, ops: Ops) -> Result<Ops, AuthorError> {

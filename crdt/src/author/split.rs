@@ -8,6 +8,8 @@
 use std::collections::BTreeSet;
 
 use crate::album::FactId;
+use crate::canonical_reader::Reader;
+use crate::carry::format::{END_OF_LABEL, Label};
 use crate::header::DotRun;
 use crate::id::ActorId;
 use crate::limits::{OP_FACTS_BYTES_MAX, REMOVE_DOTS_MAX, REMOVE_RUNS_MAX};
@@ -35,15 +37,32 @@ fn split_facts(texts: Vec<String>, facts_per_op: usize) -> Vec<OpContent> {
     let mut contents = Vec::new();
     let mut current = OpContent::default();
     let mut current_bytes = 0;
+    let mut label: Option<String> = None;
     for text in texts {
+        // A label speaks of all facts of its op, so a new op begins where one starts or ends.
+        let is_label = Label::read(&mut Reader::new(&text)).is_some();
+        if is_label || text == END_OF_LABEL {
+            if (is_label || label.is_some()) && !current.facts.is_empty() {
+                contents.push(std::mem::take(&mut current));
+                current_bytes = 0;
+            }
+            label = is_label.then(|| text.clone());
+            if !is_label {
+                continue;
+            }
+        }
+
         if current.facts.len() == facts_per_op || current_bytes + text.len() > OP_FACTS_BYTES_MAX {
             contents.push(std::mem::take(&mut current));
-            current_bytes = 0;
+            current.facts.extend(label.clone());
+            current_bytes = label.as_ref().map_or(0, String::len);
         }
         current_bytes += text.len();
         current.facts.push(text);
     }
-    contents.push(current);
+    if contents.is_empty() || !current.facts.is_empty() {
+        contents.push(current);
+    }
     contents
 }
 

@@ -33,7 +33,9 @@ impl Album {
         }
         let needed_ops = self.check_needed_ops(&valid_ops)?;
         self.check_heads(&needed_ops)?;
-        let live_facts = self.check_live_facts(&valid_ops)?;
+        let mut live_facts = self.check_live_facts(&valid_ops)?;
+        self.check_carried()?;
+        live_facts.retain(|fact| !self.carried.hidden.contains(fact));
         self.check_purges()?;
         self.check_indices(&live_facts)?;
         self.check_roles(&judged)

@@ -25,6 +25,8 @@ impl Album {
         check_equal("grants", &self.grants_received, &other.grants_received)?;
         check_equal("removal counts", &self.removal_counts, &other.removal_counts)?;
         check_equal("removed entries", &self.removed_entries, &other.removed_entries)?;
+        check_equal("labels", &self.graph.labels, &other.graph.labels)?;
+        check_equal("hidden facts", &self.carried.hidden, &other.carried.hidden)?;
         check_equal("purges", &self.purges, &other.purges)?;
         check_same_tables(&self.live, &other.live)?;
         check_same_tree("facts", &self.live.tree, &other.live.tree)?;

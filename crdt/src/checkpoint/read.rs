@@ -68,11 +68,12 @@ impl Album {
         album.derive_rights(&rare_ops)?;
         album.fill_lists(&live_facts)?;
         album.live.derive_new_names(&album.graph);
-        album.derive_purges();
         let graph = &album.graph;
         let facts = graph.numbers().flat_map(|op| graph.facts_of(op));
         let facts = facts.inspect(|fact| album.succession.receive(graph, *fact));
         album.late_previews.receive(graph, facts.inspect(|fact| album.rare_files.receive(graph, *fact)));
+        album.derive_carried();
+        album.derive_purges();
         Ok(album)
     }
 }

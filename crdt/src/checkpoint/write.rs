@@ -50,12 +50,13 @@ impl Album {
         write_rare_fields(&mut out, graph);
         write_texts(&mut out, graph);
         write_digest(&mut out, self);
-        for index in self.indices_with_hidden().each() {
+        let tables = self.tables_with_hidden();
+        for index in tables.images.each() {
             write_index(&mut out, index);
         }
-        write_index(&mut out, &self.live.notes.index);
-        write_index(&mut out, &self.live.ratings.index);
-        write_positions(&mut out, &self.live.listed());
+        write_index(&mut out, &tables.notes.index);
+        write_index(&mut out, &tables.ratings.index);
+        write_positions(&mut out, &tables.listed());
         out.flush();
         out.result.map(|()| out.hasher.finalize())
     }

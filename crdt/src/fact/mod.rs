@@ -275,6 +275,20 @@ impl Fact {
         read_fact(json)
     }
 
+    /// Stands in a draft for a fact that has no variant here. Its JSON is written as it is.
+    #[doc(hidden)]
+    pub fn verbatim(text: String) -> Fact {
+        Fact::Opaque { kind: text }
+    }
+
+    /// The text of such a fact.
+    pub(crate) fn verbatim_text(&self) -> Option<&str> {
+        match self {
+            Fact::Opaque { kind } if kind.starts_with('{') => Some(kind),
+            _ => None,
+        }
+    }
+
     /// The `kind` it is written with.
     pub fn kind(&self) -> &str {
         match self {

@@ -33,6 +33,7 @@ pub mod shared;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::carry::format::Label;
 use crate::header::Intro;
 use crate::id::{ActorId, AlbumId, HeaderHash, UserId};
 pub(crate) use find::hash_prefix;
@@ -40,7 +41,7 @@ pub(crate) use insert::NewNode;
 pub(crate) use node::{Node, RareFields};
 pub(crate) use past::Parents;
 use rebuild::OpCache;
-use shared::{Shared, SharedSet};
+use shared::{Shared, SharedMap, SharedSet};
 
 /// The number of an op in the order of receipt, from 0.
 pub(crate) type OpNumber = u32;
@@ -85,6 +86,8 @@ pub(crate) struct Graph {
     by_user: BTreeMap<UserId, UserNumber>,
     /// Ops that no other op has as parent.
     pub(crate) tips: BTreeSet<OpNumber>,
+    /// For the ops that bring facts from another album: whose these are (`carry`).
+    pub(crate) labels: SharedMap<OpNumber, Label>,
 }
 
 #[derive(Debug, Clone, PartialEq)]

@@ -169,14 +169,21 @@ impl Album {
 
     fn tally(&self, command: &Command) -> Tally {
         let mut tally = Tally::default();
+        // Labels and the stars of others only come and go with their photos.
+        let is_deed = |fact: &FactPosition| {
+            let is_of_another = self.graph.label_of(*fact).is_some_and(|label| label.user != command.user);
+            let is_others_stars = is_of_another && self.graph.packed(*fact).class() == Class::Rating;
+            !self.graph.is_label(*fact) && !is_others_stars
+        };
+
         for op in &command.ops {
             // The op lists them in the order of receipt. Sorted, they read the same on all devices.
-            let mut removed_facts = self.graph.node(*op).removed_facts().to_vec();
+            let mut removed_facts: Vec<FactPosition> = self.taken_out_by(*op).filter(is_deed).collect();
             removed_facts.sort_unstable_by_key(|fact| self.graph.order(*fact));
             for fact in removed_facts {
                 tally.note_removed(self, fact);
             }
-            for fact in self.graph.facts_of(*op) {
+            for fact in self.graph.facts_of(*op).filter(is_deed) {
                 tally.note_added(self, fact);
             }
         }
@@ -189,8 +196,7 @@ impl Album {
     pub fn concerns(&self, command: &Command, files: &[BlobHash]) -> bool {
         let concerns_file = |fact: FactPosition| self.file_of(fact).is_some_and(|file| files.contains(&file));
         command.ops.iter().any(|op| {
-            let mut removed_facts = self.graph.node(*op).removed_facts().iter();
-            removed_facts.any(|fact| concerns_file(*fact)) || self.graph.facts_of(*op).any(concerns_file)
+            self.taken_out_by(*op).any(concerns_file) || self.graph.facts_of(*op).any(concerns_file)
         })
     }
 
@@ -254,7 +260,7 @@ impl Tally {
     fn note_removed(&mut self, album: &Album, fact: FactPosition) {
         match album.graph.packed(fact).class() {
             Class::Image => self.removed.add(album, fact),
-            Class::Rating => match album.graph.read_fact(fact) {
+            Class::Rating => match album.said(fact) {
                 Fact::Rating { image, stars, .. } => {
                     self.ratings.push((image, RatingChange { before: Some(stars), after: None }))
                 }

@@ -181,7 +181,7 @@ impl Album {
 
     /// Whether an op adds or removes anything but lines of chat, and late previews, which devices write by themselves.
     fn changes_more_than_chat(&self, op: OpNumber) -> bool {
-        let removed = self.graph.node(op).removed_facts().iter().copied();
+        let removed = self.taken_out_by(op);
         self.graph.facts_of(op).chain(removed).any(|fact| {
             self.graph.packed(fact).class() != Class::Chat && late_previews::read(&self.graph, fact).is_none()
         })
@@ -190,7 +190,10 @@ impl Album {
     /// The author's clock in the first fact (an image, a rating …) of these ops that has one.
     fn first_clock_in(&self, ops: &[OpNumber]) -> Option<u64> {
         let mut facts = ops.iter().flat_map(|op| self.graph.facts_of(*op));
-        facts.find_map(|fact| author_clock(&self.graph.read_fact(fact)))
+        facts.find_map(|fact| match self.graph.labels.get(&fact.op) {
+            Some(label) => Some(label.at),
+            None => author_clock(&self.graph.read_fact(fact)),
+        })
     }
 
     /// Whether a received op is a later one of its command.

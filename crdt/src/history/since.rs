@@ -37,15 +37,16 @@ impl Album {
 
     fn live_positions_after(&self, count: u64) -> impl Iterator<Item = FactPosition> + '_ {
         let ops = self.graph.numbers().skip(count.min(self.received()) as usize);
-        ops.flat_map(|op| self.graph.facts_of(op)).filter(|fact| self.is_live(*fact))
+        // What the old album had is not new.
+        let is_new = |fact: &FactPosition| self.is_live(*fact) && !self.graph.is_inherited(*fact);
+        ops.flat_map(|op| self.graph.facts_of(op)).filter(is_new)
     }
 
     /// Images that were here after the first `count` ops and that later ops removed, each once, with the user who
     /// removed it. They come in the order in which the removals were received.
     pub fn images_removed_after(&self, count: u64) -> impl Iterator<Item = (UserId, FactId)> + '_ {
         let valid_ops = self.graph.numbers().filter(|op| self.graph.node(*op).valid);
-        let removals =
-            valid_ops.flat_map(|op| self.graph.node(op).removed_facts().iter().map(move |fact| (op, *fact)));
+        let removals = valid_ops.flat_map(|op| self.taken_out_by(op).map(move |fact| (op, fact)));
         // Several users may remove an image without knowing of each other. Only the removal received first counts.
         let mut removed_images = std::collections::BTreeSet::new();
         removals.filter_map(move |(op, fact)| {

@@ -2,7 +2,7 @@
 //! reading all edits.
 //!
 //! An album consists of *facts*: single statements such as one image, one rating or one line of chat. A fact is *live* if
-//! its author had the right to write it and nobody has removed it. The album calls [`Live::insert`] and [`Live::remove`]
+//! its author had the right to write it and nobody has removed it. The album calls [`Live::show`] and [`Live::hide`]
 //! whenever that changes, and `view` reads the tables.
 //!
 //! The tables hold no facts, only their positions in the [`Graph`], which keeps all edits. That is why most methods
@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::fact::Fact;
 use crate::graph::{FactPosition, Graph, UserNumber};
-use crate::id::FactHash;
+use crate::id::{BlobHash, FactHash};
 use crate::note::Field;
 use crate::note::table::{NoteTable, note_keys};
 use crate::packed::Class;
@@ -26,7 +26,7 @@ use crate::tree::Tree;
 use digest::digest_bucket;
 pub(crate) use digest::{FACT_ENTRY, digest_entry};
 pub(crate) use images::{ImageIndices, image_keys};
-use ratings::RatingTable;
+pub(crate) use ratings::RatingTable;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Live {
@@ -34,6 +34,8 @@ pub(crate) struct Live {
     pub(crate) tree: Tree<FactPosition, FACT_ENTRY>,
     pub(crate) images: ImageIndices,
     pub(crate) ratings: RatingTable,
+    /// The stars that members have carried here for others.
+    pub(crate) others_stars: RatingTable,
     pub(crate) notes: NoteTable,
     pub(crate) chat: Vec<FactPosition>,
     /// Names to show, by their authors.
@@ -43,9 +45,20 @@ pub(crate) struct Live {
 }
 
 impl Live {
-    /// Adds a fact that has become live.
-    pub(crate) fn insert(&mut self, graph: &Graph, fact: FactPosition) {
-        self.tree.insert(digest_bucket(graph, fact), fact);
+    /// Puts a fact into the hash tree, or takes it out.
+    pub(crate) fn set_in_digest(&mut self, graph: &Graph, fact: FactPosition, is_in: bool) {
+        match is_in {
+            true => self.tree.insert(digest_bucket(graph, fact), fact),
+            false => self.tree.remove(digest_bucket(graph, fact), fact),
+        }
+    }
+
+    /// Adds a fact that has become live to the lookup tables.
+    pub(crate) fn show(&mut self, graph: &Graph, fact: FactPosition) {
+        if let Some(file) = rated_for_another(graph, fact) {
+            return self.others_stars.insert(graph, file, fact);
+        }
+
         match graph.packed(fact).class() {
             Class::Image => self.images.insert(graph, fact),
             Class::Note => {
@@ -58,8 +71,11 @@ impl Live {
     }
 
     /// Removes a fact that is no longer live.
-    pub(crate) fn remove(&mut self, graph: &Graph, fact: FactPosition) {
-        self.tree.remove(digest_bucket(graph, fact), fact);
+    pub(crate) fn hide(&mut self, graph: &Graph, fact: FactPosition) {
+        if let Some(file) = rated_for_another(graph, fact) {
+            return self.others_stars.remove(graph, file, fact);
+        }
+
         match graph.packed(fact).class() {
             Class::Image => self.images.remove(graph, fact),
             Class::Note => {
@@ -138,11 +154,18 @@ impl Live {
         let indices: usize = self.images.each().iter().map(|index| index.heap_bytes()).sum();
         facts.sum::<usize>()
             + self.ratings.index.heap_bytes()
+            + self.others_stars.index.heap_bytes()
             + lists
             + indices
             + self.notes.index.heap_bytes()
             + self.tree.heap_bytes()
     }
+}
+
+/// The file, if this fact carries another user's stars for it.
+fn rated_for_another(graph: &Graph, fact: FactPosition) -> Option<BlobHash> {
+    graph.labels.get(&fact.op)?;
+    Some(graph.packed(fact).others_stars()?.image)
 }
 
 /// Where a fact stands in a sorted list, or as an error where it belongs.

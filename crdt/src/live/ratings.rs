@@ -13,6 +13,13 @@ pub(crate) struct RatingTable {
 }
 
 impl RatingTable {
+    pub(crate) fn of(graph: &Graph, ratings: impl Iterator<Item = FactPosition>) -> Self {
+        let slot = |rating| Some((key_prefix(&graph.packed(rating).rated()?.0), rating));
+        let mut slots: Vec<_> = ratings.filter_map(slot).collect();
+        slots.sort_unstable_by(|a, b| a.0.cmp(&b.0).then_with(|| compare(graph, a.1, b.1)));
+        RatingTable { index: Index::from_sorted(slots.into_iter()) }
+    }
+
     pub(crate) fn insert(&mut self, graph: &Graph, file: BlobHash, rating: FactPosition) {
         self.index.insert(key_prefix(&file.0), rating, |other| compare(graph, other, rating));
     }

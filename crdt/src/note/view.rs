@@ -128,7 +128,7 @@ impl Album {
 
     pub(super) fn live_notes(&self, file: &BlobHash, field: Field) -> Vec<NoteView> {
         let notes = self.live.notes.starting_at(&self.graph, *file, field, "");
-        let view = |(fact, _)| match self.graph.read_fact(fact) {
+        let view = |(fact, _)| match self.said(fact) {
             Fact::Note(note) => Some(NoteView { id: self.fact_id(fact), user: self.user_of(fact), note }),
             _ => None,
         };
@@ -142,7 +142,7 @@ impl Album {
     pub fn note(&self, id: &FactId) -> Option<Note> {
         let is_note = |fact: &FactPosition| self.graph.packed(*fact).note_keys().is_some();
         let note = self.find_fact(id).filter(|fact| is_note(fact) && is_honoured(&self.graph, *fact))?;
-        let Fact::Note(read) = self.graph.read_fact(note) else { return None };
+        let Fact::Note(read) = self.said(note) else { return None };
         Some(self.with_names_then(read, Some(note)))
     }
 
@@ -163,7 +163,7 @@ impl Album {
     }
 
     /// Whether one of these notes of a slot, the newest first, puts the tag on and was seen by none that takes it off.
-    fn has_unseen_tag(&self, slot: impl Iterator<Item = FactPosition>) -> bool {
+    pub(crate) fn has_unseen_tag(&self, slot: impl Iterator<Item = FactPosition>) -> bool {
         let mut removals = Vec::new();
         for note in slot.take(RIVALS_MAX) {
             match note_keys(&self.graph, note).value {
@@ -177,6 +177,11 @@ impl Album {
 
     /// Whether the author of a note knew of another.
     fn follows(&self, later: FactPosition, earlier: FactPosition) -> bool {
+        // The op of an inherited choice of a version does not tell what its author knew. A crop that has lost must stay known.
+        if self.graph.is_inherited(later) && note_keys(&self.graph, later).field == Field::Top {
+            return false;
+        }
+
         (later.op == earlier.op && later.index > earlier.index) || self.graph.sees(later.op, earlier.op)
     }
 

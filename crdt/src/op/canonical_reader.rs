@@ -9,6 +9,7 @@
 //! hands the text to serde. The tests below show that both readers read the same.
 
 use crate::base64url::from_digits;
+use crate::carry;
 use crate::fact::{self, Fact, Image, Preview, Shape, Version};
 use crate::header::{DotRun, Header, Intro, OpRef};
 use crate::id::{
@@ -38,7 +39,7 @@ impl<'a> Reader<'a> {
         self.offset == self.text.len()
     }
 
-    fn rest(&self) -> &'a [u8] {
+    pub(crate) fn rest(&self) -> &'a [u8] {
         self.text.as_bytes().get(self.offset..).unwrap_or_default()
     }
 
@@ -48,7 +49,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a key and its value. `key` is all that stands before the value, such as `,"first":`.
-    fn key<T>(&mut self, key: &str, read_value: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+    pub(crate) fn key<T>(&mut self, key: &str, read_value: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
         self.expect(key)?;
         read_value(self)
     }
@@ -66,7 +67,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn integer(&mut self) -> Option<u64> {
+    pub(crate) fn integer(&mut self) -> Option<u64> {
         // `INTEGER_MAX` has 16 digits. A 17th is read so that longer numbers are refused.
         let digits = self.rest().iter().take(17).take_while(|c| c.is_ascii_digit()).count();
         let text = self.text.get(self.offset..self.offset + digits)?;
@@ -77,7 +78,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a string without escapes.
-    fn string(&mut self) -> Option<&'a str> {
+    pub(crate) fn string(&mut self) -> Option<&'a str> {
         self.expect("\"")?;
         let is_plain = |c: &u8| *c >= 0x20 && *c != b'"' && *c != b'\\';
         let length = self.rest().iter().take_while(|c| is_plain(c)).count();
@@ -88,7 +89,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads `N` bytes of base64url in their only spelling.
-    fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
+    pub(crate) fn bytes<const N: usize>(&mut self) -> Option<[u8; N]> {
         self.expect("\"")?;
         let digits = (N * 8).div_ceil(6);
         let out = from_digits(self.rest().get(..digits)?)?;
@@ -98,7 +99,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads `[…,…]` with at least one item and at most `items_max`.
-    fn list<T>(&mut self, items_max: usize, read_item: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+    pub(crate) fn list<T>(
+        &mut self,
+        items_max: usize,
+        read_item: impl Fn(&mut Self) -> Option<T>,
+    ) -> Option<Vec<T>> {
         self.expect("[")?;
         let mut items = vec![read_item(self)?];
         while self.expect(",").is_some() {
@@ -168,6 +173,10 @@ impl<'a> Reader<'a> {
     /// Reads an image, a rating or a line of chat, with the same checks as `Fact::read`. Facts of other kinds are few, and
     /// ops that have one are left to the JSON reader.
     pub(crate) fn fact(&mut self) -> Option<Fact> {
+        if carry::format::comes_next(self) {
+            return carry::format::read_as_opaque(self);
+        }
+
         self.expect(r#"{"kind":""#)?;
         if self.expect(r#"image","name":"#).is_some() {
             return self.image();
@@ -191,7 +200,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads the last key of a fact, the author's clock, and the closing brace.
-    fn author_clock(&mut self) -> Option<u64> {
+    pub(crate) fn author_clock(&mut self) -> Option<u64> {
         let at = self.key(r#","at":"#, Self::integer)?;
         self.expect("}").map(|()| at)
     }

@@ -183,9 +183,9 @@ impl<'a> Finder<'a> {
         let by_file = self.removals.get_or_init(|| {
             let mut by_file: BTreeMap<BlobHash, Vec<_>> = BTreeMap::new();
             for op in graph.numbers().filter(|op| graph.node(*op).valid) {
-                let removed = graph.node(op).removed_facts().iter();
-                for entry in removed.filter(|fact| graph.packed(**fact).class() == Class::Image) {
-                    by_file.entry(graph.packed(*entry).file()).or_default().push((op, *entry));
+                let removed = self.album.taken_out_by(op);
+                for entry in removed.filter(|fact| graph.packed(*fact).class() == Class::Image) {
+                    by_file.entry(graph.packed(entry).file()).or_default().push((op, entry));
                 }
             }
             by_file

@@ -56,9 +56,14 @@ impl<'a> Imports<'a> {
         first_op_of(&self.album.graph, op, &mut self.first_ops)
     }
 
-    /// False for imported words and stars, and for notes that only the program reads.
+    /// False for imported and carried words and stars, and for notes that only the program reads.
     pub(super) fn is_work_of_person(&mut self, fact: FactPosition) -> bool {
-        let packed = self.album.graph.packed(fact);
+        let graph = &self.album.graph;
+        let packed = graph.packed(fact);
+        if graph.is_label(fact) || graph.is_inherited(fact) || packed.others_stars().is_some() {
+            return false;
+        }
+
         match (packed.class(), packed.note_field()) {
             (_, Some(Field::Source | Field::Published)) => false,
             // A version is added and chosen in one command.

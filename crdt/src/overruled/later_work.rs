@@ -50,7 +50,8 @@ impl Album {
     /// The result of an undo that was just written.
     pub fn undo_outcome(&self, undo: &Command) -> UndoOutcome {
         let graph = &self.graph;
-        let removed = || undo.ops.iter().flat_map(|op| graph.node(*op).removed_facts()).copied();
+        let removed =
+            || undo.ops.iter().flat_map(|op| self.taken_out_by(*op)).filter(|fact| !graph.is_label(*fact));
         let writes_facts = undo.ops.iter().any(|op| graph.node(*op).fact_count > 0);
 
         let mut shows_the_same = !writes_facts && removed().next().is_some();

@@ -26,6 +26,10 @@ impl Claim {
         let is_curator = graph.node(purge.op).standing > Standing::Member;
         Claim { op: Some(purge.op), user: Some(graph.user_of(purge.op)), is_curator }
     }
+
+    fn is_by_author_of(&self, graph: &Graph, op: OpNumber) -> bool {
+        self.user.is_some_and(|user| graph.is_by_or_for(op, &graph.users[user as usize]))
+    }
 }
 
 /// All received entries, also removed and held ones.
@@ -151,12 +155,12 @@ pub(super) fn claimed(graph: &Graph, entries: &[FactPosition], claims: &[Claim])
     if let ([entry], [claim]) = (entries, claims)
         && claim.op.is_some_and(|op| graph.sees(op, entry.op))
     {
-        claimed.extend((claim.is_curator || Some(graph.user_of(entry.op)) == claim.user).then_some(*entry));
+        claimed.extend((claim.is_curator || claim.is_by_author_of(graph, entry.op)).then_some(*entry));
         return claimed;
     }
     let firsts = firsts(graph, entries);
     for claim in claims {
-        let is_by_author = |op: OpNumber| Some(graph.user_of(op)) == claim.user;
+        let is_by_author = |op: OpNumber| claim.is_by_author_of(graph, op);
         let has_say = |entry: &FactPosition| {
             let mut its_firsts = firsts.iter().filter(|op| **op == entry.op || graph.sees(entry.op, **op));
             claim.is_curator || is_by_author(entry.op) || its_firsts.all(|op| is_by_author(*op))
@@ -165,9 +169,10 @@ pub(super) fn claimed(graph: &Graph, entries: &[FactPosition], claims: &[Claim])
             entries.iter().partition(|entry| claim.op.is_none_or(|op| graph.sees(op, entry.op)));
         seen.retain(has_say);
         // An older program keeps the image in its trash, and may restore it. That brings nothing back, unless somebody had
-        // restored it without knowing of the purge: an add wins over what it has not seen.
-        let (later, concurrent): (Vec<FactPosition>, Vec<FactPosition>) =
-            unseen.iter().partition(|entry| claim.op.is_some_and(|op| graph.sees(entry.op, op)));
+        // restored it without knowing of the purge: an add wins over what it has not seen. To inherit an entry once more is no add.
+        let (later, concurrent): (Vec<FactPosition>, Vec<FactPosition>) = unseen.iter().partition(|entry| {
+            graph.is_inherited(**entry) || claim.op.is_some_and(|op| graph.sees(entry.op, op))
+        });
         claimed.extend(&seen);
         if later.is_empty() {
             continue;

@@ -155,7 +155,7 @@ impl Album {
             let mut covered = BTreeSet::new();
             entries.cover(graph, &claims, [*file].into(), &mut covered);
             let mut own = entries.of_file(graph, file);
-            let first_adders = cover::firsts(graph, &own).into_iter().map(|op| graph.author(op)).collect();
+            let first_adders = self.first_adders_among(&own);
             own.retain(|entry| graph.node(entry.op).valid && !self.purges.covers(*entry));
             let new = covered.iter().filter(|entry| !self.purges.covers(**entry));
             PurgePlan {
@@ -175,10 +175,10 @@ impl Album {
         let (commands, mut first_ops): (BTreeSet<_>, _) =
             (purges.iter().map(|purge| purge.command).collect(), FirstOps::new());
         let removals = graph.numbers().filter(|op| {
-            !graph.node(*op).removed_facts().is_empty()
+            self.taken_out_by(*op).next().is_some()
                 && commands.contains(&graph.node(first_op_of(graph, *op, &mut first_ops)).hash)
         });
-        let removed: BTreeSet<_> = removals.flat_map(|op| graph.node(op).removed_facts()).copied().collect();
+        let removed: BTreeSet<_> = removals.flat_map(|op| self.taken_out_by(op)).collect();
         let ids: BTreeSet<FactId> = purges.iter().map(|purge| purge.id).collect();
         let others: Vec<Purge> = self.purges().into_iter().filter(|purge| !ids.contains(&purge.id)).collect();
         let mut freed: BTreeMap<BlobHash, Vec<FactPosition>> = BTreeMap::new();
@@ -219,6 +219,18 @@ impl Album {
             _ => None,
         };
         facts.into_iter().filter_map(expiry).collect()
+    }
+
+    /// Who added a file without having seen it in the album. `entries` are all of the file's, in the order of receipt.
+    fn first_adders_among(&self, entries: &[FactPosition]) -> BTreeSet<UserId> {
+        let firsts: BTreeSet<_> = cover::firsts(&self.graph, entries).into_iter().collect();
+        entries.iter().filter(|entry| firsts.contains(&entry.op)).map(|entry| self.adder_of(*entry)).collect()
+    }
+
+    /// The first author of an entry. Whoever carried it here stands in for one who was never a member.
+    fn adder_of(&self, entry: FactPosition) -> UserId {
+        let label = self.believed_label(entry).filter(|label| self.was_named(&label.user));
+        label.map_or_else(|| self.graph.author(entry.op), |label| label.user)
     }
 
     fn with_previews(&self, file: BlobHash, preview: Option<BlobHash>) -> impl Iterator<Item = BlobHash> {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::cover::{self, Entries, source_of};
+use super::cover::{Entries, source_of};
 use crate::album::Album;
 use crate::fact::{Fact, Image};
 use crate::graph::{FactPosition, OpNumber};
@@ -39,7 +39,7 @@ impl Album {
         let Some(entries) = &self.purges.entries else { return Vec::new() };
         let graph = &self.graph;
 
-        let with_key = |entry: FactPosition| ((graph.packed(entry).file(), graph.author(entry.op)), entry);
+        let with_key = |entry: FactPosition| ((graph.packed(entry).file(), self.adder_of(entry)), entry);
         let covered = self.purges.covered().map(with_key);
         let by_file: BTreeMap<_, _> = covered.filter(|((_, adder), _)| is_wanted(adder)).collect();
         if by_file.is_empty() {
@@ -99,8 +99,9 @@ impl<'a> History<'a> {
 
         let mut removals: BTreeMap<FactPosition, Vec<OpNumber>> = BTreeMap::new();
         for op in graph.numbers().filter(|op| graph.node(*op).valid) {
-            for fact in graph.node(op).removed_facts() {
-                removals.entry(*fact).or_default().push(op);
+            // An op that brings the old album's trash is nobody's word on these photos.
+            for fact in album.taken_out_by(op).filter(|fact| fact.op != op) {
+                removals.entry(fact).or_default().push(op);
             }
         }
         History { album, entries, removals }
@@ -140,11 +141,7 @@ impl<'a> History<'a> {
     }
 
     fn first_adders(&self, file: &BlobHash) -> BTreeSet<UserId> {
-        let graph = &self.album.graph;
-        cover::firsts(graph, &self.entries.of_file(graph, file))
-            .into_iter()
-            .map(|op| graph.author(op))
-            .collect()
+        self.album.first_adders_among(&self.entries.of_file(&self.album.graph, file))
     }
 
     /// A file, its source if it is a version, and so on, as far as the album has had them.

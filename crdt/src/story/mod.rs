@@ -34,7 +34,7 @@ pub struct Story {
 pub struct Scene {
     /// The op.
     pub header: HeaderHash,
-    /// Who wrote it.
+    /// Who wrote it. For what came from another album, its first author.
     pub user: UserId,
     /// From which device.
     pub device: PublicKey,
@@ -152,11 +152,11 @@ impl Album {
                 Some(SceneAct::Versioned { id, name: image.name, recipe: version.recipe, live })
             }
             Class::Rating if packed.rated() == Some(*file) => {
-                let Fact::Rating { stars, .. } = packed.fact() else { return None };
+                let Fact::Rating { stars, .. } = self.said(fact) else { return None };
                 Some(SceneAct::Rated { id, stars, live })
             }
             Class::Note if self.file_of(fact) == Some(*file) || self.is_about_somebody_in(fact, file) => {
-                let Fact::Note(note) = packed.fact() else { return None };
+                let Fact::Note(note) = self.said(fact) else { return None };
                 (note.field != Field::Source).then(|| SceneAct::Noted {
                     id,
                     note: self.with_names_then(note, Some(fact)),
@@ -198,8 +198,7 @@ impl Album {
 
     /// The facts of one class about a file that an op removes.
     fn removed_about(&self, op: OpNumber, file: &BlobHash, class: Class) -> Vec<FactPosition> {
-        let removed = self.graph.node(op).removed_facts().iter().copied();
-        removed
+        self.taken_out_by(op)
             .filter(|fact| self.graph.packed(*fact).class() == class && self.file_of(*fact) == Some(*file))
             .collect()
     }
@@ -223,12 +222,13 @@ impl Album {
             | SceneAct::Versioned { id, .. } => Some(id),
             _ => None,
         };
-        let new_fact = new_fact.filter(|_| !self.is_undo_or_restore(op)).and_then(|id| self.find_fact(id));
+        let fact = new_fact.and_then(|id| self.find_fact(id));
+        let new_fact = fact.filter(|_| !self.is_undo_or_restore(op));
         Scene {
             header: node.hash,
-            user: self.graph.users[actor.user as usize],
+            user: fact.map_or(self.graph.author(op), |fact| self.first_author(fact)),
             device: actor.intro.device,
-            at: new_fact.and_then(|fact| author_clock(&self.graph.read_fact(fact))),
+            at: new_fact.and_then(|fact| author_clock(&self.said(fact))),
             held: (!node.valid).then(|| self.held_reason(op)),
             act,
         }

@@ -55,6 +55,9 @@ impl Album {
     }
 
     pub(crate) fn first_adder(&self, entry: FactPosition) -> UserId {
-        self.user_of(self.removed_entries.original_of(&self.graph, entry).unwrap_or(entry))
+        if self.graph.label_of(entry).is_some() {
+            return self.first_author(entry);
+        }
+        self.first_author(self.removed_entries.original_of(&self.graph, entry).unwrap_or(entry))
     }
 }

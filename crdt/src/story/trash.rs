@@ -90,11 +90,11 @@ impl Album {
         let removals = self.graph.numbers().filter(|op| {
             let node = self.graph.node(*op);
             node.valid
-                && !node.removed_facts().is_empty()
+                && self.taken_out_by(*op).next().is_some()
                 && (undos == Undos::Count || !self.is_undo_or_restore(*op))
         });
-        let facts = removals.flat_map(|op| self.graph.node(op).removed_facts());
-        let entries = facts.copied().filter(|fact| self.is_removed_image(*fact));
+        let facts = removals.flat_map(|op| self.taken_out_by(op));
+        let entries = facts.filter(|fact| self.is_removed_image(*fact));
         let files =
             entries.chain(self.purges.covered()).map(|entry| live::image_keys(&self.graph, entry).hash);
         files.filter(|file| !self.live.images.has_file(&self.graph, file)).collect()
@@ -132,8 +132,7 @@ impl Album {
         }
         // Then the last removal of each group. An entry does not know who removed it, so all ops are asked.
         for op in self.graph.numbers().filter(|op| self.graph.node(*op).valid) {
-            let removed_facts = self.graph.node(op).removed_facts().iter();
-            for index in removed_facts.filter_map(|fact| by_entry.get(fact)) {
+            for index in self.taken_out_by(op).filter_map(|fact| by_entry.get(&fact)) {
                 let last_removal = &mut gone_images[*index].removal;
                 if last_removal.is_none_or(|last| self.graph.op_order(last) < self.graph.op_order(op)) {
                     *last_removal = Some(op);
@@ -164,7 +163,7 @@ impl Album {
             id: self.fact_id(entry),
             name,
             image,
-            user: self.graph.author(entry.op),
+            user: self.user_of(entry),
             added_by: self.first_adder(entry),
             removal: self.graph.node(removal).hash,
             removed_by: self.graph.author(removal),

@@ -40,8 +40,8 @@ impl Album {
     /// Plans how to take back a command. `later_commands` are the later commands of the same user, the oldest first.
     pub(super) fn plan_undo(&self, command: Command, later_commands: &[Command]) -> Undo {
         let originals = self.originals(later_commands);
-        let removals = self.valid_ops(&command).flat_map(|op| self.graph.node(op).removed_facts());
-        let mut own_removals: Vec<FactPosition> = removals.copied().collect();
+        let removals = self.valid_ops(&command).flat_map(|op| self.taken_out_by(op));
+        let mut own_removals: Vec<FactPosition> = removals.collect();
         own_removals.sort_unstable();
         let mut planner = Planner {
             album: self,
@@ -54,6 +54,7 @@ impl Album {
         planner.remove_what_was_added();
         let mut again = planner.images_to_bring_back();
         again.extend(planner.ratings_to_bring_back());
+        again.extend(planner.copied_stars_to_bring_back());
         again.extend(planner.notes_to_bring_back());
         again.extend(planner.name_to_bring_back());
         again.extend(planner.vaults_to_bring_back());
@@ -75,8 +76,8 @@ impl Album {
             let Some(undone) = undo.undoes.and_then(|id| commands_by_id.get(&id)) else { continue };
             // What the undone command had removed, by the hash of its text.
             let mut removed_facts: BTreeMap<FactHash, Vec<FactPosition>> = BTreeMap::new();
-            for fact in undone.ops.iter().flat_map(|op| self.graph.node(*op).removed_facts()) {
-                removed_facts.entry(self.graph.fact_hash(*fact)).or_default().push(*fact);
+            for fact in undone.ops.iter().flat_map(|op| self.taken_out_by(*op)) {
+                removed_facts.entry(self.graph.fact_hash(fact)).or_default().push(fact);
             }
             for copy in undo.ops.iter().flat_map(|op| self.graph.facts_of(*op)) {
                 let same_text = removed_facts.get_mut(&self.graph.fact_hash(copy));
@@ -142,7 +143,7 @@ impl Planner<'_> {
         let (album, user) = (self.album, &self.command.user);
         let mut last_ratings: BTreeMap<BlobHash, FactPosition> = BTreeMap::new();
         for rating in self.removed_facts(Class::Rating) {
-            if album.graph.author(rating.op) != *user || self.others_removed(rating) {
+            if album.user_of(rating) != *user || self.others_removed(rating) {
                 continue;
             }
             let Some(file) = album.file_of(rating) else { continue };
@@ -155,13 +156,23 @@ impl Planner<'_> {
         last_ratings.into_values().collect()
     }
 
+    /// Rule 2 for the stars that the user had copied here for others.
+    fn copied_stars_to_bring_back(&self) -> impl Iterator<Item = FactPosition> {
+        let (album, user) = (self.album, self.command.user);
+        self.removed_facts(Class::Rating).into_iter().filter(move |rating| {
+            let is_copied =
+                album.believed_label(*rating).is_some_and(|it| !it.is_inherited() && it.user != user);
+            is_copied && album.graph.author(rating.op) == user && !self.others_removed(*rating)
+        })
+    }
+
     /// Rule 2 for the user's own notes. A comment takes the place of no other.
     fn notes_to_bring_back(&self) -> Vec<FactPosition> {
         let album = self.album;
         let mut notes: Vec<FactPosition> = self.removed_facts(Class::Note).into_iter().collect();
         notes.retain(|note| {
             let is_comment = note_keys(&album.graph, *note).field == Field::Comment;
-            album.graph.author(note.op) == self.command.user
+            album.user_of(*note) == self.command.user
                 && !self.others_removed(*note)
                 && (is_comment || !album.slot_of(*note).any(|other| self.is_newer(other)))
         });
@@ -197,7 +208,7 @@ impl Planner<'_> {
     /// The facts of one class that the command removed, and that valid ops had added.
     fn removed_facts(&self, class: Class) -> BTreeSet<FactPosition> {
         let (album, graph) = (self.album, &self.album.graph);
-        let removed = album.valid_ops(self.command).flat_map(|op| graph.node(op).removed_facts()).copied();
+        let removed = album.valid_ops(self.command).flat_map(|op| album.taken_out_by(op));
         let gone = removed.filter(|fact| !album.is_live(*fact) && graph.node(fact.op).valid);
         gone.filter(|fact| graph.packed(*fact).class() == class).collect()
     }

@@ -48,7 +48,8 @@ impl Album {
             file,
             day: (time / TIME_OF_DAY) as u32,
             time_of_day: (time % TIME_OF_DAY) as u32,
-            arrival: entry.op,
+            // What the old album had is not new.
+            arrival: if self.graph.is_inherited(entry) { 0 } else { entry.op },
             is_own: Some(self.user_of(entry)) == user && !self.is_of_guest(file, entry),
         };
         keyed.into_iter().map(dated).collect()

@@ -126,7 +126,8 @@ impl Album {
     pub fn entries_mark(&self) -> u64 {
         let notes =
             [Field::Name, Field::Taken, Field::Place].map(|field| self.live.notes.totals[field as usize]);
-        notes.iter().fold(self.live.images.by_file.total().mark, |mark, total| mark.wrapping_add(total.mark))
+        let files = self.live.images.by_file.total().mark.wrapping_add(self.false_claim_count() as u64);
+        notes.iter().fold(files, |mark, total| mark.wrapping_add(total.mark))
     }
 
     pub(crate) fn glance(&self, entry: FactPosition) -> Glance<'_> {

@@ -87,7 +87,7 @@ impl Album {
         image
     }
 
-    fn counting_previews(&self, file: BlobHash) -> impl Iterator<Item = Preview> + '_ {
+    pub(crate) fn counting_previews(&self, file: BlobHash) -> impl Iterator<Item = Preview> + '_ {
         let all = self.late_previews.of(&file).iter();
         all.filter(move |(fact, _)| self.preview_counts(*fact, &file)).map(|(_, preview)| *preview)
     }

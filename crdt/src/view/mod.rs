@@ -20,6 +20,7 @@ use crate::album::{Album, FactId};
 use crate::fact::Fact;
 use crate::graph::FactPosition;
 use crate::id::{ActorId, HeaderHash, UserId};
+use crate::packed::Class;
 pub use by_date::DatedFile;
 pub use entry_refs::{EntryRef, Outline, ShownNames};
 pub use images::{Found, Glance, ImageView};
@@ -56,7 +57,7 @@ pub struct ChatLine {
 impl Album {
     /// The live lines of chat, the oldest first, in the same order on all devices.
     pub fn chat(&self) -> impl DoubleEndedIterator<Item = ChatLine> + '_ {
-        self.live.chat.iter().filter_map(|line| match self.graph.read_fact(*line) {
+        self.live.chat.iter().filter_map(|line| match self.said(*line) {
             Fact::Chat { text, at } => {
                 let lamport = self.graph.node(line.op).lamport;
                 Some(ChatLine { id: self.fact_id(*line), user: self.user_of(*line), text, at, lamport })
@@ -111,9 +112,15 @@ impl Album {
         self.live.heap_bytes(&self.graph)
     }
 
-    /// The user who wrote a fact.
+    /// The user who wrote a fact, here or in the album that it came from. A copied entry is that of the member who copied it,
+    /// since the others get its file from there.
     pub(crate) fn user_of(&self, fact: FactPosition) -> UserId {
-        self.graph.author(fact.op)
+        match self.believed_label(fact) {
+            Some(label) if label.is_inherited() || self.graph.packed(fact).class() != Class::Image => {
+                label.user
+            }
+            _ => self.graph.author(fact.op),
+        }
     }
 
     pub(crate) fn element(&self, fact: FactPosition) -> Element {

@@ -40,22 +40,28 @@ impl Album {
     /// Each user's stars for a file, whether or not the file is in the album. Of a user's live ratings the last one
     /// counts.
     pub fn ratings(&self, blob: &BlobHash) -> impl Iterator<Item = (UserId, u8)> + '_ {
-        let mut ratings = self.live.ratings.of_file(&self.graph, *blob).peekable();
+        self.counting_ratings(*blob).filter_map(|rating| match self.said(rating) {
+            Fact::Rating { stars, .. } => Some((self.user_of(rating), stars)),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn counting_ratings(&self, file: BlobHash) -> impl Iterator<Item = FactPosition> + '_ {
+        let mut ratings = self.live.ratings.of_file(&self.graph, file).peekable();
         let last_of_users = std::iter::from_fn(move || {
             let first = ratings.next()?;
             let is_of_user =
                 |other: &FactPosition| self.graph.user_of(other.op) == self.graph.user_of(first.op);
             std::iter::from_fn(|| ratings.next_if(is_of_user)).last().or(Some(first))
         });
-        last_of_users.filter_map(|rating| match self.graph.read_fact(rating) {
-            Fact::Rating { stars, .. } => Some((self.user_of(rating), stars)),
-            _ => None,
-        })
+        let carried = if self.has_carried_facts() { self.carried_ratings(file) } else { Vec::new() };
+        last_of_users.chain(carried)
     }
 
     /// A user's live ratings of a file. The user's next rating removes them all.
     pub fn rating_ids(&self, user: &UserId, blob: &BlobHash) -> Vec<FactId> {
-        let ratings = self.live.ratings.of_file(&self.graph, *blob);
+        let carried = self.live.others_stars.of_file(&self.graph, *blob);
+        let ratings = self.live.ratings.of_file(&self.graph, *blob).chain(carried);
         ratings.filter(|rating| self.user_of(*rating) == *user).map(|rating| self.fact_id(rating)).collect()
     }
 }

@@ -20,6 +20,8 @@ pub const OWNERS_QUIT_LINE: &str = "I have deleted this album. Keep your copy if
 pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
     album.chat().filter(|line| match album.role_of(&line.user) {
         Role::None => false,
+        // Nobody can quit in the name of another, and a line from the old album is not about this one.
+        _ if is_quit_text(&line.text) && album.is_inherited(&line.id) => false,
         Role::Owner => line.text == OWNERS_QUIT_LINE && album.is_deleted(),
         _ => line.text == QUIT_LINE,
     })

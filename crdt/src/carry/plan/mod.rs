@@ -1,0 +1,367 @@
+//! Plans what a successor album still lacks of an old one.
+//!
+//! The plan depends on nothing but the two albums. A fact is carried unless the successor has ever had one with its origin. So one
+//! rule serves the first run, a run after a crash, and changes that turn up late, and nothing returns that was taken out.
+
+mod origins;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::format::{Label, Way, source_tag};
+use super::view::Origin;
+use super::writing::Labelled;
+use crate::album::{Album, FactId};
+use crate::author::Draft;
+use crate::fact::{Fact, Role};
+use crate::graph::{FactPosition, OpNumber};
+use crate::history::author_clock;
+use crate::id::{BlobHash, UserId};
+use crate::note::table::note_keys;
+use crate::note::{Field, NoteStanding};
+use crate::purge::source_of;
+use origins::{Origins, stated_times_again};
+
+/// Whose changes are carried.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// All additions, and the writer's own removals. For anybody but the owner of a direct successor it means [`Scope::Own`].
+    Everything,
+    /// The writer's own additions and removals.
+    Own,
+}
+
+/// What is to be planned.
+pub struct Carrying<'a> {
+    /// The old album.
+    pub from: &'a Album,
+    /// The album that takes its place.
+    pub to: &'a Album,
+    /// Who will write the draft.
+    pub writer: UserId,
+    /// Whose changes.
+    pub scope: Scope,
+    /// The writer's clock, ms since 1970.
+    pub now: u64,
+    /// Whether a line of chat with this text stays behind.
+    pub skips_line: &'a dyn Fn(&str) -> bool,
+}
+
+/// The next edit of the successor. After it is written, a second plan may remove the carried trash for older programs.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Plan {
+    /// It needs no higher role than the writer has. Its facts must stay in their order.
+    pub draft: Draft,
+    /// How many entries it brings, without those for the trash.
+    pub photos: usize,
+    /// How many of the writer's own entries stay behind because their role in the successor is too low.
+    pub photos_left: usize,
+}
+
+impl Plan {
+    /// Whether nothing is to be written.
+    pub fn is_empty(&self) -> bool {
+        self.draft.facts.is_empty() && self.draft.removes.is_empty()
+    }
+}
+
+impl Carrying<'_> {
+    /// Takes a pass over both albums.
+    pub fn plan(&self) -> Plan {
+        let Carrying { from, to, writer, .. } = *self;
+        let is_heir = self.scope == Scope::Everything
+            && to.owner() == Some(writer)
+            && to.continues() == Some(from.id());
+        let is_first_run = to.continues().is_some() && !to.is_filled();
+
+        // Until the heir's facts are all here, a member would carry their own a second time.
+        if !from.has_genesis() || !to.has_genesis() || (is_first_run && !is_heir) {
+            return Plan::default();
+        }
+
+        let planner = Planner {
+            job: self,
+            is_heir,
+            is_first_run,
+            old: Origins::of(from),
+            new: Origins::of(to),
+            facts: Labelled::new(from, writer, self.now),
+            removes: to.confirmations(&writer).removes,
+            plan: Plan::default(),
+        };
+        planner.run()
+    }
+}
+
+struct Planner<'a> {
+    job: &'a Carrying<'a>,
+    is_heir: bool,
+    is_first_run: bool,
+    old: Origins<'a>,
+    new: Origins<'a>,
+    facts: Labelled<'a>,
+    removes: Vec<FactId>,
+    plan: Plan,
+}
+
+impl Planner<'_> {
+    fn run(mut self) -> Plan {
+        let Carrying { from, writer, now, .. } = *self.job;
+        let entries = self.entries();
+        let files: BTreeSet<BlobHash> =
+            entries.iter().map(|entry| from.graph.packed(*entry).file()).collect();
+
+        // Ops arrive one by one. With the notes first, no photo shows without its crop or before the ban on faces.
+        self.carry_notes(&files);
+        entries.into_iter().for_each(|entry| self.carry_entry(entry));
+        self.carry_stars(&files);
+        self.carry_chat();
+        self.carry_late_previews(&files);
+        self.carry_removals();
+
+        if self.is_first_run {
+            if let Some((_, after)) = from.expiries().pop() {
+                self.facts.push_unlabelled(Fact::Expiry { after, at: now });
+            }
+            self.facts.begin_label(writer, Way::INHERITED);
+        }
+        Plan { draft: Draft { facts: self.facts.into_facts(), removes: self.removes }, ..self.plan }
+    }
+
+    /// The entries of the old album and of its trash, in their order, but not those whose files the successor has purged.
+    fn entries(&self) -> Vec<FactPosition> {
+        let Carrying { from, to, .. } = *self.job;
+        let graph = &from.graph;
+
+        let purged: BTreeSet<BlobHash> =
+            to.purges.covered().map(|entry| to.graph.packed(entry).file()).collect();
+        let trash = from.gone().into_iter().filter_map(|gone| from.find_fact(&gone.id));
+        let mut entries: Vec<FactPosition> = from.live.images.by_age.iter().chain(trash).collect();
+        entries.retain(|entry| !purged.contains(&graph.packed(*entry).file()));
+
+        // A purge covers only versions that came after their photo. So a restored photo with versions gets its first place again.
+        let sources: BTreeSet<BlobHash> =
+            entries.iter().filter_map(|entry| source_of(graph, *entry)).collect();
+        entries.sort_by_cached_key(|entry| {
+            let is_source = sources.contains(&graph.packed(*entry).file());
+            let same = is_source.then(|| self.old.facts(from.origin(*entry))).into_iter().flatten();
+            same.map(|other| graph.order(other)).fold(graph.order(*entry), Ord::min)
+        });
+        entries
+    }
+
+    fn carry_entry(&mut self, entry: FactPosition) {
+        let Carrying { from, to, writer, .. } = *self.job;
+        let origin = self.origin_of(entry);
+        let is_removed = !from.is_live(entry);
+
+        // Only an inherited entry can say that it is in the trash, or that it was restored.
+        let again = self.old.times_again(origin);
+        let way = self.way_for(origin, Way::Inherited { again, is_removed });
+        let is_inherited = matches!(way, Way::Inherited { .. });
+        let is_restored_since = |present: FactPosition| {
+            is_inherited
+                && !is_removed
+                && stated_times_again(to, present).is_some_and(|stated| stated < again)
+        };
+
+        let is_missing = self.present(entry).all(is_restored_since);
+        if !is_missing || (is_removed && !is_inherited) || !self.is_in_scope(entry) {
+            return;
+        }
+
+        if self.has_right(entry, Role::Contributor) {
+            self.facts.push(origin.author, way, from.said(entry));
+            self.plan.photos += usize::from(!is_removed);
+        } else if !is_removed && from.graph.author(entry.op) == writer {
+            self.plan.photos_left += 1;
+        }
+    }
+
+    /// Replaced notes go along too, in their order, since former names of people and tags that were taken off still matter.
+    fn carry_notes(&mut self, files: &BTreeSet<BlobHash>) {
+        let from = self.job.from;
+        let is_wanted = |note: &FactPosition| {
+            let keys = note_keys(&from.graph, *note);
+            match keys.field {
+                Field::Deleted | Field::Published => false,
+                // From then on they are the new owner's to decide.
+                Field::Description | Field::Cover | Field::Faces => self.is_first_run,
+                field if !field.is_of_album() && !files.contains(&keys.file) => false,
+                // Carried notes see each other, so this one would take off a tag against which it has lost.
+                Field::Tag if keys.value.is_none() => !from.has_unseen_tag(from.slot_of(*note)),
+                // Inherited choices do not replace each other, so that a crop which has lost still keeps outsiders away.
+                Field::Top => from.note_standing(*note) != NoteStanding::Replaced,
+                _ => true,
+            }
+        };
+
+        let mut notes: Vec<FactPosition> = from.live.notes.index.iter().filter(is_wanted).collect();
+        notes.retain(|note| self.is_due(*note) && !self.is_outdated(*note));
+        notes.sort_by_cached_key(|note| from.graph.order(*note));
+        notes.into_iter().for_each(|note| self.carry(note));
+    }
+
+    /// Whether the successor shows a newer value in the place of this note.
+    fn is_outdated(&self, note: FactPosition) -> bool {
+        let Carrying { from, to, .. } = *self.job;
+        let keys = note_keys(&from.graph, note);
+
+        let newest = to.live.notes.starting_at(&to.graph, keys.file, keys.field, keys.key).next();
+        let rival = newest.filter(|(_, other)| other.key == keys.key && keys.field != Field::Comment);
+        let Some((rival, _)) = rival else { return false };
+
+        // Only the clocks can compare notes of two albums.
+        match self.old.newest(to.origin(rival)) {
+            Some(in_old) => from.is_live(in_old) && from.graph.order(in_old) > from.graph.order(note),
+            None => author_clock(&to.said(rival)) >= author_clock(&from.said(note)),
+        }
+    }
+
+    fn carry_stars(&mut self, files: &BTreeSet<BlobHash>) {
+        let Carrying { from, to, writer, .. } = *self.job;
+
+        let mut by_user: BTreeMap<UserId, Vec<FactPosition>> = BTreeMap::new();
+        for file in files {
+            for rating in from.counting_ratings(*file) {
+                let user = from.first_author(rating);
+                if !self.is_due(rating) || !to.lacks_rating(&user, &from.said(rating)) {
+                    continue;
+                }
+
+                by_user.entry(user).or_default().push(rating);
+                if user == writer {
+                    self.removes.extend(to.rating_ids(&writer, file));
+                }
+            }
+        }
+        by_user.into_values().flatten().for_each(|rating| self.carry(rating));
+    }
+
+    fn carry_chat(&mut self) {
+        let Carrying { from, skips_line, .. } = *self.job;
+        for line in from.live.chat.iter().copied() {
+            let is_wanted = || matches!(from.said(line), Fact::Chat { text, .. } if !skips_line(&text));
+            if self.is_due(line) && !from.is_succession_op(line.op) && is_wanted() {
+                self.carry(line);
+            }
+        }
+    }
+
+    /// After the first run, members make the previews that the successor lacks as in any album.
+    fn carry_late_previews(&mut self, files: &BTreeSet<BlobHash>) {
+        let Carrying { from, now, .. } = *self.job;
+        for file in files.iter().filter(|_| self.is_first_run) {
+            if let Some(preview) = from.counting_previews(*file).next() {
+                self.facts.push_unlabelled(Fact::Preview { image: *file, preview, at: now });
+            }
+        }
+    }
+
+    /// Takes out what the writer has taken out of the old album, if they had the last word on it there.
+    fn carry_removals(&mut self) {
+        let Carrying { from, to, writer, .. } = *self.job;
+        let graph = &from.graph;
+        let is_own_removal = |op: &OpNumber| {
+            graph.node(*op).valid
+                && graph.author(*op) == writer
+                && !self.is_of_revoked_device(*op)
+                && !graph.labels.get(op).is_some_and(Label::is_of_trash)
+        };
+        let removed: Vec<FactPosition> =
+            graph.numbers().filter(is_own_removal).flat_map(|op| from.taken_out_by(op)).collect();
+
+        for fact in removed {
+            let origin = from.origin(fact);
+            let is_last_word = self.old.facts(origin).all(|other| {
+                !from.is_live(other) && (graph.is_inherited(other) || graph.order(other) <= graph.order(fact))
+            });
+
+            // A former owner has no say in the successor over what others wrote.
+            let has_say = origin.author == writer || from.owner() != Some(writer);
+            if !is_last_word || !has_say {
+                continue;
+            }
+
+            // Another device may have carried a restore of which this one has not heard yet.
+            let again = self.old.times_again(origin);
+            if self.new.facts(origin).any(|copy| stated_times_again(to, copy) > Some(again)) {
+                continue;
+            }
+
+            // What was restored in the successor has no label, or is part of a restore, and stays.
+            let is_carried =
+                |copy: &FactPosition| to.graph.label_of(*copy).is_some() && !to.is_undo_or_restore(copy.op);
+            let copies = self.new.facts(origin).filter(|copy| to.is_live(*copy)).filter(is_carried);
+            let may_remove =
+                |id: &FactId| to.remove_need(id, &writer).is_some_and(|need| to.may(&writer, need));
+            self.removes.extend(copies.map(|copy| to.fact_id(copy)).filter(may_remove));
+        }
+    }
+
+    fn carry(&mut self, fact: FactPosition) {
+        let origin = self.origin_of(fact);
+        let way = self.way_for(origin, Way::INHERITED);
+        self.facts.push(origin.author, way, self.job.from.said(fact));
+    }
+
+    fn origin_of(&self, fact: FactPosition) -> Origin {
+        self.job.from.origin_under(fact, self.job.from.believed_label(fact))
+    }
+
+    /// What a member had copied into the old album for somebody else is a copy in the successor too.
+    fn way_for(&self, origin: Origin, inherited: Way) -> Way {
+        match self.is_heir || origin.author == self.job.writer {
+            true => inherited,
+            false => Way::Copied { from: source_tag(self.job.from.id(), self.job.to.id()) },
+        }
+    }
+
+    /// Whether a note, a rating or a line of chat is this writer's to carry, and is not carried yet.
+    fn is_due(&self, fact: FactPosition) -> bool {
+        let from = self.job.from;
+        let need = || match from.graph.label_of(fact).is_some_and(|label| !label.is_inherited()) {
+            true => Role::Contributor,
+            // To remove a fact of one's own takes the same role as to write it.
+            false => from.graph.packed(fact).remove_need(true),
+        };
+        self.is_in_scope(fact) && self.has_right(fact, need()) && self.present(fact).next().is_none()
+    }
+
+    /// What the successor has or had of a fact. Any contributor can claim a copy, which must not keep the fact itself out.
+    fn present(&self, fact: FactPosition) -> impl Iterator<Item = FactPosition> + '_ {
+        let Carrying { from, to, .. } = *self.job;
+        let counts = move |other: &FactPosition| {
+            let is_copied = to.graph.label_of(*other).is_some_and(|label| !label.is_inherited());
+            !is_copied
+                || to.graph.author(other.op) == from.graph.author(fact.op)
+                || from.graph.is_inherited(fact)
+        };
+        self.new.facts(self.origin_of(fact)).filter(counts)
+    }
+
+    /// A member carries only what they have signed. Otherwise others could have them sign anything, by a label in the old album.
+    fn is_in_scope(&self, fact: FactPosition) -> bool {
+        let Carrying { from, writer, .. } = *self.job;
+        let is_own = || {
+            let label = from.graph.label_of(fact);
+            from.graph.author(fact.op) == writer
+                && label.is_none_or(|it| !it.is_inherited() || it.user == writer)
+        };
+        (self.is_heir || is_own()) && !self.is_of_revoked_device(fact.op)
+    }
+
+    /// After the first run, the old album is no way round the successor's roles.
+    fn has_right(&self, fact: FactPosition, need: Role) -> bool {
+        self.is_first_run || self.job.to.may(&self.job.from.graph.author(fact.op), need)
+    }
+
+    /// Whether an op is of a device whose revocation only the successor has. A thief may go on writing into the old album.
+    fn is_of_revoked_device(&self, op: OpNumber) -> bool {
+        let Carrying { from, to, .. } = *self.job;
+        let user = from.graph.author(op);
+        let device = &from.graph.actors[from.graph.node(op).actor as usize].intro.device;
+
+        !self.is_first_run && to.device_revoked(&user, device) && !from.device_revoked(&user, device)
+    }
+}
