@@ -16,6 +16,7 @@
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | renamed, deleted and quit albums | [`albums`] |
 //! | changes that do not show after a sync | `overruled` |
+//! | facts that came from another album | `carried` |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
 //! | where a file is, and whether it is safe | `custody` |
 //! | keeping less than everything | [`keep`] |
@@ -39,6 +40,7 @@ mod access;
 pub mod account;
 pub mod albums;
 pub mod backup;
+mod carried;
 pub mod code;
 mod config;
 pub mod control;

@@ -190,6 +190,7 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     chores.spawn(crate::file_check::run(handle.clone()));
     chores.spawn(crate::find::run(handle.clone()));
     chores.spawn(crate::overruled::run(handle.clone()));
+    chores.spawn(crate::carried::run(handle.clone()));
     chores.spawn(crate::poster::run(handle.clone()));
     chores.spawn(code::hosting::run(handle.clone()));
     chores.spawn(crate::self_test::run_ahead(handle.clone()));

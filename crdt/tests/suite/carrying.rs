@@ -7,6 +7,7 @@ use crdt::note::{Field, Note};
 use crdt::{Album, Draft, FactId};
 use rand::{Rng, SeedableRng};
 
+use crate::checkpoint::through_a_checkpoint;
 use crate::world::*;
 
 const OWNER: usize = 0;
@@ -86,9 +87,7 @@ fn entries_in_digest(peer: &Peer) -> usize {
 
 /// All that people see, after a check that a checkpoint gives the same album.
 fn shown(album: &Album) -> Vec<String> {
-    let reopened = Album::from_checkpoint(album.id(), album.checkpoint().unwrap()).unwrap();
-    reopened.check_same(album).unwrap();
-    reopened.check_invariants().unwrap();
+    through_a_checkpoint(album).check_invariants().unwrap();
 
     let mut lines = vec![format!("{:?} {:?} {}", album.description(), album.cover(), album.forbids_faces())];
     for view in album.images() {

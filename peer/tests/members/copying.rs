@@ -153,3 +153,53 @@ fn no_undo_and_no_former_name_sends_an_image_astray() {
     assert!(run.code == 7 && run.err.contains("the copies stay"), "{run:?}");
     assert_eq!(names_in(&home, "family"), ["a.bmp"]);
 }
+
+#[test]
+fn a_moved_photo_keeps_its_author_and_the_stars_of_members_of_both_albums() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob", "carol"]);
+    let [alice, bob, carol] = ["alice", "bob", "carol"].map(|name| world.home(name));
+    for (home, name, seed) in [(&bob, "a.bmp", 1), (&bob, "b.bmp", 2), (&carol, "c.bmp", 3)] {
+        world.image(name, seed);
+        home.ok(&["add-image", name]);
+    }
+    world.sync(&["alice", "bob", "carol"]);
+    for (home, stars) in [(&alice, "5"), (&bob, "2"), (&carol, "1")] {
+        home.ok(&["rate-image", "a.bmp", stars]);
+    }
+    world.sync(&["alice", "bob", "carol"]);
+
+    alice.ok(&["create-album", "best"]);
+    alice.ok(&["add-user", "bob"]);
+    bob.ok(&["enter-album", "best"]);
+
+    // One photo is there already, as after a move that was cut short. Then the move is undone, and done again.
+    alice.ok(&["copy-image", "b.bmp", "--album", "trip", "--to", "best"]);
+    let moved = alice.json(&["move-image", "*", "--album", "trip", "--to", "best"]);
+    assert_eq!(moved["stars_left"], json!(["carol"]));
+    let undone = alice.json(&["undo"]);
+    assert_eq!(alice.names(), ["b.bmp"]);
+    alice.ok(&["undo", undone["id"].as_str().unwrap()]);
+    world.sync(&["alice", "bob"]);
+
+    let list = |home: &Home<'_>, by| home.json(&["get-images", "--by", by, "--sort", "name"]);
+    assert_eq!(["alice", "bob", "carol"].map(|by| list(&bob, by)["total"].clone()), [0, 2, 1]);
+    let image = &list(&bob, "bob")["images"][0];
+    assert_eq!((&image["author"], &image["restored_by"]), (&json!("bob"), &Value::Null));
+    assert_eq!(image["rating"], json!({"mean": 3.5, "count": 2, "mine": 2}));
+    for command in ["info", "why"] {
+        assert_eq!(bob.json(&[command, "a.bmp"])["carried_by"], json!({"alice": ["bob"]}));
+    }
+
+    bob.ok(&["rate-image", "a.bmp", "4"]);
+    refused(&bob, &["remove-image", "c.bmp"], "denied");
+    bob.ok(&["remove-image", "b.bmp"]);
+    world.sync(&["alice", "bob"]);
+    assert_eq!(names_in(&alice, "best"), ["a.bmp", "c.bmp"]);
+    assert_eq!(list(&alice, "bob")["images"][0]["rating"], json!({"mean": 4.5, "count": 2, "mine": 5}));
+
+    bob.ok(&["undo"]);
+    bob.ok(&["purge", "a.bmp", "--yes"]);
+    world.sync(&["alice", "bob"]);
+    assert_eq!(names_in(&alice, "best"), ["b.bmp", "c.bmp"]);
+}

@@ -1,7 +1,7 @@
 //! Copies and moves images to another album. Files are stored by their hashes, so only entries and notes are written.
 //!
 //! A move is two commands: the copy, and once that is durable the removal. `undoing` links them, so that `/undo` of one takes back
-//! both. `words` says what goes along with an image.
+//! both. `words` says which words go along with an image. Its author and the stars of others go by [`crdt::carry`].
 
 pub(crate) mod copy_image;
 pub(crate) mod move_image;
@@ -9,6 +9,7 @@ pub(crate) mod undoing;
 pub(crate) mod words;
 
 use crdt::ImageView;
+use crdt::carry::Copies;
 use crdt::fact::Image;
 use node::stacks::Reach;
 
@@ -86,6 +87,8 @@ struct Plan {
     left: Vec<String>,
     /// The names of those that are not copied, because their files will never come.
     out_of_reach: Vec<String>,
+    /// The users whose stars do not go along.
+    stars_left: Vec<String>,
     is_move: bool,
 }
 
@@ -137,7 +140,15 @@ impl Plan {
             out_of_reach.extend(views.extract_if(.., has_no_place).map(|view| view.name));
         }
 
-        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, is_move })
+        let raters = views.iter().flat_map(|view| from.ratings(&view.image.hash)).map(|(user, _)| user);
+        let goes_along = |user: &UserId| {
+            Some(*user) == node.user() || (from.may(user, Role::Viewer) && to.may(user, Role::Viewer))
+        };
+        let outside: BTreeSet<UserId> = raters.filter(|user| !goes_along(user)).collect();
+        let mut stars_left: Vec<String> = outside.iter().map(|user| node.name_of(user)).collect();
+        stars_left.sort();
+
+        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, stars_left, is_move })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -154,31 +165,38 @@ impl Plan {
     fn copies(&self, node: &Snapshot) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
         let (from, to) = (album_here(node, self.from)?, album_here(node, self.to)?);
         rights::require_role(node, to, Role::Contributor)?;
-        let (mut facts, mut copied, mut already, mut files) =
-            (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
+        let me = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
+        let (mut copied, mut already, mut files) = (Vec::new(), Vec::new(), BTreeMap::new());
         let now = clock_ms();
+
+        let mut entries = Copies::new(from, to, me, now);
         for view in &self.views {
             let file = view.image.hash;
             let is_new = *files.entry(file).or_insert_with(|| to.images_of_blob(&file).is_empty());
             if is_new {
-                facts.push(Fact::Image(new_entry(node, from, view, now)?));
+                entries.add_entry(view.added_by, new_entry(node, from, view, now)?);
             }
             if is_new { &mut copied } else { &mut already }
                 .push(RemovedEntry { name: view.name.clone(), hash: file.hex() });
         }
+        let facts = entries.into_facts();
         let new_images =
             facts.iter().filter_map(|fact| if let Fact::Image(image) = fact { Some(image) } else { None });
         let new_files = stored_files(new_images);
 
         let mut draft = crdt::Draft { facts, removes: Vec::new() };
         if self.is_move || apart::others_can_edit(node, to) {
-            self.renew_known_entries(node, to, &mut draft);
+            self.renew_known_entries(node, to, Copies::new(from, to, me, now), &mut draft);
         }
         draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
-        for (file, is_new) in files {
+        for (&file, &is_new) in &files {
             words::Words { node, from, to, file, is_new, is_move: self.is_move, now }.add_to(&mut draft);
         }
         crdt::overruled::mark_as_typed(&mut draft.facts);
+
+        let mut stars = Copies::new(from, to, me, now);
+        stars.add_stars(files.into_keys());
+        draft.facts.extend(stars.into_facts());
 
         let seen_by = if copied.is_empty() { Vec::new() } else { Publication::following(node, to) };
         let (album, to) = (from.name().to_owned(), to.name().to_owned());
@@ -198,7 +216,13 @@ impl Plan {
 
     /// Gives each image that the other album has already a new entry, under the name that it has there. Somebody may be removing
     /// the old one, and a moved photo would then be in neither album.
-    fn renew_known_entries(&self, node: &Snapshot, to: &Album, draft: &mut crdt::Draft) {
+    fn renew_known_entries(
+        &self,
+        node: &Snapshot,
+        to: &Album,
+        mut copies: Copies<'_>,
+        draft: &mut crdt::Draft,
+    ) {
         let mut renewed_files = BTreeSet::new();
         for view in self.views.iter().filter(|view| renewed_files.insert(view.image.hash)) {
             let entries = to.images_of_blob(&view.image.hash).into_iter();
@@ -206,10 +230,24 @@ impl Plan {
                 continue;
             };
 
-            let renewal = again::draft(node, to, &entry);
-            draft.facts.extend(renewal.facts);
-            draft.removes.extend(renewal.removes);
+            if Some(view.added_by) == node.user() {
+                let renewal = again::draft(node, to, &entry);
+                draft.facts.extend(renewal.facts);
+                draft.removes.extend(renewal.removes);
+            } else if let Some(Fact::Image(as_written)) = to.read_fact(&entry.id) {
+                // The new entry is its author's too, who could otherwise not take the photo out.
+                copies.add_entry(view.added_by, as_written);
+
+                let is_earlier_copy = |other: &ImageView| {
+                    Some(other.user) == node.user()
+                        && other.added_by == view.added_by
+                        && other.image.name == entry.image.name
+                };
+                let earlier = to.images_of_blob(&view.image.hash).into_iter().filter(is_earlier_copy);
+                draft.removes.extend(earlier.map(|other| other.id));
+            }
         }
+        draft.facts.extend(copies.into_facts());
     }
 
     /// The removal of those of the images that are still in their album.
@@ -273,8 +311,12 @@ async fn copy(
             ..Failure::new(Code::Partial, message, hint)
         });
     }
+
+    let stars_left = plan.stars_left.clone();
+    let reply =
+        move |report| Reply::Copied(report).change_keys(|keys| keys.of_carrying.stars_left = stars_left);
     if !is_move {
-        return Ok(Reply::Copied(report));
+        return Ok(reply(report));
     }
     let (from, to) = (plan.from, plan.to);
     let remove =
@@ -291,7 +333,7 @@ async fn copy(
     if let Some((copy, removal)) = copy.zip(removal) {
         undoing::link(node, (to, copy), (from, removal)).await;
     }
-    Ok(Reply::Copied(CopiedImages { moved: true, ..report }))
+    Ok(reply(CopiedImages { moved: true, ..report }))
 }
 
 impl Show for CopiedImages {

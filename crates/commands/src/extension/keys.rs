@@ -96,6 +96,8 @@ pub struct AddedKeys {
     pub same_file_as: Option<String>,
     #[serde(flatten)]
     pub(crate) of_edits: Box<super::editing::EditKeys>,
+    #[serde(flatten)]
+    pub(crate) of_carrying: Box<super::carried::CarryKeys>,
 }
 
 /// What people read for [`AddedKeys::nobody_found`].
@@ -154,6 +156,7 @@ impl AddedKeys {
         }
 
         self.of_edits.amend(page);
+        self.of_carrying.amend(page);
 
         if let Some(name) = &self.same_file_as {
             page.out =

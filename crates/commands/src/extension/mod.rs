@@ -12,6 +12,7 @@
 //! gets a reply in one, so older doors see what they always saw. `registry/extended.rs` is the node's side, and CONTRIBUTING.md
 //! has the steps.
 
+pub(crate) mod carried;
 pub(crate) mod editing;
 mod flags;
 pub(crate) mod kept;

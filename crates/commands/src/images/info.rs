@@ -9,6 +9,7 @@ use node::stacks::Part;
 
 use crate::changes::overruled::OverruledWork;
 use crate::extension::AddedKeys;
+use crate::extension::carried::CarryKeys;
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
 use crate::notes::source::CameFrom;
@@ -84,13 +85,14 @@ impl Command for Info {
             let place_from = std::iter::once(file).chain(top).find_map(|file| {
                 Some(CameFrom::of(node, album, &file, Field::Place, album.noted(&file, Field::Place)?))
             });
+            let carried = CarryKeys::of(node, album.carried_by(&view.id).map(|_| (view.user, view.added_by)));
             let added = match album.fact(&view.id).map(|element| element.fact) {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, overruled))
+            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, overruled, carried))
         };
-        let (album, details, added, taken_from, place_from, overruled) =
+        let (album, details, added, taken_from, place_from, overruled, carried) =
             node.read_snapshot(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
@@ -111,7 +113,8 @@ impl Command for Info {
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
         }))
-        .with_overruled(overruled))
+        .with_overruled(overruled)
+        .change_keys(|keys| keys.of_carrying = carried))
     }
 }
 

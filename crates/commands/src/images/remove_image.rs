@@ -186,7 +186,7 @@ impl Removal {
         mut chosen: Vec<ImageView>,
     ) -> Result<Self> {
         let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
-        let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
+        let may_remove = |view: &ImageView| is_curator || is_own(node, album, view);
         let (mut views, mut left) = (Vec::new(), Vec::new());
         // Without twins the list stays as it is, and so is not in memory twice.
         if !select.twins || album.repeated_files().is_empty() {
@@ -225,9 +225,14 @@ fn find_beneath(
     views.filter(|view| !ids.contains(&view.id)).collect()
 }
 
+/// Whether the user wrote an entry, or somebody brought it from another album in the user's name.
+pub(crate) fn is_own(node: &Snapshot, album: &Album, view: &ImageView) -> bool {
+    node.user().is_some_and(|me| view.user == me || album.is_carried_for(&view.id, &me))
+}
+
 /// Checks the user's right. Removing one's own entries takes a lower role than removing those of others.
 pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[ImageView]) -> Result<()> {
-    let of_others: Vec<&ImageView> = views.iter().filter(|view| Some(view.user) != node.user()).collect();
+    let of_others: Vec<&ImageView> = views.iter().filter(|view| !is_own(node, album, view)).collect();
     let needed_role = if of_others.is_empty() { Role::Contributor } else { Role::Curator };
     rights::require_role(node, album, needed_role).map_err(|failure| {
         if rights::require_role(node, album, Role::Contributor).is_err() {

@@ -54,7 +54,11 @@ pub(crate) struct LastCopy {
 impl LastCopy {
     /// What only this member's machines have.
     pub(crate) fn of_member(node: &Snapshot, album: &Album, user: UserId) -> Vec<Self> {
-        Self::in_album(node, album, |holder| holder.user == user, |view| view.added_by == user)
+        // The file of a copied photo comes from the member who copied it.
+        let giver = |view: &crdt::ImageView| {
+            if album.carried_by(&view.id).is_some() { view.user } else { view.added_by }
+        };
+        Self::in_album(node, album, |holder| holder.user == user, |view| giver(view) == user)
     }
 
     /// What only this device has, in all albums that it is still in.

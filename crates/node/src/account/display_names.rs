@@ -51,7 +51,13 @@ impl Snapshot {
             let named = devices.find(|known| known.certificate.user() == *user && !known.name.is_empty());
             named.map(|known| known.name.clone())
         };
-        own_account.map(|account| account.name.clone()).or_else(name_in_albums).or_else(name_of_device)
+        // Any contributor can state such a name, so it comes last.
+        let carried_name = || self.engine.albums().find_map(|album| album.carried_name(user));
+        own_account
+            .map(|account| account.name.clone())
+            .or_else(name_in_albums)
+            .or_else(name_of_device)
+            .or_else(carried_name)
     }
 }
 

@@ -28,10 +28,11 @@ const SPACE: &str = "quit";
 /// The space for `AlbumStates::offered`.
 const OFFERED: &str = "quit-offered";
 /// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 7] = [
+const SPACES_BY_ALBUM: [&str; 8] = [
     OFFERED,
     crate::run::BACKGROUND_SPACE,
     crate::overruled::SPACE,
+    crate::carried::SPACE,
     "seen",
     "taken",
     "held-dropped",

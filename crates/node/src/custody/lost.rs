@@ -62,6 +62,7 @@ impl<'a> Losses<'a> {
         let was_out_of_reach = |absent_since: u64| {
             engine.is_own_actor(&view.id.actor)
                 && view.added_by == me.user()
+                && !self.album.is_inherited(&view.id)
                 && !machines.absent_users.contains(&view.added_by)
                 && machines.last_link <= absent_since.max(view.image.at)
         };

@@ -82,6 +82,8 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     for (change, cause) in changes.iter().zip(&causes) {
         let by = || cause.map(|user| node.name_of(&user)).unwrap_or_default();
         let news = match change {
+            // People were told of it in the old album.
+            Change::Live { id } if album.is_inherited(id) => None,
             Change::Live { id }
                 if allowance == 0 && matches!(album.read_fact(id), Some(Fact::Chat { .. })) =>
             {

@@ -25,6 +25,9 @@ pub(super) fn news_of_notes(
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
         let Some(note) = album.note(id).filter(|note| note.field != Field::Source) else { continue };
+        if matches!(change, Change::Live { .. }) && album.is_inherited(id) {
+            continue;
+        }
         let author = album.user_of_actor(&id.actor).filter(|_| matches!(change, Change::Live { .. }));
         let guest =
             note.image.zip(author).and_then(|(file, author)| album.guest_behind(&file, note.at, author));

@@ -216,6 +216,7 @@ impl Node {
                     news::report_changes(self, album, &changes, mine);
                     crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
                     crate::overruled::on_changes(self, album, &changes);
+                    crate::carried::on_changes(self, album);
                     let name_of = |user: &_| self.name_of(user);
                     if let Some(album) = self.engine.album(&album)
                         && let Some(news) = self.purging.on_changes(album, &changes, mine, name_of)

@@ -137,6 +137,7 @@ pub struct Node {
     pub told_membership: BTreeMap<AlbumId, ToldMembership>,
     pub(crate) flood: crate::news::Flood,
     pub(crate) overruled: crate::overruled::OverruledWork,
+    pub(crate) carried: crate::carried::CarriedFacts,
     /// Which versions are still to be checked in spare time.
     pub audit: Audit,
     /// The exchanges under way with people who typed an invitation code.
@@ -294,6 +295,7 @@ impl Node {
             told_membership: BTreeMap::new(),
             flood: Default::default(),
             overruled: crate::overruled::OverruledWork::default(),
+            carried: crate::carried::CarriedFacts::default(),
             audit: Audit::default(),
             codes: Codes::default(),
             album_sources: AlbumSources::default(),

@@ -158,7 +158,8 @@ impl Node {
 
     /// Gives the engine an album that was read from the disk.
     pub(crate) fn adopt_album(&mut self, stored: StoredAlbum) {
-        let StoredAlbum { start, coverage, damaged_count } = stored;
+        let StoredAlbum { mut start, coverage, damaged_count } = stored;
+        crate::carried::apply_findings(self, &mut start);
         let album = start.id();
 
         if let Some(coverage) = coverage {

@@ -16,6 +16,7 @@ use node::custody::Custody;
 use super::duplicates::{GroupChoice, unseen_note};
 use super::undecided::{self, UndecidedPair};
 use crate::changes::effects::RemovedEntry;
+use crate::images::remove_image::is_own;
 use crate::images::remove_image::require_right_to_remove;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
@@ -239,7 +240,7 @@ async fn keep_copies(
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none, or if all show an edit.
 fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -> Result<(KeptBest, Draft)> {
     let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
-    let may_remove = |view: &ImageView| is_curator || Some(view.user) == node.user();
+    let may_remove = |view: &ImageView| is_curator || is_own(node, album, view);
     let (stacks, now) = (stacks::current(node, album), clock_ms());
     let copies = groups.iter().flat_map(|group| group.others.iter().chain([&group.kept]));
     let grouped: BTreeSet<BlobHash> = copies.map(|view| view.image.hash).collect();

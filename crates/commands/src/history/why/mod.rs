@@ -14,6 +14,7 @@ use crdt::story::{Scene, SceneAct};
 
 use crate::changes::arrivals::fill_arrival_times;
 use crate::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use crate::extension::carried::CarryKeys;
 use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
 
@@ -110,21 +111,23 @@ impl Command for Why {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut story) = node.read_snapshot(move |node| self.read_story(node)).await??;
+        let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
         let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
         fill_arrival_times(node, album_id, arrivals).await?;
-        Ok(Reply::Why(story))
+        Ok(Reply::Why(story).change_keys(|keys| keys.of_carrying = carried))
     }
 }
 
 impl Why {
     /// Reads the story, still without the times of arrival.
-    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story)> {
+    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story, Box<CarryKeys>)> {
         let album = node.album(self.album.as_deref())?;
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);
         let scenes = album.story(&hash).scenes.into_iter();
+        let writer_and_author = |scene: &Scene| Some((album.author_of(&scene.header)?, scene.user));
+        let carried = CarryKeys::of(node, scenes.as_slice().iter().filter_map(writer_and_author));
         let present_view = album.images_of_blob(&hash).into_iter().next();
         let added_name = present_view.as_ref().map_or(&self.name, |view| &view.image.name);
         let mut hashes_with_name = album.files_named(added_name);
@@ -148,7 +151,7 @@ impl Why {
             actors,
             same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),
         };
-        Ok((album.id(), story))
+        Ok((album.id(), story, carried))
     }
 }
 
@@ -217,7 +220,10 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
 /// Describes adds or ratings by their dots and authors.
 fn describe_dots(reader: &mut HistoryReader<'_>, ids: Vec<FactId>) -> Vec<Dot> {
     let dot = |id: FactId| {
-        let author = reader.album.author_of(&id.header);
+        let author = match reader.album.carried_by(&id) {
+            Some(_) => reader.album.added_by(&id),
+            None => reader.album.author_of(&id.header),
+        };
         Dot {
             dot: dot_of_fact(&id),
             header: id.header.hex(),

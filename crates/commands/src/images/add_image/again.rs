@@ -77,6 +77,9 @@ pub(crate) fn draft(node: &Snapshot, album: &Album, entry: &ImageView) -> Draft 
     let mut own_entries = album.images_of_blob(&entry.image.hash);
     own_entries.retain(|view| view.image.name == entry.image.name && Some(view.user) == node.user());
 
+    // An entry that the user has copied here for somebody else stays, or the photo would lose its author.
+    own_entries.retain(|view| view.added_by == view.user || album.carried_by(&view.id).is_none());
+
     // The entry is taken as it was written, because a later renaming refers to the name that it had then.
     let written = album.read_fact(&own_entries.first().unwrap_or(entry).id);
     Draft { facts: written.into_iter().collect(), removes: own_entries.iter().map(|view| view.id).collect() }

@@ -308,8 +308,8 @@ pub fn users_named(
     not_found: String,
     hint: &str,
 ) -> Result<BTreeSet<UserId>> {
-    let names_by_user: BTreeMap<UserId, String> =
-        album.members().map(|member| (member.user, node.name_of(&member.user))).collect();
+    let users = album.members().map(|member| member.user).chain(album.carried_authors());
+    let names_by_user: BTreeMap<UserId, String> = users.map(|user| (user, node.name_of(&user))).collect();
     let account = crate::arguments::check::without_spaces(name);
     let matching = names_by_user.iter().filter(|(_, user_name)| *user_name == name || **user_name == account);
     let users: BTreeSet<UserId> = matching.map(|(user, _)| *user).collect();

@@ -51,7 +51,8 @@ impl Arrivals<'_> {
 
     fn photos_text(&self) -> Option<String> {
         let is_new = |view: &ImageView| {
-            view.added_by == view.user && view.image.version.is_none() && view.image.at >= self.since_ms
+            let is_restored = view.added_by != view.user && self.album.carried_by(&view.id).is_none();
+            !is_restored && view.image.version.is_none() && view.image.at >= self.since_ms
         };
         let (authors, mut views): (Vec<_>, Vec<_>) = self
             .of_others()

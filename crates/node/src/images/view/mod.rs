@@ -172,7 +172,8 @@ impl Snapshot {
         };
         let (shape, version) = (image.shape.as_ref(), image.version.as_deref());
         let source = version.and_then(|version| album.images_of_blob(&version.source).into_iter().next());
-        let restorer = (view.user != view.added_by).then_some(view.user);
+        let restorer =
+            (view.user != view.added_by && album.carried_by(&view.id).is_none()).then_some(view.user);
         let tags: Vec<String> = album.tags(&image.hash).map(str::to_owned).collect();
         let copies = holdings.custody.verdict_of_homes(&image.hash).homes;
         let lost = copies == 0 && self.whole_home().is_some() && holdings.losses.is_lost(&view);

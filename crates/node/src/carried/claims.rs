@@ -1,0 +1,89 @@
+//! Compares carried facts with the albums that they came from, if those are here, and remembers the result across restarts.
+
+use std::collections::BTreeMap;
+
+use crdt::fact::Role;
+use crdt::id::{ActorId, AlbumId, HeaderHash};
+use crdt::{Album, FactId};
+use messages::Failure;
+use serde::{Deserialize, Serialize};
+
+use crate::run::{Handle, Node, Snapshot};
+
+/// The database's space for the findings, by album.
+pub(crate) const SPACE: &str = "claims";
+
+/// The last comparison of an album with each of its sources.
+type Findings = BTreeMap<AlbumId, Finding>;
+
+#[derive(Serialize, Deserialize)]
+struct Finding {
+    /// How many ops the album had received then.
+    ops: u64,
+    /// The same for the source.
+    source_ops: u64,
+    false_claims: Vec<(ActorId, u64, HeaderHash)>,
+}
+
+/// Without its findings an album is only compared once more.
+fn stored(node: &Snapshot, album: AlbumId) -> Findings {
+    let bytes = node.db().get(SPACE, &album.0).ok().flatten();
+    bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+}
+
+fn false_claims(findings: &Findings) -> Vec<FactId> {
+    let all = findings.values().flat_map(|finding| finding.false_claims.iter().copied());
+    all.map(|(actor, seq, header)| FactId { actor, seq, header }).collect()
+}
+
+/// Tells an album that was just read from the disk which of its claims were found to be false.
+pub(crate) fn apply_findings(node: &Snapshot, album: &mut Album) {
+    if album.has_carried_facts() {
+        album.set_false_claims(&false_claims(&stored(node, album.id())));
+    }
+}
+
+pub(super) async fn check(handle: &Handle) -> Result<(), Failure> {
+    let compare_all = |node: &Snapshot| {
+        let albums = node.engine.all_albums().filter(|album| album.has_carried_facts());
+        albums.filter_map(|album| Some((album.id(), compare(node, album)?))).collect::<Vec<_>>()
+    };
+
+    for (album, findings) in handle.read_snapshot(compare_all).await? {
+        let apply = move |node: &mut Node| {
+            node.put_json(SPACE, &album.0, &findings);
+            node.engine.set_false_claims(&album, &false_claims(&findings));
+        };
+        handle.with(apply).await?;
+    }
+    Ok(())
+}
+
+/// The new findings of an album, or `None` if nothing had to be compared.
+fn compare(node: &Snapshot, album: &Album) -> Option<Findings> {
+    let me = node.user()?;
+    let mut findings = stored(node, album.id());
+    let mut has_compared = false;
+
+    // A former member's copy of an album lacks all that was written since, and so disproves nothing.
+    for source in node.engine.all_albums().filter(|source| source.may(&me, Role::Viewer)) {
+        let is_own_work = album.owner() == Some(me) && album.continues() == Some(source.id());
+        let last = findings.get(&source.id());
+
+        let has_new_claims = album.has_claims_after(last.map_or(0, |last| last.ops), source.id());
+        let may_come_true =
+            last.is_some_and(|last| !last.false_claims.is_empty() && last.source_ops != source.received());
+        if is_own_work || !(has_new_claims || may_come_true) {
+            continue;
+        }
+
+        let false_claims =
+            album.false_claims(source).iter().map(|id| (id.actor, id.seq, id.header)).collect();
+        findings.insert(
+            source.id(),
+            Finding { ops: album.received(), source_ops: source.received(), false_claims },
+        );
+        has_compared = true;
+    }
+    has_compared.then_some(findings)
+}
