@@ -6,9 +6,9 @@ use crate::selection::image_choice::ImageChoice;
 
 /// Put images into another album too
 ///
-/// Their names, captions, tags, dates, turns, comments and your stars go along; the comments of others are quoted. The files
-/// take no further room on the disk. An original that is not on this machine is downloaded first. /undo in the other album takes
-/// the copy back.
+/// They keep their authors, names, captions, tags, dates and turns, and the stars of those who are members of both albums. The
+/// comments of others are quoted. The files take no further room on the disk. An original that is not on this machine is downloaded
+/// first. /undo in the other album takes the copy back.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype copy-image --min-rating 4 --to best
