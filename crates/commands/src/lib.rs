@@ -24,7 +24,7 @@
 //! | features: an album's content | `albums`, `notes`, `dates`, `images`, `copying`, `editing`, `find`, `viewing` |
 //! | features: copies and members | `vaults`, `keep`, `account`, `people` |
 //! | features: sharing | `browsers`, `tv`, `guests`, `published`, `phones` |
-//! | features that gather from many | `purge`, `history`, `backup`, `web`, `system`, `quitting` |
+//! | features that gather from many | `purge`, `history`, `backup`, `web`, `succession`, `system`, `quitting` |
 //! | top | `api`, `registry`, `cli`, `page_command`, `ui`, `host`, `missing_home`, `service`, `sharing` |
 //!
 //! The parts of the core may also use each other, and so may those of the top. All may use the enums in `registry` that carry
@@ -82,6 +82,7 @@ mod selection;
 pub mod service;
 pub mod settings;
 pub mod sharing;
+mod succession;
 mod system;
 mod tv;
 pub mod ui;

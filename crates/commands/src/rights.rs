@@ -7,9 +7,8 @@ use crdt::story::GoneView;
 
 use crate::prelude::*;
 
-/// Nobody can take an owner's place. So this ends the hints that send people to ask the owner.
-pub(crate) const IF_OWNER_IS_GONE: &str =
-    "if they are gone for good, /createAlbum makes an album of your own, and /copyImage fills it";
+/// This ends the hints that send people to ask the owner.
+pub(crate) const IF_OWNER_IS_GONE: &str = "if they are gone for good, /continueAlbum goes on without them";
 
 /// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
@@ -40,6 +39,7 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
     // The engine has a user only during a login. `node.user()` is the user of the account, also after a logout.
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
     let own_role = album.role_of(&me);
+    refuse_if_archive(node, album)?;
     if let Some(failure) = removal_in_album(node, album) {
         return Err(failure);
     }
@@ -61,6 +61,16 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
         _ if own_role >= needed_role => Ok(()),
         _ => Err(missing_role_failure(needed_role, own_role)),
     }
+}
+
+/// What is written into an archive would reach those who were left out, and not show here.
+fn refuse_if_archive(node: &Snapshot, album: &Album) -> Result<()> {
+    let followed = node.engine.album(&node.followed(album.id())).filter(|it| it.id() != album.id());
+    let Some(followed) = followed else { return Ok(()) };
+
+    let (old, new) = (node.name_with_owner(album), node.name_with_owner(followed));
+    let hint = format!("type it again with --album {}", quote_if_needed(&new));
+    Err(Failure::new(Code::Denied, format!("{old} goes on as {new}, and can only be read"), hint))
 }
 
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say
@@ -112,7 +122,7 @@ pub fn require_role_for_change(
     if former_role == Role::Owner {
         // No role would help, so nobody is sent to ask for one. Only who is no member is told that first.
         require_role(node, album, Role::Viewer)?;
-        let hint = "an album keeps its owner for ever; /deleteAlbum ends it";
+        let hint = "the owner can hand the album over with /setRole USER owner";
         let message = match new_role {
             Role::None => "the owner cannot be removed",
             _ => "the owner's role cannot be changed",

@@ -15,6 +15,7 @@
 //! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | renamed, deleted and quit albums | [`albums`] |
+//! | albums that go on under another owner | `succession` |
 //! | changes that do not show after a sync | `overruled` |
 //! | facts that came from another album | `carried` |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
@@ -64,6 +65,8 @@ pub mod stacks;
 pub mod stage;
 mod startup;
 mod storage;
+#[doc(hidden)]
+pub mod succession;
 pub mod swarm;
 pub mod timeline;
 pub mod together;

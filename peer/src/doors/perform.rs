@@ -123,6 +123,12 @@ async fn run_door_task(
             confirm_and_index(index, |index| IndexFaces { index, off }.into(), control, ui, stop).await?
         }
         DoorTask::Ask(Request::QuitAlbum(quit)) => confirm_and_quit(quit, control, ui, stop).await?,
+        DoorTask::Ask(request @ (Request::EnterAlbum(_) | Request::FollowAlbums(_))) => {
+            match Box::pin(confirm_and_enter(request, control, ui, stop)).await? {
+                Some(reply) => ui.print_reply(&reply)?,
+                None => stop.cancel(),
+            }
+        }
         DoorTask::Ask(Request::ConfirmWords(confirm)) => {
             Box::pin(read_and_confirm_words(confirm, control, ui, stop)).await?
         }
@@ -283,6 +289,27 @@ async fn confirm_and_quit(
         return Ok(());
     }
     ask_and_print(QuitAlbum::confirmed(question).into(), control, ui, stop).await
+}
+
+/// As [`confirm_and_purge`], for entering an album that replaces another. Returns the reply, unless the person says no.
+pub(super) async fn confirm_and_enter(
+    request: Request,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<Option<Reply>> {
+    let reply = ask_with_progress(request, &control.reading_keys(), ui, stop).await?;
+    let Reply::FollowQuestion(question) = &reply else { return Ok(Some(reply)) };
+
+    let page = render_reply(&reply, Paint::Plain, None);
+    let text = ui.spell_offers(&page.notes) + &page.out;
+    if !run_blocking(move || password::is_confirmed(&text, "Follow? Type yes: ")).await? {
+        ui.print_message("you have not followed\n");
+        return Ok(None);
+    }
+
+    let confirmed = commands::api::FollowAlbums::confirmed(question);
+    ask_with_progress(confirmed.into(), control, ui, stop).await.map(Some)
 }
 
 /// As [`confirm_and_purge`], for the download of the model.

@@ -106,7 +106,7 @@ fn list_devices(node: &Node, certificate: &Certificate, online: &[PublicKey]) ->
 fn is_revoked(node: &Node, device: &PublicKey) -> bool {
     let Some(user) = node.user() else { return false };
     node.revocations.contains_key(device)
-        || node.engine.albums().any(|album| album.device_revoked(&user, device))
+        || node.engine.all_albums().any(|album| album.device_revoked(&user, device))
 }
 
 impl Show for DeviceList {

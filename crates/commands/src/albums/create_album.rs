@@ -29,7 +29,7 @@ impl Arguments {
 }
 
 /// Errors: `exists` if the user owns an album of this name.
-pub(super) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
+pub(crate) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
     let is_mine = |album: &Album| {
         album.name() == name
             && node.my_role(album) == Role::Owner

@@ -7,6 +7,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::albums::entering::{ENTER_WAIT, open_album, refresh_album_list};
 use crate::albums::list::{known_albums, pick_known_album};
+use crate::extension::succession::{ALL_ALBUMS_FLAG, all_albums_flag};
 use crate::prelude::*;
 
 /// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
@@ -20,15 +21,18 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 /// Enter an album: it becomes the current one, and its images are downloaded
 ///
 /// Commands act on the current album unless --album names another. A script that was let in a moment ago waits until
-/// the news arrives.
+/// the news arrives. If a member has continued one of your albums, NAME@MEMBER follows them: it shows who would own the album
+/// and who is left out, and asks. The former owner's name goes back.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype enter-album trip
+  calotype enter-album trip@bob --yes
   /enterAlbum Summer in Rome")]
+#[command(arg = all_albums_flag("Follow all albums that a member has continued; with ALBUM, those of its owner"))]
 pub struct Arguments {
     /// Album, by name or id
     // `album` is the id of the flag `--album`.
-    #[arg(id = "name", value_name = "ALBUM", required = true)]
+    #[arg(id = "name", value_name = "ALBUM", required_unless_present = ALL_ALBUMS_FLAG)]
     pub album: Vec<String>,
 }
 
@@ -74,13 +78,22 @@ impl Command for EnterAlbum {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let album = self.find(node).await?;
+        self.open(node, album).await
+    }
+}
+
+/// The two halves of the command. `crate::succession::entering` puts the question about following between them.
+impl EnterAlbum {
+    pub(crate) async fn find(&self, node: &Handle) -> Result<AlbumId> {
         let grant_wait = if self.at_once { Duration::ZERO } else { grant_wait_of_scripts() };
-        let album = find_album(node, &self, Instant::now() + grant_wait).await.map_err(|failure| {
-            match failure.code {
-                Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
-                _ => failure,
-            }
-        })?;
+        find_album(node, self, Instant::now() + grant_wait).await.map_err(|failure| match failure.code {
+            Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
+            _ => failure,
+        })
+    }
+
+    pub(crate) async fn open(&self, node: &Handle, album: AlbumId) -> Result<Reply> {
         match open_album(node, album, &self.album, Instant::now() + ENTER_WAIT).await {
             Err(failure) if failure.code == Code::Unreachable => {
                 Err(node.with(move |node| find_removal(node, album)).await?.unwrap_or(failure))

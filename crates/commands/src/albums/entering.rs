@@ -145,7 +145,7 @@ pub async fn open_album(
     }
     let make_current = move |node: &mut Node| {
         node.enter_album(id);
-        EnteredAlbum::read(node, id)
+        EnteredAlbum::read(node, node.followed(id))
     };
     node.with(make_current).await?
 }

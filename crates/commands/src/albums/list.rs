@@ -5,7 +5,9 @@ use node::view::{NamedAlbum, pick_album_here};
 
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
+use crate::albums::succession_notes::{self, leaves_me_out, open_offers};
 use crate::entrances::announcements::{Publication, links_text};
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::twins;
 
@@ -55,7 +57,7 @@ impl Command for List {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        Self::read(node).await.map(Reply::Albums)
+        with_successions(Self::read(node).await?, node).await
     }
 }
 
@@ -66,7 +68,7 @@ impl List {
         for entry in &mut list.albums {
             entry.current = current.is_some_and(|id| id.hex() == entry.album_id);
         }
-        Ok(Reply::Albums(list))
+        with_successions(list, node).await
     }
 
     async fn read(node: &Handle) -> Result<Albums> {
@@ -85,13 +87,28 @@ impl List {
     }
 }
 
+async fn with_successions(list: Albums, node: &Handle) -> Result<Reply> {
+    let notes = node.with(|node| succession_notes::quick(node)).await?;
+    Ok(Reply::Albums(list).change_keys(|keys| keys.successions = notes))
+}
+
 /// Finds the album that a label means among the [`known_albums`].
 pub(crate) fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
-    let albums = known_albums(node).into_iter().filter_map(|entry| {
-        let id = AlbumId::from_hex(&entry.album_id)?;
-        Some(NamedAlbum { id, name: entry.name, owner: entry.owner })
-    });
-    pick_album_here(node, label, albums.collect())
+    let offers = open_offers(node);
+    let (mut albums, mut offered) = (Vec::new(), Vec::new());
+
+    for entry in known_albums(node) {
+        let Some(id) = AlbumId::from_hex(&entry.album_id) else { continue };
+        let is_offered = !entry.here && offers.iter().any(|(_, offer)| offer.next == id);
+        let list = if is_offered { &mut offered } else { &mut albums };
+        list.push(NamedAlbum { id, name: entry.name, owner: entry.owner });
+    }
+
+    // An offer must not make the album's plain name ambiguous for scripts and services.
+    pick_album_here(node, label, albums).or_else(|failure| match failure.code {
+        Code::NotFound => node::view::pick_album(label, offered).map_err(|_| failure),
+        _ => Err(failure),
+    })
 }
 
 /// The albums here and those that the central or a linked device lists, each once.
@@ -114,6 +131,23 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
         (listed.album, entry)
     });
     let mut albums: BTreeMap<AlbumId, AlbumEntry> = listed.collect();
+    albums.retain(|id, _| node.followed(*id) == *id);
+
+    for (old, offer) in open_offers(node).into_iter().filter(|(_, offer)| !leaves_me_out(node, offer)) {
+        albums.entry(offer.next).or_insert_with(|| AlbumEntry {
+            name: old.name().to_owned(),
+            album_id: offer.next.hex(),
+            owner: node.name_of(&offer.by),
+            role: node.my_role(old).min(Role::Curator).to_string(),
+            here: false,
+            current: false,
+            images: None,
+            distinct: None,
+            about: AboutAlbum::default(),
+            links: Vec::new(),
+        });
+    }
+
     // The genesis is the first edit of an album. Without it nothing is known about the album.
     let is_entered = |album: &&crdt::Album| album.has_genesis() && node.entered_albums.contains(&album.id());
     // If an album is here, its own data counts, not the central's.
@@ -139,6 +173,12 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
 }
 
 impl Show for Albums {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.page(paint, columns);
+        page.notes.extend(keys.successions.iter().map(|note| note.line()));
+        page
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let notes = match self.quitting.is_empty() {
             true => String::new(),

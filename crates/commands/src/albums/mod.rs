@@ -10,6 +10,7 @@ pub(crate) mod leave_album;
 pub(crate) mod list;
 pub(crate) mod rename_album;
 pub(crate) mod set_cover;
+pub(crate) mod succession_notes;
 
 use crate::prelude::*;
 

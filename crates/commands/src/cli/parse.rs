@@ -9,7 +9,7 @@ use clap::{CommandFactory, FromArgMatches};
 use super::aliases::{self, with_aliases};
 use crate::arguments::dashed_words;
 use crate::cli::names::{self, Spelling};
-use crate::cli::{Cli, PromptLine};
+use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 use crate::extension::AddedFlags;
 
 /// Parses the arguments of the process, the program's name first.
@@ -40,7 +40,12 @@ where
         }
         result => result,
     }?;
-    Ok((Cli::from_arg_matches(&matches)?, AddedFlags::read(&matches)?))
+
+    let mut parsed = Cli::from_arg_matches(&matches)?;
+    if let Some(ShellCommand::Common(command)) = &mut parsed.command {
+        super::succession::replace(command, &matches)?;
+    }
+    Ok((parsed, AddedFlags::read(&matches)?))
 }
 
 /// Parses the words of a line, the command's name (without its slash) first.
@@ -66,7 +71,12 @@ where
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;
-    Ok((PromptLine::from_arg_matches(&matches)?, AddedFlags::read(&matches)?))
+
+    let mut parsed = PromptLine::from_arg_matches(&matches)?;
+    if let PromptCommand::Common(command) = &mut parsed.command {
+        super::succession::replace(command, &matches)?;
+    }
+    Ok((parsed, AddedFlags::read(&matches)?))
 }
 
 /// The parser of the shell's command line.

@@ -66,7 +66,7 @@ pub(crate) fn holders_in(node: &Snapshot, custody: &Custody<'_>, blob: &BlobHash
 
 /// For a file that is not here: who has it, and what to do.
 pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
-    let albums = || node.engine.albums().filter(|album| album.names_blob(blob));
+    let albums = || node.engine.albums_and_archives().filter(|album| album.names_blob(blob));
     match &albums().flat_map(|album| holders_in(node, &Custody::of(node, album), blob)).collect::<Vec<_>>()[..]
     {
         [] if is_in_any_vault(node, blob) => {

@@ -31,6 +31,9 @@ pub struct AddedFlags {
     /// Of `backup`, when `household remove --to` sends it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) moving_out: bool,
+    /// `enter-album --yes`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) follow: bool,
     /// Of `remove-vault`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) only_copies: Option<OnlyCopies>,
@@ -73,12 +76,17 @@ impl AddedFlags {
 
         let room_of_all = matches!(matches.try_get_one::<bool>(ROOM_OF_ALL), Ok(Some(true)));
 
-        Ok(Self { room_of_all, rating, edit, shown, tree, moving_out: false, only_copies })
+        let follow = says_yes && matches!(command, "enter-album" | "enterAlbum");
+
+        Ok(Self { follow, room_of_all, rating, edit, shown, tree, moving_out: false, only_copies })
     }
 
     /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
     pub(crate) fn meant_for(&self, request: &mut Request) -> Self {
         let mut flags = Self::default();
+        if matches!(request, Request::EnterAlbum(_)) {
+            flags.follow = self.follow;
+        }
         if matches!(request, Request::Storage(_) | Request::TrustVault(_) | Request::FreeSpace(_)) {
             flags.room_of_all = self.room_of_all;
         }
@@ -102,7 +110,9 @@ impl AddedFlags {
 
     /// Whether a node that knows none of them does what they ask anyway.
     pub(crate) fn may_be_left_out(&self) -> bool {
-        self.is_empty() || *self == Self { only_copies: Some(OnlyCopies::GiveUp), ..Self::default() }
+        self.is_empty()
+            || *self == Self { follow: true, ..Self::default() }
+            || *self == Self { only_copies: Some(OnlyCopies::GiveUp), ..Self::default() }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -6,6 +6,7 @@ use terminal::Paint;
 
 use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
 use super::links::{SendingResult, StillShown, WaitingPhotos};
+use super::succession::{FollowedAlbum, SuccessionNote};
 use super::{ImageSafety, PersonsReport, SafetyCaution};
 use crate::changes::overruled::OverruledWork;
 use crate::changes::overruled::later_work::TouchedWork;
@@ -37,6 +38,21 @@ pub struct AddedKeys {
     /// Of `fsck`: the originals that the home is to keep and does not have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_originals: Vec<node::missing::MissingOriginal>,
+    /// Of `status` and `list`: hand-overs and successors.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub successions: Vec<SuccessionNote>,
+    /// Of `enter-album`: what has changed, if it has followed the album instead of another.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub followed: Vec<FollowedAlbum>,
+    /// Of the same: why it has only entered an album that claims to be a successor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_followed: Option<String>,
+    /// Of `log`: the position of the first entry that is from an album which this one continues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archived_from: Option<usize>,
+    /// Of `why`: its replies in those albums.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<Reply>,
     /// Of `holders`: one for each of its images, in their order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verdicts: Vec<ImageSafety>,
@@ -126,6 +142,14 @@ impl AddedKeys {
         if self.offline {
             page.out.insert_str(0, "OFFLINE: this peer syncs with nobody\n");
             page.next = Some("/online".to_owned());
+        }
+
+        page.out.extend(self.followed.iter().map(FollowedAlbum::lines));
+        if let Some(why) = &self.not_followed {
+            page.notes += &format!("warning: it replaces no album, because {}\n", terminal::clean(why));
+        }
+        for reply in &self.earlier {
+            page.out += &format!("before that: {}", reply.as_show().page(Paint::Plain, None).out);
         }
 
         page.out.extend(self.set_aside_by.iter().map(KeptByAdder::line));

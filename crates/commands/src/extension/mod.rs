@@ -20,6 +20,7 @@ mod keys;
 pub(crate) mod links;
 pub(crate) mod rating;
 pub(crate) mod safety;
+pub mod succession;
 
 pub use flags::{AddedFlags, ExtendedRequest};
 pub(crate) use flags::{OnlyCopies, ROOM_OF_ALL};

@@ -70,19 +70,37 @@ impl Command for Log {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let ReadHistory { album: id, mut history, overruled, new_summaries } =
-            node.read_snapshot(move |node| self.read_history(node)).await??;
-        summaries::store(node, id, new_summaries).await?;
-        let entries_without_time = history.entries.iter_mut().filter(|entry| entry.at.is_none());
-        let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
-        fill_arrival_times(node, id, arrival_times).await?;
-        Ok(Reply::Log(history).with_overruled(overruled))
+        let ReadHistory { album, mut history, overruled, mut skipped, .. } = self.clone().read(node).await?;
+        let own_entries = history.entries.len();
+
+        // The history goes on in the albums that this one continues.
+        for archive in node.with(move |node| node.predecessors_of(album)).await? {
+            if history.more {
+                break;
+            }
+            let limit = self.limit.map(|limit| limit - history.entries.len());
+            let rest =
+                Log { album: Some(archive.hex()), limit, offset: self.offset - skipped, ..self.clone() };
+
+            // The member or the image may have come later.
+            let Ok(earlier) = rest.read(node).await else { break };
+            skipped += earlier.skipped;
+            history.entries.extend(earlier.history.entries);
+            history.more = earlier.history.more;
+        }
+
+        let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
+        Ok(Reply::Log(history)
+            .with_overruled(overruled)
+            .change_keys(|keys| keys.archived_from = archived_from))
     }
 }
 
 struct ReadHistory {
     album: AlbumId,
     history: History,
+    /// How many entries the offset has left out.
+    skipped: usize,
     overruled: Vec<OverruledWork>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
@@ -92,6 +110,17 @@ impl Log {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, limit) = (context.album(), self.limit.or(context.lines_per_page()));
         Ok(DoorTask::Ask(Log { album, limit, brief: !context.flags.json, ..self }.into()))
+    }
+
+    /// Reads a page of one album's history, with the times of arrival.
+    async fn read(self, node: &Handle) -> Result<ReadHistory> {
+        let mut read = node.read_snapshot(move |node| self.read_history(node)).await??;
+        summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
+
+        let entries_without_time = read.history.entries.iter_mut().filter(|entry| entry.at.is_none());
+        let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
+        fill_arrival_times(node, read.album, arrival_times).await?;
+        Ok(read)
     }
 
     fn read_history(self, node: &Snapshot) -> Result<ReadHistory> {
@@ -109,7 +138,8 @@ impl Log {
                 && files.as_ref().is_none_or(|files| album.concerns(command, files))
         };
         let limit = self.limit.unwrap_or(usize::MAX);
-        let mut commands_left = album.history().filter(is_wanted).skip(self.offset);
+        let mut commands_left = album.history().filter(is_wanted).fuse();
+        let skipped = commands_left.by_ref().take(self.offset).count();
         let mut commands: Vec<_> = commands_left.by_ref().take(limit).collect();
         let mut entries: Vec<LogEntry> = commands.iter().map(|command| reader.entry(command)).collect();
         reader.fill_rated_names(&mut entries);
@@ -126,7 +156,13 @@ impl Log {
             offset: self.offset as u64,
             more: commands_left.next().is_some(),
         };
-        Ok(ReadHistory { album: album.id(), history, overruled, new_summaries: reader.take_new_summaries() })
+        Ok(ReadHistory {
+            album: album.id(),
+            history,
+            skipped,
+            overruled,
+            new_summaries: reader.take_new_summaries(),
+        })
     }
 }
 
@@ -155,7 +191,12 @@ impl Show for History {
             }
             (_, false) => String::new(),
         };
-        Page { out: lay_out_rows("", &self.entries.iter().map(row).collect::<Vec<_>>()), notes, next: None }
+
+        let mut rows: Vec<_> = self.entries.iter().map(row).collect();
+        if let Some(position) = keys.archived_from.filter(|position| *position < rows.len()) {
+            rows.insert(position, vec![left(""), left(""), left("in the album that this one continues:")]);
+        }
+        Page { out: lay_out_rows("", &rows), notes, next: None }
     }
 }
 

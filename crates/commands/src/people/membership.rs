@@ -12,7 +12,7 @@ use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
-/// A role that can be given to a member. Nobody can be made owner.
+/// A role that can be given to a member. Another owner takes a successor (`crate::succession`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum GivenRole {

@@ -1,23 +1,41 @@
 //! `set-role`: gives a member another role.
 
+use clap::ValueEnum as _;
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+
+use crate::extension::succession::{OWNER, all_albums_flag};
 use crate::people::membership::{GivenRole, change_role};
 use crate::prelude::*;
 
 /// Give a member another role
 ///
 /// What they did so far stays. After a step down, changes that had not arrived here yet and go beyond the new role are
-/// put on hold.
+/// put on hold. The role owner hands the album over, and asks for your password. It takes effect when that member types
+/// /continueAlbum; until then your own name takes it back.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype set-role bob viewer
+  calotype set-role bob owner --all-albums
   /setRole carol curator")]
+#[command(arg = all_albums_flag("With the role owner: hand over all your albums that they are a member of"))]
 pub struct SetRole {
     #[arg(skip)]
     pub album: Option<String>,
     /// A member's name
     pub user: String,
     /// What they may do from now on
+    #[arg(value_parser = roles_with_owner())]
     pub role: GivenRole,
+}
+
+/// [`GivenRole`] has no owner, so that word is read as the next role. `cli/succession.rs` then replaces the whole command.
+fn roles_with_owner() -> impl TypedValueParser<Value = GivenRole> {
+    let roles = GivenRole::value_variants().iter().filter_map(GivenRole::to_possible_value);
+    let owner = PossibleValue::new(OWNER).help("Take the album over from you");
+
+    let ignores_case = false;
+    PossibleValuesParser::new(roles.chain([owner]))
+        .map(move |word| GivenRole::from_str(&word, ignores_case).unwrap_or(GivenRole::Curator))
 }
 
 impl Command for SetRole {

@@ -18,8 +18,8 @@ const SYNC_MS: u64 = 3_000;
 ///
 /// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
 /// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside
-/// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after /deleteAlbum.
-/// /leaveAlbum only closes an album.
+/// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after handing it over
+/// (/setRole) or after /deleteAlbum. /leaveAlbum only closes an album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype quit-album trip --yes
@@ -117,6 +117,15 @@ impl Command for QuitAlbum {
     const ACCESS: Access = Access::Paired;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        // The heir may have taken the album on while this computer was off.
+        let label = self.album.clone();
+        let handed_over = move |node: &mut Node| {
+            node.album(label.as_deref()).ok().filter(|album| album.heir().is_some()).map(Album::id)
+        };
+        if let Some(id) = node.with(handed_over).await? {
+            Box::pin(crate::succession::exchange::hear_about(node, vec![id])).await?;
+        }
+
         let (id, is_shared) = find_album(node, self.album).await?;
         if is_shared && !matches!(self.consent, QuitConsent::LastCopies(_)) {
             let sync = Sync { album: Some(id.hex()), timeout_ms: SYNC_MS, quiet: true, one_copy: false };
@@ -135,7 +144,16 @@ impl Command for QuitAlbum {
             }
             _ => {}
         }
+
+        // With the turn it is this command that quits the album's archives, and can tell what they have set aside.
+        let turn = node.successions().turn().await;
         let mut quit = node::albums::quit_with_progress(node, id, progress_sender).await?;
+        for of_archive in node::succession::quit_archives(node).await? {
+            quit.bytes += of_archive.bytes;
+            quit.set_aside.extend(of_archive.set_aside);
+        }
+        drop(turn);
+
         for vault in node.vaults.of(id).into_iter().filter(|_| !quit.is_finished) {
             // One that is away gets the quit line at a later visit.
             let _ = vault.write_changes().await;
@@ -168,9 +186,9 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bo
             (id, _) => id?,
         };
         let Some(album) = node.engine.album(&id) else { return Ok((id, false)) };
-        if node.my_role(album) == Role::Owner && !album.is_deleted() {
-            let message = format!("you own {}, and an album keeps its owner for ever", album.name());
-            let hint = "/deleteAlbum ends it for all members; after that /quitAlbum frees its room";
+        if node.my_role(album) == Role::Owner && !album.is_deleted() && node.followed(id) == id {
+            let message = format!("you own {}, and an album needs its owner", album.name());
+            let hint = "/setRole USER owner hands it over, and /deleteAlbum ends it for all members; after that /quitAlbum frees its room";
             return Err(Failure::new(Code::Denied, message, hint));
         }
         Ok((id, has_other_members(node, album)))

@@ -26,6 +26,7 @@ macro_rules! commands {
         $(typed $Typed:ident($Arguments:ident))?
         $(plain $Plain:ident)?
         $(in_album $InAlbum:ident)?
+        $(form $Form:ident)?
         $(asks $Ask:ident)*
         $(changes $Change:ident)*
         $(says $Say:ident)*
@@ -46,6 +47,7 @@ macro_rules! commands {
                 $($Typed($file::$Arguments),)?
                 $($Plain($file::$Plain),)?
                 $($InAlbum($file::$InAlbum),)?
+                $(#[command(skip)] $Form($file::$Form),)?
             )*
         }
 
@@ -55,6 +57,7 @@ macro_rules! commands {
             pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
                 let task = match self {$(
                     $(Self::$Typed(arguments) => arguments.into_task(context),)?
+                    $(Self::$Form(request) => request.into_task(context),)?
                     $(Self::$Plain(request) => Ok(DoorTask::Ask(request.into())),)?
                     $(Self::$InAlbum(mut request) => {
                         request.album = context.album();

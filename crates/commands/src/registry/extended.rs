@@ -13,7 +13,8 @@ impl Command for Extended {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // Each field is named, so that a new flag does not compile until it is obeyed here.
-        let AddedFlags { room_of_all, rating, edit, shown, tree, moving_out, only_copies } = self.flags;
+        let AddedFlags { follow, room_of_all, rating, edit, shown, tree, moving_out, only_copies } =
+            self.flags;
         let mut request = *self.request;
 
         if room_of_all {
@@ -32,6 +33,10 @@ impl Command for Extended {
             request = ExportShown::instead_of(request).ok_or_else(|| not_taken("--shown"))?.into();
         }
 
+        if follow {
+            let Request::EnterAlbum(enter) = request else { return Err(not_taken("--yes")) };
+            return Box::pin(super::in_node::enter_with_yes(enter, node)).await;
+        }
         if moving_out {
             let Request::Backup(backup) = request else { return Err(not_taken("--to")) };
             return Box::pin(crate::backup::moving_out::back_up(backup, node, progress_sender)).await;

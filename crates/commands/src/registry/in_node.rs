@@ -36,6 +36,7 @@ pub(crate) fn start_for(
         let running = node::start_for::<Request>(config, start_choices, need).await?;
         crate::backup::first_start::notice_new_place(running.handle()).await;
         crate::published::keeper::start(running.handle().clone()).await;
+        crate::succession::keeper::start(running.handle().clone());
         Ok(running)
     })
 }
@@ -52,9 +53,8 @@ impl Request {
 
     /// The reply may have added keys.
     async fn check_and_run(mut self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        // A revoked device was shut out of its account. Other members would refuse all that it writes.
-        if self.changes() && node.with(|node| node.is_revoked()).await? {
-            return Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked)));
+        if self.changes() {
+            refuse_if_revoked(&node).await?;
         }
 
         short_names::complete_names(&mut self, &node).await?;
@@ -63,7 +63,13 @@ impl Request {
             None => None,
         };
 
-        let result = self.run(&node, &progress_sender).await;
+        let result = match self {
+            Request::EnterAlbum(enter) => {
+                let says_yes = false;
+                Box::pin(crate::succession::entering::enter(enter, says_yes, &node)).await
+            }
+            request => request.run(&node, &progress_sender).await,
+        };
         let reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
 
         match shown_before {
@@ -135,6 +141,23 @@ fn without_keys(mut failure: Failure) -> Failure {
         failure.reply = reply.without_keys().for_failure();
     }
     failure
+}
+
+/// A revoked device was shut out of its account. Other members would refuse all that it writes.
+async fn refuse_if_revoked(node: &Handle) -> Result<()> {
+    match node.with(|node| node.is_revoked()).await? {
+        true => Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked))),
+        false => Ok(()),
+    }
+}
+
+/// `enter-album --yes`
+pub(super) async fn enter_with_yes(request: crate::api::EnterAlbum, node: &Handle) -> Result<Reply> {
+    refuse_if_revoked(node).await?;
+
+    let says_yes = true;
+    let result = crate::succession::entering::enter(request, says_yes, node).await;
+    result.map_err(|failure| with_offline_hint(failure, node))
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.

@@ -25,6 +25,7 @@
 //! | `typed Name(Arguments)` | clap reads the struct `Arguments`; its method `into_task` says what happens next |
 //! | `plain Name` | clap reads the struct `Name`, which is sent as the request |
 //! | `in_album Name` | as `plain`; the field `album` is filled from the flag `--album` |
+//! | `form Name` | it is typed as a form of another command; `cli/succession.rs` makes the struct, which has `into_task` |
 //!
 //! **Its requests**, any number of them. Each is a struct that implements the trait `Command`.
 //!
@@ -96,6 +97,7 @@ use crate::published::{change_link, list_published, publish, view_link, web_spac
 use crate::purge::{empty_trash, expiry, purge_images, purges, restore, trash};
 use crate::quitting::quit_album;
 use crate::selection::at_place;
+use crate::succession::{continue_album, follow_albums, hand_over, successions};
 use crate::system::{
     at_prompt, block, central, complete, config, doctor, fsck, health, household, net, notices, offline,
     online, peers, prompt, send_to_vaults, shutdown, status, sync, unblock, unsent,
@@ -137,6 +139,10 @@ commands! {
     set_cover: typed SetCover(Arguments) changes SetCover;
     quit_album: typed QuitAlbum(Arguments) asks QuitAlbum answers QuitQuestion(QuitQuestion) answers Quit(QuitReport);
     delete_album: typed DeleteAlbum(Arguments) changes DeleteAlbum;
+    continue_album: typed ContinueAlbum(ContinueAlbum) changes ContinueAlbum answers Continued(ContinuedAlbums);
+    hand_over: form HandOver changes HandOver answers HandedOver(HandedOver);
+    follow_albums: form FollowAlbums asks FollowAlbums answers FollowQuestion(FollowQuestion) answers Followed(FollowedAlbums);
+    successions: says Successions answers Successions(SuccessionNotes);
 
     // Images.
     get_images: typed GetImages(GetImages) asks GetImages answers Images(Images);

@@ -50,7 +50,8 @@ impl Command for AtPrompt {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // An album that is no longer here, because the user has quit it, counts as none.
         let label = self.album;
-        let album = node.with(move |node| node.album_id(label.as_deref()).ok()).await?;
+        let album =
+            node.with(move |node| node.album_id(label.as_deref()).ok().map(|id| node.followed(id))).await?;
 
         match self.request {
             PromptRequest::Prompt => Prompt::in_album(node, album).await,

@@ -320,6 +320,8 @@ impl Status {
         let reply = with_waiting_photos(Reply::Status(state), node).await?;
         let reply = reply.change_keys(|keys| keys.cautions = cautions);
         let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
+        let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
+        let reply = reply.change_keys(|keys| keys.successions = successions);
         let reply = reply.change_keys(|keys| keys.not_shown = not_shown);
         let reply = Box::pin(people::add_reports(node, reply)).await;
         Ok(super::offline::with_offline_key(reply, node))

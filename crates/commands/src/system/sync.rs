@@ -135,6 +135,11 @@ impl Command for Sync {
 
         // What has come may call for turns that set versions upright. The sync is not over until those are sent too.
         let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
+        // It may also be the news that the album goes on as another.
+        let wait = Duration::from_millis(self.timeout_ms);
+        if Box::pin(crate::succession::exchange::catch_up(node, wait)).await? && !quiet && outcome.is_ok() {
+            outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
+        }
         if !quiet && outcome.is_ok() && Box::pin(node::overruled::refresh(node)).await? {
             outcome = Box::pin(self.wait(node, progress_sender)).await;
         }

@@ -20,7 +20,7 @@ pub(crate) async fn read_vaults(node: &Handle, album: Option<AlbumId>) -> Result
 
     // The album may have a vault that other machines use, and this one does not.
     let find_unused = move |node: &mut Node| {
-        let albums = node.engine.albums().filter(|album| is_meant(album.id()));
+        let albums = node.engine.albums_and_archives().filter(|album| is_meant(album.id()));
         let shared = albums.filter(|album| !node::vaults::shared_vaults(album).is_empty());
         let statuses = shared.flat_map(|album| node.handle.vaults.statuses(&node.engine, album));
         statuses

@@ -56,7 +56,9 @@ impl NamesToShow {
     pub fn in_home(node: &Snapshot) -> Self {
         let own_choice = node.user().map(|me| (me, OwnName::read(me, node.db(), &node.engine).choice));
 
-        Self::with_choices(own_choice.into_iter().collect(), node.engine.albums(), |user| node.name_of(user))
+        Self::with_choices(own_choice.into_iter().collect(), node.engine.albums_and_archives(), |user| {
+            node.name_of(user)
+        })
     }
 
     /// The names as these albums have them, and so as the other members see them.
@@ -115,7 +117,10 @@ impl OwnName {
     pub fn read(user: UserId, db: &Db, engine: &Engine) -> Self {
         let stored =
             db.get(SPACE, &user.0).ok().flatten().and_then(|json| serde_json::from_slice(&json).ok());
-        Self { user, choice: engine.albums().filter_map(|album| album.called(&user)).chain(stored).max() }
+        Self {
+            user,
+            choice: engine.albums_and_archives().filter_map(|album| album.called(&user)).chain(stored).max(),
+        }
     }
 
     pub fn name(&self) -> Option<String> {

@@ -178,7 +178,7 @@ impl Node {
 
     /// The albums here in which a user is a member, and that do not know of a device's revocation.
     pub fn unaware_albums(&self, user: &UserId, device: &PublicKey) -> Vec<crdt::id::AlbumId> {
-        let unaware = self.engine.albums().filter(|album| {
+        let unaware = self.engine.all_albums().filter(|album| {
             album.has_genesis()
                 && album.members().any(|member| member.user == *user)
                 && !album.device_revoked(user, device)

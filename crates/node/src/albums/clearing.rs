@@ -45,9 +45,9 @@ pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(
     blocking(set_rest_aside).await
 }
 
-/// The last album that has a file decides about it. Only in a shared one can somebody prove a copy.
+/// The last album that has a file decides about it. Only in a shared one can somebody prove a copy, and in no archive.
 fn private_albums_first(node: &Snapshot) -> Vec<AlbumId> {
-    let mut albums: Vec<_> = node.engine.albums().collect();
-    albums.sort_by_key(|album| album.members().count());
+    let mut albums: Vec<_> = node.engine.albums_and_archives().collect();
+    albums.sort_by_key(|album| (node.engine.shelf(&album.id()).is_some(), album.members().count()));
     albums.into_iter().map(|album| album.id()).collect()
 }

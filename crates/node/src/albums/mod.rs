@@ -26,7 +26,7 @@ pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
 pub use quit_lines::{confirms_quit, quitters};
 pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, quit_with_progress, unheard_quits};
-pub(crate) use quitting::{has_stored_quit, was_ever_quit};
+pub(crate) use quitting::{has_given_up_files, has_stored_quit, was_ever_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.
@@ -80,6 +80,7 @@ pub(crate) fn note_loaded(node: &mut Node) {
 /// The album on this machine that had this name first.
 pub(crate) fn formerly_named(node: &Snapshot, name: &str) -> Option<AlbumId> {
     let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
+    let id = node.followed(id);
     node.entered_albums.contains(&id).then_some(id)
 }
 

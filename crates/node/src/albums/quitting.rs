@@ -115,6 +115,11 @@ pub(crate) fn has_stored_quit(db: &store::Db, id: AlbumId) -> bool {
     serde_json::from_slice(&stored).is_ok_and(|step: Step| step != Step::Returning)
 }
 
+/// Whether the user has quit an album, and its files have been dealt with.
+pub(crate) fn has_given_up_files(node: &Snapshot, id: &AlbumId) -> bool {
+    has_quit(node, id) && step_of(node, id) != Some(Step::Begun)
+}
+
 /// Whether a quit explains that the database lacks an album. That also holds while the user is entering it again.
 pub(crate) fn was_ever_quit(node: &Snapshot, id: &AlbumId) -> bool {
     step_of(node, id).is_some()
@@ -168,6 +173,9 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
     if !has_quit(node, &id) {
         return;
     }
+    if has_quit(node, &node.followed(id)) && node.followed(id) != id {
+        crate::succession::on_entering(node, id);
+    }
     if node.engine.album(&id).is_none_or(|album| !album.has_genesis()) {
         // This device's earlier ops come back only bit by bit, and it must not use their numbers again meanwhile.
         node.start_new_life();
@@ -200,6 +208,7 @@ fn set_step(node: &mut Node, id: AlbumId, step: Step) {
 /// Stores a step together with other writes. They may use the store's reserve, since people quit albums on a full disk.
 fn store_step(node: &mut Node, id: AlbumId, step: Step, mut writes: Vec<Write>) -> Durable {
     node.album_states.quits.insert(id, step);
+    node.handle.successions.wake();
     let value = serde_json::to_vec(&step).expect("plain data has a JSON text");
     writes.push(Write::Put { space: SPACE, key: id.0.to_vec(), value });
     let (sender, durable) = tokio::sync::oneshot::channel();
@@ -331,7 +340,8 @@ fn say_line(node: &mut Node, id: AlbumId) -> Option<Durable> {
     }
     note_if_offered(node, id);
     let is_owner = node.engine.album(&id).and_then(Album::owner) == node.user();
-    let text = if is_owner { OWNERS_QUIT_LINE } else { QUIT_LINE };
+    // The owner of an archive has not deleted it.
+    let text = if is_owner && node.engine.shelf(&id).is_none() { OWNERS_QUIT_LINE } else { QUIT_LINE };
     let now = node.now();
     let token = node.engine.say(now, id, text.to_owned(), clock_ms()).ok()?;
     Some(node.durable(token))
@@ -466,7 +476,7 @@ fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
     node.overruled.forget(&id);
     node.told_membership.remove(&id);
     node.album_states.told.remove(&id);
-    let others: Vec<_> = node.engine.albums().map(|album| album.id().0).collect();
+    let others: Vec<_> = node.engine.all_albums().map(|album| album.id().0).collect();
     if let Err(error) = node.home.keep_checkpoints_of(&others) {
         tracing::info!("the album's checkpoint stays until the next start: {error}");
     }

@@ -251,8 +251,24 @@ fn named_files(node: &Snapshot) -> Named {
                 gone.image.preview.map(|preview| preview.hash.0).into_iter().chain([gone.image.hash.0]),
             );
         }
+        named.others.extend(files_only_in_archives(node, album).into_iter().map(|file| file.0));
     }
     named
+}
+
+/// What members who stayed behind have added. Files that the album itself has purged are not among them.
+fn files_only_in_archives(
+    node: &Snapshot,
+    album: &crdt::Album,
+) -> std::collections::BTreeSet<crdt::id::BlobHash> {
+    let mut files = std::collections::BTreeSet::new();
+    for archive in node.archives_of(album.id()).iter().filter_map(|id| node.engine.album(id)) {
+        for entry in archive.entry_refs().map(|entry| entry.outline()) {
+            files.extend(entry.preview.map(|preview| preview.hash).into_iter().chain([entry.file]));
+        }
+    }
+    album.keep_named(&mut files, &[]);
+    files
 }
 
 /// For each file that was to be given back, whether that has worked.

@@ -48,8 +48,9 @@ impl<'a> Losses<'a> {
         if engine.is_here(file) || view.image.shape.is_none() || engine.may_be_in_vault(file) {
             return false;
         }
-        let copies =
-            self.copies.get_or_init(|| engine.albums().map(|it| (it, engine.copies_in(it))).collect());
+        let copies = self
+            .copies
+            .get_or_init(|| engine.albums_and_archives().map(|it| (it, engine.copies_in(it))).collect());
         if copies.iter().any(|(album, copies)| {
             copies.count(file) > 0 && (album.id() == self.album.id() || album.names_blob(file))
         }) {

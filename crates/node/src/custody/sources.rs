@@ -8,8 +8,10 @@ use crate::run::Snapshot;
 /// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
 pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {
     let engine = &node.engine;
-    let mut holders =
-        engine.albums().filter(|it| it.names_blob(blob)).flat_map(|it| engine.copies_in(it).elsewhere(blob));
+    let mut holders = engine
+        .albums_and_archives()
+        .filter(|it| it.names_blob(blob))
+        .flat_map(|it| engine.copies_in(it).elsewhere(blob));
     engine.is_vault_near(blob)
         || holders
             .any(|holder| is_starting(node) || engine.linked().any(|(device, _)| device == holder.device))

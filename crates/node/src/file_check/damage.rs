@@ -47,7 +47,7 @@ pub(crate) async fn discard_vanished(handle: &Handle) -> Result<BTreeSet<BlobHas
         let give_up = move |node: &mut Node| {
             // It may have been freed, or have come again, meanwhile.
             let has_vanished = node.engine.is_here(&blob)
-                && node.engine.albums().any(|album| album.names_blob(&blob))
+                && node.engine.albums_and_archives().any(|album| album.names_blob(&blob))
                 && !node.engine.is_being_freed(&blob)
                 && !node.handle.blobs.has(&blob.0);
             if has_vanished {
@@ -71,7 +71,7 @@ fn warn(node: &Node, blob: BlobHash, what: &str, next: &str) {
 }
 
 fn describe(node: &Snapshot, blob: BlobHash) -> String {
-    let Some(album) = node.engine.albums().find(|album| album.names_blob(&blob)) else {
+    let Some(album) = node.engine.albums_and_archives().find(|album| album.names_blob(&blob)) else {
         return format!("the stored file {}", terminal::human::short_id(&blob.hex()));
     };
     match album.images_of_blob(&blob).first() {

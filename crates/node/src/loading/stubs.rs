@@ -120,7 +120,7 @@ impl Snapshot {
 
     pub(crate) fn is_revoked_in_any_album(&self, user: &UserId, device: &PublicKey) -> bool {
         self.left_out.revokes(user, device)
-            || self.engine.albums().any(|album| album.device_revoked(user, device))
+            || self.engine.all_albums().any(|album| album.device_revoked(user, device))
     }
 
     /// The present and former members of all albums with their names there, in the order of the albums' ids.
@@ -130,7 +130,7 @@ impl Snapshot {
         for (id, stub) in self.left_out.iter() {
             by_album.insert(id, stub.members.iter().map(|(user, name, _)| (*user, name.clone())).collect());
         }
-        for album in self.engine.albums() {
+        for album in self.engine.all_albums() {
             by_album.insert(album.id(), album.members().map(|member| (member.user, member.name)).collect());
         }
         by_album.into_values().flatten()
@@ -138,7 +138,7 @@ impl Snapshot {
 
     /// A user's name in the first album that states one.
     pub(crate) fn name_in_albums(&self, user: &UserId) -> Option<String> {
-        let in_loaded = self.engine.albums().find_map(|album| Some((album.id(), album.name_of(user)?)));
+        let in_loaded = self.engine.all_albums().find_map(|album| Some((album.id(), album.name_of(user)?)));
         let in_stubs = self.left_out.iter().find_map(|(id, stub)| {
             let (_, name, _) =
                 stub.members.iter().find(|(member, name, _)| member == user && !name.is_empty())?;

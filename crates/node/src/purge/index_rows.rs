@@ -52,7 +52,7 @@ impl Purging {
         }
         // The purges count too, since a file can be added and purged a second time.
         let mut mark = self.index_rows.sum;
-        for album in engine.albums() {
+        for album in engine.all_albums() {
             mark = self.purger.ops_of(&album.id()).map(|op| op.0).fold(mark, add_hash);
         }
         let stored = db.get("node", MARK_KEY).ok().flatten();

@@ -212,8 +212,8 @@ impl Purging {
     }
 
     fn needs_rehearsal(&self, engine: &Engine) -> bool {
-        engine.albums().any(Album::knows_purges)
-            && engine.albums().map(Album::history_size).sum::<usize>() >= REHEARSED_HISTORY_MIN
+        engine.all_albums().any(Album::knows_purges)
+            && engine.all_albums().map(Album::history_size).sum::<usize>() >= REHEARSED_HISTORY_MIN
             && self.needs_step(engine)
     }
 
@@ -347,7 +347,7 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
 pub(crate) async fn run(handle: Handle) {
     let Ok(wake) = handle.with(|node| node.purging.wake.clone()).await else { return };
     let next_turn = |it: &mut Purging, engine: &mut Engine, now| {
-        (it.due_questions(engine, now), engine.albums().any(Album::knows_purges).then(|| it.turn_ms()))
+        (it.due_questions(engine, now), engine.all_albums().any(Album::knows_purges).then(|| it.turn_ms()))
     };
     loop {
         sweep(&handle).await;
@@ -410,7 +410,7 @@ async fn delete_due(handle: &Handle, whole_home: WholeHome) -> Vec<KeptPhoto> {
         let may_try_again = needs_rehearsal && rehearsals < REHEARSALS_MAX;
         let turn = move |node: &mut Node| {
             rehearsal.into_iter().for_each(|rehearsal| node.purging.purger.adopt(rehearsal));
-            if may_try_again && node.engine.albums().any(|album| node.purging.purger.is_behind(album)) {
+            if may_try_again && node.engine.all_albums().any(|album| node.purging.purger.is_behind(album)) {
                 return (true, Vec::new());
             }
             take_turn(node, device, whole_home)

@@ -45,6 +45,7 @@ pub struct Handle {
     pub(crate) job_records: crate::jobs::JobRecords,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
     pub(crate) loading: crate::loading::Loading,
+    pub(crate) successions: crate::succession::Successions,
     pub edit_turns: Arc<super::EditTurns>,
 }
 

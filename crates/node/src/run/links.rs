@@ -142,8 +142,9 @@ impl Node {
     pub fn access_changed(&mut self) {
         self.gate.set_access(self.access_of_home());
         self.update_names();
+        self.handle.successions.wake();
         self.update_stage_members();
-        let albums_here: BTreeSet<AlbumId> = self.engine.albums().map(crdt::Album::id).collect();
+        let albums_here: BTreeSet<AlbumId> = self.engine.all_albums().map(crdt::Album::id).collect();
         if let Some(net) = &self.net {
             for album in albums_here.difference(&self.subscribed_albums) {
                 net.subscribe(*album);

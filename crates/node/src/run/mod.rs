@@ -211,7 +211,13 @@ impl Node {
                 // An album that was quit stays only to send its last ops.
                 Action::Changed { album, .. } | Action::Arrived { album, .. }
                     if albums::has_quit(self, &album) => {}
+                // What happens in a hidden album is no news.
+                Action::Changed { album, .. } if self.engine.shelf(&album).is_some() => {
+                    crate::succession::on_changes(self, album);
+                    crate::carried::on_changes(self, album);
+                }
                 Action::Changed { album, changes, mine } => {
+                    crate::succession::on_changes(self, album);
                     albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
                     crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
@@ -227,7 +233,7 @@ impl Node {
                     crate::find::sharing::wake(&self.handle);
                 }
                 Action::Arrived { album, blob } => {
-                    news::report_bytes_ready(self, album, blob, BytesOrigin::Downloaded);
+                    news::report_bytes_ready(self, self.followed(album), blob, BytesOrigin::Downloaded);
                     version_audit::retry_waiting_versions(self);
                 }
                 Action::Access => self.access_changed(),

@@ -58,6 +58,19 @@ impl Node {
         Ok(written)
     }
 
+    /// Writes a step of a succession. A bare `undo` never takes one back, as half a succession is of no use.
+    pub(crate) fn write_statement(
+        &mut self,
+        album: AlbumId,
+        statement: &crdt::succession::Statement,
+    ) -> Result<Written, EditError> {
+        let now = self.now();
+        let written = self.engine.write_statement(now, album, statement)?;
+
+        self.note_origin(Origin::Background, album, written.command);
+        Ok(written)
+    }
+
     /// The ops are queued for the disk later, by `carry_out`. So a crash cannot leave them there without their mark.
     fn note_origin(&self, origin: Origin, album: AlbumId, command: HeaderHash) {
         if let Some(mark) = origin.mark(album, command) {

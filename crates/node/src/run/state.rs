@@ -235,6 +235,7 @@ impl Node {
             vaults: crate::vaults::Vaults::load(&db),
             job_records: crate::jobs::JobRecords::load(&db),
             offline: crate::access::offline::OfflineSwitch::load(&db),
+            successions: Default::default(),
             edit_turns: Arc::default(),
             loading: Loading::default(),
         };

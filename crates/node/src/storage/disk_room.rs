@@ -169,7 +169,7 @@ fn on_room(node: &mut Node, room: Room) {
         }
     }
     if has_resumed {
-        let albums: Vec<AlbumId> = engine.albums().map(Album::id).collect();
+        let albums: Vec<AlbumId> = engine.all_albums().map(Album::id).collect();
         albums.into_iter().for_each(|album| engine.compare(now, album));
     }
     if state.ops_paused_until.is_some() || state.downloads.is_present {

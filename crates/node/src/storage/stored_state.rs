@@ -32,6 +32,7 @@ impl Node {
         self.housemates.current(self);
         let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
         self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
+        crate::succession::load(self).map_err(explain_read_error)?;
         crate::run::releasing_memory(|| self.load_album_contents(need))?;
         let user = self.account.as_ref().map(|account| account.certificate.user());
         self.purging = crate::purge::Purging::load(self.db(), self.now(), user);
@@ -127,6 +128,8 @@ impl Node {
     /// Makes this the current album, and lets the node connect with its members, also after a restart.
     pub fn enter_album(&mut self, album: AlbumId) {
         crate::keep::later_albums::on_entering(self, album);
+        crate::succession::on_entering(self, album);
+        let album = self.followed(album);
         crate::albums::on_entering(self, album);
         self.entered_albums.insert(album);
         self.put("entered", &album.0, Vec::new());

@@ -17,10 +17,10 @@ const HEAD_BYTES: usize = 320;
 /// Fails with `too_large` if this home cannot take up `album`, or with `None` make a new one.
 pub fn require_room_for_album(node: &Node, album: Option<AlbumId>) -> Result<(), Failure> {
     let albums_max = net::limits::TOPICS_MAX;
-    let own = || node.engine.albums().filter(|album| node.my_role(album) == Role::Owner).count();
+    let own = || node.engine.all_albums().filter(|album| node.my_role(album) == Role::Owner).count();
     let (message, hint) = if album.is_some_and(|album| node.engine.album(&album).is_some()) {
         return Ok(());
-    } else if node.engine.albums().count() >= albums_max {
+    } else if node.engine.all_albums().count() >= albums_max {
         (format!("a home holds at most {albums_max} albums"), "use a second home for more: --home FOLDER")
     } else if album.is_none() && own() >= ALBUMS_PER_OWNER_MAX {
         let hint = "use one that you have, or let another member make it";

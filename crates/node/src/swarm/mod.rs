@@ -119,7 +119,7 @@ fn sort_devices(node: &mut Node) -> Vec<PublicKey> {
         }
     }
     let mut by_album = BTreeMap::new();
-    for album in node.engine.albums() {
+    for album in node.engine.albums_and_archives() {
         let has_arrived = central::has_arrived(Some(album), node.user().as_ref());
         let expected = if has_arrived { Vec::new() } else { node.gate.expected_devices(&album.id()) };
         let may_have = |(device, user): &&(PublicKey, UserId)| {

@@ -19,7 +19,7 @@ use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
 use commands::api::{
     ApproveDevice, Begin, ChangeLink, ChangePassword, Code, CutOff, EscrowOn, Failure, Login, Publish,
-    Recover, RecoveryWords, Register, Result, RevokeDevice, RootKeySource, Secret,
+    Recover, RecoveryWords, Register, Request, Result, RevokeDevice, RootKeySource, Secret,
 };
 use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
 
@@ -76,7 +76,23 @@ pub fn complete_task_with_answers(task: DoorTask, answers: &[Secret]) -> Result<
 /// Reads the next password from standard input.
 type ReadInput<'a> = &'a mut dyn FnMut() -> Result<Secret>;
 
-fn complete_task_from(task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorTask, NoPassword> {
+/// Where the password comes from that a task still needs.
+pub(super) fn source_of(task: &DoorTask) -> Option<&PasswordSource> {
+    match task {
+        DoorTask::NeedsPassword { from, .. } => Some(from),
+        DoorTask::Ask(Request::HandOver(request)) => request.password_from.as_ref(),
+        _ => None,
+    }
+}
+
+fn complete_task_from(mut task: DoorTask, read_input: ReadInput<'_>) -> Result<DoorTask, NoPassword> {
+    if let DoorTask::Ask(Request::HandOver(request)) = &mut task
+        && let Some(from) = request.password_from.take()
+    {
+        let is_new = false;
+        request.password = read_password(&from, "Your password: ", is_new, read_input)?;
+    }
+
     let DoorTask::NeedsPassword { mut command, from } = task else { return Ok(task) };
     // Ask for the password last, so that nobody types it before learning that something else is wrong.
     let mut words = Secret(String::new());

@@ -172,7 +172,7 @@ impl Prompt<'_> {
 
     /// Completes a command with its password. While that is typed, no news appears.
     async fn with_password(&self, task: DoorTask) -> Result<DoorTask, NoPassword> {
-        if !matches!(task, DoorTask::NeedsPassword { .. }) {
+        if password::source_of(&task).is_none() {
             return Ok(task);
         }
         self.news.use_terminal(TerminalUse::Exclusive);
@@ -224,9 +224,15 @@ impl Prompt<'_> {
 
     /// The album is taken from the reply, since another window may have changed the current one again.
     async fn enter_album(&mut self, request: Request, ui: &Ui) -> Result<(), CommandError> {
-        let reply = ask_with_progress(request, &self.host.control, ui, &CancellationToken::new()).await?;
-        if let Reply::Entered(entered) = &reply {
-            self.album.enter(entered.album_id.clone());
+        let control = self.host.control.with_flags(&self.added_flags);
+        let reply =
+            crate::doors::perform::confirm_and_enter(request, &control, ui, &CancellationToken::new())
+                .await?;
+        let Some(reply) = reply else { return Ok(()) };
+
+        match reply.clone().without_keys() {
+            Reply::Entered(entered) => self.album.enter(entered.album_id),
+            _ => self.album.take_over_current(&control).await,
         }
         Ok(ui.print_reply(&reply)?)
     }

@@ -52,7 +52,7 @@ impl Question {
         flags: &GlobalFlags,
     ) -> Option<Self> {
         let needs_password = match task {
-            Ok(task) => matches!(task, DoorTask::NeedsPassword { .. }),
+            Ok(task) => password::source_of(task).is_some(),
             Err(failure) => {
                 failure.code == Code::Auth || failure.code == Code::Exists && words[0] == "register"
             }
@@ -86,10 +86,11 @@ impl Question {
 
     /// How many lines answer it.
     fn answer_count(&self) -> usize {
-        let Ok(DoorTask::NeedsPassword { command, from }) = &self.if_answered else { return 0 };
-        let asks_for_old =
-            *command == PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin));
-        usize::from(asks_for_old) + usize::from(*from == PasswordSource::Stdin)
+        let Ok(task) = &self.if_answered else { return 0 };
+        let change = PasswordCommand::ChangePassword(OwnerProof::Password(PasswordSource::Stdin));
+        let asks_for_old = matches!(task, DoorTask::NeedsPassword { command, .. } if *command == change);
+
+        usize::from(asks_for_old) + usize::from(password::source_of(task) == Some(&PasswordSource::Stdin))
     }
 
     /// Whether its last answer is a new password.
@@ -130,6 +131,7 @@ pub fn may_ask(line: &str) -> bool {
 
     let is_misspelt = |typed| terminal::nearest(typed, &ASKING_COMMANDS.map(str::to_owned)).is_some();
     let asks = match command {
+        Some("set-role") => line.split_whitespace().any(|word| word == "owner"),
         Some(name) => ASKING_COMMANDS.contains(&name),
         None => first_word.strip_prefix('/').is_some_and(is_misspelt),
     };
@@ -152,7 +154,7 @@ impl Script<'_> {
             None => false,
         };
         let has_generated =
-            matches!(question.otherwise, Ok(DoorTask::NeedsPassword { from: PasswordSource::File(_), .. }));
+            matches!(question.otherwise.as_ref().map(password::source_of), Ok(Some(PasswordSource::File(_))));
 
         let mut answers = Vec::new();
         while answers.len() < question.answer_count() {

@@ -49,6 +49,7 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("albums album", &["list", "create-album", "enter-album"]),
     ("cd use switch enter", &["enter-album"]),
     ("mkdir new create", &["create-album"]),
+    ("inherit takeover handover chown", &["continue-album", "set-role"]),
     ("rmdir", &["delete-album"]),
     ("leave close part unjoin unsubscribe", &["leave-album", "quit-album"]),
     // Other people.

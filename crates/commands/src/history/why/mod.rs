@@ -111,15 +111,31 @@ impl Command for Why {
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
-        let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
-        let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
-        fill_arrival_times(node, album_id, arrivals).await?;
-        Ok(Reply::Why(story).change_keys(|keys| keys.of_carrying = carried))
+        let (album, story, carried) = self.read(node).await?;
+
+        // The story goes on in the albums that this one continues, unless the image came later.
+        let mut earlier = Vec::new();
+        for archive in node.with(move |node| node.predecessors_of(album)).await? {
+            let there = Why { album: Some(archive.hex()), name: story.hash.clone() };
+            let Ok((_, story, _)) = there.read(node).await else { break };
+
+            let label = move |node: &mut Node| album_here(node, archive).map(|it| node.name_with_owner(it));
+            earlier.push(Reply::Why(Story { album: node.with(label).await??, ..story }));
+        }
+        let reply = Reply::Why(story).change_keys(|keys| keys.of_carrying = carried);
+        Ok(reply.change_keys(|keys| keys.earlier = earlier))
     }
 }
 
 impl Why {
+    async fn read(self, node: &Handle) -> Result<(AlbumId, Story, Box<CarryKeys>)> {
+        let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
+        let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
+        let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
+        fill_arrival_times(node, album_id, arrivals).await?;
+        Ok((album_id, story, carried))
+    }
+
     /// Reads the story, still without the times of arrival.
     fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story, Box<CarryKeys>)> {
         let album = node.album(self.album.as_deref())?;

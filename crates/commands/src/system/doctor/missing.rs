@@ -19,7 +19,7 @@ const ARRIVE_WAIT: Duration = Duration::from_secs(1);
 pub(super) fn missing_albums(node: &mut Node) -> Vec<AlbumId> {
     let node = &*node;
     let is_here = |id: &&AlbumId| node.engine.album(id).is_some_and(|album| knows_own_role(node, album));
-    node.entered_albums.iter().filter(|id| !is_here(id)).copied().collect()
+    node.entered_albums.iter().filter(|id| !is_here(id) && node.engine.shelf(id).is_none()).copied().collect()
 }
 
 /// Albums that are still missing after a moment, in which somebody who has them may have sent them.

@@ -52,6 +52,10 @@ impl LibraryHealth {
         }
 
         rows.extend(cautions::rows(&keys.cautions));
+        for note in &keys.successions {
+            rows.push(("heirs", shorten(&note.text, 2 * REASON_COLUMNS)));
+            rows.push(("", shorten(&note.fix, 2 * REASON_COLUMNS)));
+        }
         for person in &keys.household {
             rows.extend(person.rows());
         }

@@ -1,9 +1,10 @@
-//! The notices about lost photos, and about computers that have joined the account. Each is stored until it was delivered, because
+//! The notices about lost photos, successions, and computers that have joined the account. Each is stored until it was delivered, because
 //! the node that finds it may end with its command.
 
 use node::custody::{Custody, Losses, is_housemate};
 use node::jobs::Channel;
 
+use crate::extension::succession::SuccessionKind;
 use crate::prelude::*;
 use crate::system::health::cautions;
 
@@ -29,6 +30,8 @@ struct Alarms {
     /// By the album's id, and by the device's key, in hex.
     losses: BTreeMap<String, Alarm>,
     devices: BTreeMap<String, Alarm>,
+    /// By the note's kind and member, so that thirty albums make one notice.
+    successions: BTreeMap<String, Alarm>,
 }
 
 impl Alarms {
@@ -44,6 +47,22 @@ impl Alarms {
             let new_alarm =
                 || Alarm { text: cautions::new_device(node, &device, since_ms).text(), ..Alarm::default() };
             self.devices.insert(device.hex(), before.remove(&device.hex()).unwrap_or_else(new_alarm));
+        }
+    }
+
+    fn follow_successions(&mut self, node: &Snapshot) {
+        if node.whole_home().is_none() {
+            return;
+        }
+        let mut before = std::mem::take(&mut self.successions);
+
+        for note in crate::albums::succession_notes::quick(node) {
+            if matches!(note.kind, SuccessionKind::AwaitsHeir | SuccessionKind::Rival) {
+                continue;
+            }
+            let key = format!("{:?} {}", note.kind, note.user);
+            let alarm = before.remove(&key).unwrap_or_else(|| Alarm { text: note.text, ..Alarm::default() });
+            self.successions.entry(key).or_insert(alarm);
         }
     }
 
@@ -145,15 +164,27 @@ pub(crate) async fn note_losses(node: &Handle, is_any_lost: bool) {
 
 /// The texts that are due on a channel.
 pub(super) async fn untold(node: &Handle, channel: Channel) -> Result<Vec<String>> {
-    let alarms = change(node, Alarms::follow_devices).await?;
-    let all = alarms.devices.into_values().chain(alarms.losses.into_values());
+    let follow = |alarms: &mut Alarms, node: &Snapshot| {
+        alarms.follow_devices(node);
+        alarms.follow_successions(node);
+    };
+    let alarms = change(node, follow).await?;
+    let all = alarms
+        .devices
+        .into_values()
+        .chain(alarms.losses.into_values())
+        .chain(alarms.successions.into_values());
 
     Ok(all.filter(|alarm| !alarm.told.contains(&channel)).map(|alarm| alarm.text).collect())
 }
 
 pub(super) async fn note_told(node: &Handle, channel: Channel, text: String) -> Result<()> {
     let note = move |alarms: &mut Alarms, _: &Snapshot| {
-        let all = alarms.devices.values_mut().chain(alarms.losses.values_mut());
+        let all = alarms
+            .devices
+            .values_mut()
+            .chain(alarms.losses.values_mut())
+            .chain(alarms.successions.values_mut());
         for alarm in all.filter(|alarm| alarm.text == text) {
             alarm.told.insert(channel);
         }

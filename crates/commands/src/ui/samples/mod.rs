@@ -25,6 +25,7 @@ mod people;
 mod purge;
 mod sharing;
 mod stage;
+mod succession;
 mod vaults;
 
 pub(super) use notices::notices;
@@ -664,6 +665,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("names", Reply::Names(NameList { names: vec!["sunset.jpg".into(), evil()] })),
     ];
     all.extend(albums::replies());
+    all.extend(succession::replies());
     all.extend(browse::replies());
     all.extend(devices::replies());
     all.extend(people::replies());

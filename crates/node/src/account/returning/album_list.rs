@@ -38,7 +38,7 @@ pub(crate) fn answer(node: &Node, peer: PublicKey, mut reply: Responder) {
 }
 
 fn list_for(node: &Node, peer: PublicKey) -> AlbumList {
-    let albums = node.engine.albums().filter(|album| node.gate.may_read(&peer, &album.id()));
+    let albums = node.engine.albums_and_archives().filter(|album| node.gate.may_read(&peer, &album.id()));
     let albums: Vec<_> = albums.take(ALBUMS_MAX).collect();
     let members = albums.iter().flat_map(|album| album.members());
     let members = members.filter(|member| member.role > crdt::fact::Role::None);

@@ -159,7 +159,7 @@ impl AlbumUpdates {
 }
 
 fn album_states(node: &Node) -> BTreeMap<AlbumId, AlbumState> {
-    let ids = node.engine.albums().map(crdt::Album::id).chain(node.entered_albums.iter().copied());
+    let ids = node.engine.all_albums().map(crdt::Album::id).chain(node.entered_albums.iter().copied());
     let ids = ids.filter(|id| !node.left_out.contains(id));
     let state_of = |id: AlbumId| {
         let curated = node.engine.album(&id).filter(|album| node.my_role(album) >= Role::Curator);

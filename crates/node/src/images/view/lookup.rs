@@ -73,8 +73,22 @@ pub fn pick_album_here(node: &Snapshot, label: &str, albums: Vec<NamedAlbum>) ->
     });
     // What the list shows goes first, so that nobody can divert a name or an id by a name that their album had for a moment.
     pick_album(label, albums).or_else(|failure| {
-        with_owner.or_else(|| formerly_named(label)).filter(|_| failure.code == Code::NotFound).ok_or(failure)
+        let found = with_owner.or_else(|| formerly_named(label)).or_else(|| archive_named(node, label));
+        found.filter(|_| failure.code == Code::NotFound).ok_or(failure)
     })
+}
+
+/// The archive that a label means by its owner or its id. Its plain name means the album that is followed instead.
+fn archive_named(node: &Snapshot, label: &str) -> Option<AlbumId> {
+    let archives = node.engine.albums().flat_map(|album| node.archives_of(album.id()));
+    let named = archives.filter_map(|id| {
+        let album = node.engine.album(&id)?;
+        Some(NamedAlbum { id, name: album.name().to_owned(), owner: node.name_of(&album.owner()?) })
+    });
+
+    let id = pick_album(label, named.collect()).ok()?;
+    let is_plain_name = node.engine.album(&id)?.name().to_lowercase() == label.to_lowercase();
+    Some(if is_plain_name { node.followed(id) } else { id })
 }
 
 /// Finds the album that a label means: a name, `name@owner`, or the first digits of an id.

@@ -106,7 +106,7 @@ impl Node {
 
     /// Called at a clean end. Writes a checkpoint of every album that has more ops than its last one covers.
     pub fn write_checkpoints(&self) {
-        for album in self.engine.albums() {
+        for album in self.engine.all_albums() {
             if self.checkpoints.covered.get(&album.id()).copied() != Some(album.history_size())
                 && album.has_genesis()
                 && !self.handle.edit_turns.is_writing(album.id())

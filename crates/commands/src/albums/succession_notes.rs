@@ -1,0 +1,162 @@
+//! Finds what the user should know about hand-overs and successors, for `status`, `list`, notices and the gallery.
+
+use crdt::succession::Offer;
+
+use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
+use crate::prelude::*;
+
+/// The database's space that has, for each successor, the removed members whom its owner has chosen to keep.
+pub(crate) const KEPT_SPACE: &str = "succession-kept";
+
+/// The offers of albums that the user does not follow, each with the album in which it stands.
+pub(crate) fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
+    let mut offers = Vec::new();
+    for album in node.engine.albums_and_archives().filter(|album| album.knows_succession()) {
+        let in_use = node.followed(album.id());
+        if node::albums::has_quit(node, &in_use) || node::custody::was_removed_from(node, album) {
+            continue;
+        }
+
+        let taken = node.predecessors_of(in_use);
+        let is_open = |offer: &Offer| {
+            offer.next != in_use && !taken.contains(&offer.next) && !node::albums::has_quit(node, &offer.next)
+        };
+        offers.extend(album.offers().into_iter().filter(is_open).map(|offer| (album, offer)));
+    }
+    offers
+}
+
+/// Whether an offer leaves the user out. The heir may have let them in since.
+pub(crate) fn leaves_me_out(node: &Snapshot, offer: &Offer) -> bool {
+    let mut listed = node::returning::offered::albums(node).chain(&node.central.listed_albums);
+    let is_let_in = listed.any(|listed| listed.album == offer.next)
+        || node.engine.album(&offer.next).is_some_and(|album| node.my_role(album) > Role::None);
+
+    !is_let_in && node.user().is_some_and(|me| offer.without.contains(&me))
+}
+
+/// The notes that take no pass over an album.
+pub(crate) fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
+    let mut notes: Vec<_> = open_offers(node).iter().map(|(old, offer)| of_offer(node, old, offer)).collect();
+
+    for album in node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id())) {
+        notes.extend(of_hand_over(node, album));
+        notes.extend(of_removals(node, album));
+    }
+    notes
+}
+
+/// The notes of `status`. It belongs in `Handle::read_snapshot`.
+pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
+    let mut notes = quick(node);
+    notes.retain(|note| note.kind != Kind::Rival);
+
+    for album in node.engine.albums() {
+        let archives = node.archives_of(album.id());
+        notes.extend(archives.iter().filter_map(|id| of_photos_behind(node, node.engine.album(id)?, album)));
+    }
+    notes
+}
+
+fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> SuccessionNote {
+    let (album, album_id) = (album.name().to_owned(), album.id().hex());
+    SuccessionNote { kind, album, album_id, user, next_id: None, followers: 0, members: 0, text, fix }
+}
+
+fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
+    let in_use = node.engine.album(&node.followed(old.id())).unwrap_or(old);
+    let (heir, name) = (node.name_of(&offer.by), old.name());
+    let followers = old.followers().values().filter(|album| **album == offer.next).count() as u64;
+    let members = old.roles().len() as u64;
+
+    let went = format!("{followers} of {members} members went along");
+    let (kind, text, fix) = if leaves_me_out(node, offer) {
+        (
+            Kind::LeftOut,
+            format!("{heir} continued {name} without you; {went}"),
+            "your album stays as it is".to_owned(),
+        )
+    } else {
+        let fix = format!("/enterAlbum {} follows", as_argument(&format!("{name}@{heir}")));
+        (Kind::Offered, format!("{heir} continued {name}; {went}"), fix)
+    };
+
+    // The user has made a choice already, so `status` and the notices leave them in peace.
+    let has_chosen = in_use.id() != old.id() || node.followed(offer.next) != offer.next;
+    let kind = if has_chosen { Kind::Rival } else { kind };
+
+    SuccessionNote {
+        next_id: Some(offer.next.hex()),
+        followers,
+        members,
+        ..note(kind, in_use, heir, text, fix)
+    }
+}
+
+fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
+    let heir = album.heir().filter(|heir| album.offers().iter().all(|offer| offer.by != *heir))?;
+    let (name, argument) = (album.name(), quote_if_needed(album.name()));
+    let owner = node.name_of(&album.owner()?);
+
+    if node.user() == Some(heir) {
+        let text = format!("{owner} has handed {name} over to you");
+        Some(note(
+            Kind::HandedOver,
+            album,
+            owner,
+            text,
+            format!("/continueAlbum --album {argument} takes it on"),
+        ))
+    } else if node.user() == album.owner() {
+        let heir = node.name_of(&heir);
+        let text = format!("{heir} has yet to take {name} on");
+        let fix = format!("/setRole {} owner --album {argument} keeps it yours", quote_if_needed(&owner));
+        Some(note(Kind::AwaitsHeir, album, heir, text, fix))
+    } else {
+        None
+    }
+}
+
+fn of_removals(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
+    let old = album.continues().and_then(|id| node.engine.album(&id));
+    let Some(old) = old.filter(|_| album.owner() == node.user()) else { return Vec::new() };
+
+    let stored = node.db().get(KEPT_SPACE, &album.id().0).ok().flatten();
+    let kept: Vec<UserId> = stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+
+    let describe = |user: UserId| {
+        let (user, argument) = (node.name_of(&user), quote_if_needed(album.name()));
+        let text = format!("{user} was removed from {}, but is a member of yours", node.name_with_owner(old));
+        let fix = format!(
+            "/removeUser {} --album {argument} does the same; /continueAlbum --album {argument} keeps them",
+            quote_if_needed(&user)
+        );
+        note(Kind::Removed, album, user, text, fix)
+    };
+    album.members_removed_from(old).into_iter().filter(|user| !kept.contains(user)).map(describe).collect()
+}
+
+/// The heir is told of all members' photos, and anybody else of their own.
+fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
+    let me = node.user()?;
+    let is_heir = album.owner() == Some(me) && album.continues() == Some(archive.id());
+    let concerns_me = |adder: UserId| adder == me || (is_heir && album.may(&adder, Role::Viewer));
+
+    let missing = archive.entry_refs().filter(|entry| !album.names_blob(&entry.file()));
+    let mut files: BTreeSet<BlobHash> =
+        missing.filter(|entry| concerns_me(entry.user())).map(|entry| entry.file()).collect();
+    // What was removed or purged in the successor has not stayed behind.
+    album.keep_named(&mut files, &[]);
+    if files.is_empty() {
+        return None;
+    }
+
+    let photos = human::count(files.len() as u64, "photo", "photos");
+    let text =
+        format!("the old album {} has {photos} that {} lacks", node.name_with_owner(archive), album.name());
+    let fix = match is_heir {
+        true => format!("/continueAlbum --album {} brings them along", quote_if_needed(album.name())),
+        false => format!("/getImages --album {} shows them", human::short_id(&archive.id().hex())),
+    };
+    Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
+}

@@ -1,0 +1,100 @@
+//! What replies say about albums that go on under another owner.
+
+use serde::{Deserialize, Serialize};
+use terminal::clean::clean_uncut;
+use terminal::{clean, human};
+
+/// The id of `--all-albums` of `set-role` and `enter-album`.
+pub(crate) const ALL_ALBUMS_FLAG: &str = "all-successions";
+/// The word that makes a hand-over of `set-role`.
+pub(crate) const OWNER: &str = "owner";
+
+pub(crate) fn all_albums_flag(help: &'static str) -> clap::Arg {
+    clap::Arg::new(ALL_ALBUMS_FLAG).long("all-albums").action(clap::ArgAction::SetTrue).help(help)
+}
+
+/// Something that the user can or should do about a succession.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SuccessionNote {
+    pub kind: SuccessionKind,
+    /// The album that the user uses.
+    pub album: String,
+    pub album_id: String,
+    /// The member whom it is about.
+    pub user: String,
+    /// Of an offer: the successor, and how many of the old album's members have followed it.
+    pub next_id: Option<String>,
+    pub followers: u64,
+    pub members: u64,
+    pub text: String,
+    pub fix: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum SuccessionKind {
+    /// The owner has named this user as heir.
+    HandedOver,
+    /// This user has named an heir, who has not continued the album yet.
+    AwaitsHeir,
+    Offered,
+    /// An album that this user has left has another successor too.
+    Rival,
+    LeftOut,
+    /// A member of this user's successor was removed from the old album.
+    Removed,
+    /// Photos are only in an archive.
+    StayedBehind,
+}
+
+impl SuccessionNote {
+    pub(crate) fn line(&self) -> String {
+        format!("{}; {}\n", clean_uncut(&self.text), clean_uncut(&self.fix))
+    }
+}
+
+/// What it means to use one album instead of another.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FollowedAlbum {
+    pub album: String,
+    pub album_id: String,
+    pub owner: String,
+    pub former_owner: String,
+    /// This user's role there.
+    pub role: String,
+    /// Whether the former owner has named the new one as heir.
+    pub handed_over: bool,
+    pub left_out: Vec<String>,
+    pub new: Vec<String>,
+    /// When this computer was last linked with one of the former owner's.
+    pub owner_heard: Option<String>,
+}
+
+impl FollowedAlbum {
+    pub(crate) fn lines(&self) -> String {
+        // Nobody is left off these lists, since the user decides by them.
+        let all = |names: &[String]| match names {
+            [] => "nobody".to_owned(),
+            names => human::list_names(names, names.len()),
+        };
+        let (album, owner, former) = (clean(&self.album), clean(&self.owner), clean(&self.former_owner));
+
+        let word = match (self.handed_over, &self.owner_heard) {
+            (true, _) => "has handed it over".to_owned(),
+            (false, None) => "has not handed it over".to_owned(),
+            (false, Some(time)) => {
+                let day = time.split('T').next().unwrap_or_default();
+                format!("has not handed it over, and was last heard here on {}", clean(day))
+            }
+        };
+        format!(
+            "{album}: owned by {owner} instead of {former}, with you as {}\n  {former} {word}\n  left out: {}; new: {}\n",
+            clean(&self.role),
+            all(&self.left_out),
+            all(&self.new)
+        )
+    }
+}

@@ -1,0 +1,65 @@
+//! Decides whether `enter-album` only enters an album, or follows it instead of another.
+
+use crdt::succession::Unfit;
+
+use super::exchange;
+use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
+use crate::albums::enter_album::EnterAlbum;
+use crate::albums::list::known_albums;
+use crate::prelude::*;
+
+/// Carries out each `enter-album`.
+pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) -> Result<Reply> {
+    let mut id = request.find(node).await?;
+    if !request.may_return {
+        // No person has typed it: a service or a page still names the old album.
+        id = node.with(move |node| node.followed(id)).await?;
+    }
+
+    // The central server may list a successor before its offer is here.
+    let namesakes = node.with(move |node| namesakes_here(node, id)).await?;
+    if !namesakes.is_empty() {
+        Box::pin(exchange::hear_about(node, namesakes)).await?;
+    }
+
+    let consent = FollowConsent::of(says_yes, request.at_once);
+    let read = move |node: &mut Node| {
+        (replaced_by(node, id).is_some(), node.engine.albums().any(|album| album.id() == id))
+    };
+    let (replaces_another, is_shown) = node.with(read).await?;
+
+    // Without an offer only the album itself tells that it is a successor. It stays beside the old one until the user says yes.
+    if !replaces_another || is_shown {
+        let entered = request.open(node, id).await?;
+        let (replaces_another, _) = node.with(read).await?;
+        if !replaces_another || consent == FollowConsent::CannotAsk {
+            return Ok(entered);
+        }
+    }
+
+    Box::pin(wait_for_ops(node, vec![id])).await?;
+    match node.with(move |node| check_fit(node, id)).await? {
+        // Anybody may let the user into an album, so it is entered like any other.
+        Err(Unfit::Unrelated) => return request.open(node, id).await,
+        Err(Unfit::Disowned) => {
+            let why = explain(Unfit::Disowned).message;
+            return Ok(request.open(node, id).await?.change_keys(|keys| keys.not_followed = Some(why)));
+        }
+        _ => {}
+    }
+
+    match Box::pin(follow(node, vec![id], consent)).await? {
+        Reply::Followed(done) => {
+            Ok(request.open(node, id).await?.change_keys(|keys| keys.followed = done.albums))
+        }
+        question => Ok(question),
+    }
+}
+
+/// If an album is not here: those here that have its name.
+fn namesakes_here(node: &Snapshot, id: AlbumId) -> Vec<AlbumId> {
+    let listed = known_albums(node).into_iter().find(|entry| !entry.here && entry.album_id == id.hex());
+    let Some(listed) = listed else { return Vec::new() };
+
+    node.engine.albums_and_archives().filter(|album| album.name() == listed.name).map(Album::id).collect()
+}

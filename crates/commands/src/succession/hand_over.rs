@@ -1,0 +1,128 @@
+//! `set-role NAME owner`: the owner names an heir, with her root key. When that member continues the album, all follow unasked.
+
+use crate::arguments::context::PasswordSource;
+use crate::common::named::find_member;
+use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::prelude::*;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HandOver {
+    pub album: Option<String>,
+    /// The heir. The owner's own name takes a hand-over back.
+    pub user: String,
+    pub all_albums: bool,
+    pub password: Secret,
+    /// Where the door reads the password before it sends the request.
+    #[serde(skip)]
+    pub password_from: Option<PasswordSource>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HandedOver {
+    pub heir: String,
+    pub albums: Vec<String>,
+    /// With `--all-albums`: the user's albums of which the heir is no member.
+    pub skipped: Vec<String>,
+    /// Whether the owner has named herself.
+    pub taken_back: bool,
+}
+
+impl HandOver {
+    pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let password_from = Some(context.own_password_source("/setRole USER owner")?);
+        Ok(DoorTask::Ask(HandOver { album: context.album(), password_from, ..self }.into()))
+    }
+
+    /// Returns the heir, the albums, and the reply.
+    fn plan(&self, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
+        let mut albums = super::albums_in_use(node);
+        albums.retain(|album| node.my_role(album) == Role::Owner);
+        if !self.all_albums || albums.is_empty() {
+            let album = node.album(self.album.as_deref())?;
+            rights::require_role(node, album, Role::Owner)?;
+            albums = vec![album];
+        }
+
+        // A name must not stand for one user in this album and for another in the next.
+        let members = albums.iter().filter_map(|album| find_member(node, album, &self.user).ok());
+        let users: BTreeSet<UserId> = members.map(|member| member.user).collect();
+        let heir = match users.first() {
+            None => find_member(node, albums[0], &self.user)?.user,
+            Some(heir) if users.len() == 1 => *heir,
+            Some(_) => {
+                let message = format!("{} members of your albums are called {:?}", users.len(), self.user);
+                return Err(Failure::new(
+                    Code::Ambiguous,
+                    message,
+                    "give the first digits of the id; see /members",
+                ));
+            }
+        };
+
+        let (albums, skipped): (Vec<&Album>, _) =
+            albums.into_iter().partition(|it| it.may(&heir, Role::Viewer));
+        let names = |albums: &[&Album]| albums.iter().map(|album| album.name().to_owned()).collect();
+        let reply = HandedOver {
+            heir: node.name_of(&heir),
+            albums: names(&albums),
+            skipped: names(&skipped),
+            taken_back: node.user() == Some(heir),
+        };
+        Ok((heir, albums.into_iter().map(Album::id).collect(), reply))
+    }
+
+    async fn sign(self, node: &Handle, password: Secret) -> Result<Reply> {
+        let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
+        let root = unseal_root_key(&own_account(node).await?, &password).await?;
+
+        for id in albums {
+            let root = root.clone();
+            let write = move |node: &mut Node| {
+                let album = album_here(node, id)?;
+                let statement = match album.heir() {
+                    _ if album.owner() == Some(heir) => album.take_back_hand_over(),
+                    Some(named) if named == heir => return Ok(None),
+                    _ => album.hand_over(&root, heir, clock_ms()),
+                };
+                node::succession::write(node, id, &statement).map_err(edit_failure)
+            };
+            wait_until_stored(node.with(write).await??).await?;
+        }
+        Ok(Reply::HandedOver(reply))
+    }
+}
+
+impl Command for HandOver {
+    const ACCESS: Access = Access::Local;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password.clone(), |password| self.clone().sign(node, password)).await
+    }
+}
+
+impl Show for HandedOver {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (heir, albums) = (clean(&self.heir), human::list_names(&self.albums, 8));
+        if self.taken_back {
+            let notes = "whoever has followed an heir already stays there\n".to_owned();
+            return Page { notes, ..page_with_next(format!("you keep {albums}"), "/status") };
+        }
+
+        let mut notes = "you stay the owner until then, and are a curator afterwards; the same command with your own name \
+                         takes it back\n"
+            .to_owned();
+        if !self.skipped.is_empty() {
+            notes += &format!(
+                "not handed over, as {heir} is no member: {}\n",
+                human::list_names(&self.skipped, 8)
+            );
+        }
+
+        let flag = if self.albums.len() > 1 { " --all-albums" } else { "" };
+        let out =
+            format!("{heir} may take over {albums}; the members' computers will follow when that happens");
+        Page { notes, ..page_with_next(out, format!("ask {heir} to type /continueAlbum{flag}")) }
+    }
+}

@@ -1,0 +1,54 @@
+//! An album that goes on under another owner. `crdt::succession` has the rules and explains the words.
+//!
+//! | file | its job |
+//! |---|---|
+//! | `hand_over` | `set-role NAME owner` |
+//! | `continue_album` | `continue-album` |
+//! | `entering`, `follow_albums` | `enter-album`, where it means to follow |
+//! | `successions` | the gallery's request for what there is to know |
+//! | `keeper` | what a home does unasked |
+//! | `carrying` | writes the old album's content into the successor |
+//! | `moves` | moves what this computer has attached to the old album |
+//! | `exchange` | waits for the members, since a node may end with its command |
+
+mod carrying;
+pub(crate) mod continue_album;
+pub(crate) mod entering;
+pub(crate) mod exchange;
+pub(crate) mod follow_albums;
+pub(crate) mod hand_over;
+pub(crate) mod keeper;
+mod moves;
+pub(crate) mod successions;
+
+use crate::prelude::*;
+
+fn names_of(node: &Snapshot, users: &[UserId]) -> Vec<String> {
+    let mut names: Vec<String> = users.iter().map(|user| node.name_of(user)).collect();
+    names.sort();
+    names
+}
+
+/// The albums that `--all-albums` chooses from, by name.
+fn albums_in_use(node: &Snapshot) -> Vec<&Album> {
+    let is_usable = |album: &&Album| {
+        node.my_role(album) > Role::None && !album.is_deleted() && !node::albums::has_quit(node, &album.id())
+    };
+    let mut albums: Vec<&Album> = node.engine.albums().filter(is_usable).collect();
+    albums.sort_by_key(|album| album.name());
+    albums
+}
+
+/// The failure of a command about several albums, if some of them have failed.
+fn shortfall_of(failed: &[String]) -> Option<Failure> {
+    let message = format!("{} failed", human::count(failed.len() as u64, "album", "albums"));
+    (!failed.is_empty()).then(|| Failure::new(Code::Partial, message, "the same command tries them again"))
+}
+
+fn failure_text(album: &str, failure: &Failure) -> String {
+    format!("{album}: {}; {}", failure.message, failure.hint)
+}
+
+fn failure_lines(failed: &[String]) -> String {
+    failed.iter().map(|text| format!("{}\n", terminal::clean::clean_uncut(text))).collect()
+}
