@@ -22,6 +22,7 @@ mod people;
 mod replica;
 #[allow(dead_code, reason = "the slow tests use the rest")]
 mod story;
+mod succession;
 mod texts;
 mod undo;
 #[allow(dead_code, reason = "the slow tests use the rest")]

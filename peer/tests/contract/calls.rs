@@ -208,6 +208,12 @@ pub const CALLS: &[Call] = &[
         &["a.bmp", "--to", "nowhere", "--album", "trip"],
     ),
     at("alice", "move-image", Good::Elsewhere("copying.rs: and back by one undo"), &["--to", "trip"]),
+    at(
+        "alice",
+        "continue-album",
+        Good::Elsewhere("heirs.rs: with and without the owner"),
+        &["--album", "trip"],
+    ),
     call("delete-album", &["trip"], &["trip"]),
     call("quit-album", &["trip", "--yes"], &["trip", "--yes"]),
     call("set-name", &["Alice", "Berg"], &["Bob (bob)"]),

@@ -10,6 +10,7 @@ mod delivery;
 mod devices;
 mod for_adders;
 mod health;
+mod heirs;
 mod household;
 mod invite;
 mod keep;

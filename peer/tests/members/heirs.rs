@@ -1,0 +1,196 @@
+//! An album is handed over, or goes on without its owner.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::devices::{recover, words};
+use crate::world::set_ups::{files_in, refused};
+use crate::world::{Home, World, bmp, wait_for};
+
+fn add(world: &World, user: &str, name: &str, seed: u8) {
+    world.image(name, seed);
+    world.home(user).ok(&["add-image", name]);
+}
+
+/// The owners of the albums that a home shows.
+fn owners(home: &Home<'_>) -> Vec<Value> {
+    let list = home.json(&["list"]);
+    let here = list["albums"].as_array().unwrap().iter().filter(|album| album["here"] == true);
+    here.map(|album| album["owner"].clone()).collect()
+}
+
+fn wait_for_owner(home: &Home<'_>, owner: &str) {
+    wait_for(&format!("the album of {owner}"), || (owners(home) == [owner]).then_some(()));
+}
+
+fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
+    wait_for(&format!("{expected:?}"), || {
+        let mut names = home.names();
+        names.sort();
+        (names == expected).then_some(())
+    });
+}
+
+fn wait_for_note(home: &Home<'_>, text: &str) {
+    wait_for(text, || home.json(&["status"])["successions"].to_string().contains(text).then_some(()));
+}
+
+fn has_file(world: &World, user: &str, seed: u8) -> bool {
+    let hash = blake3::hash(&bmp(seed)).to_hex();
+    world.path(&format!("{user}/blobs/{}/{hash}", &hash[..2])).exists()
+}
+
+#[test]
+fn members_follow_two_hand_overs_and_the_first_owner_quits() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let mut peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    add(&world, "alice", "lake.bmp", 1);
+    add(&world, "bob", "mistake.bmp", 2);
+    world.sync(&users);
+    wait_for("carol has freed the lake", || {
+        carol.run(&["free-space", "lake.bmp"], "");
+        (!has_file(&world, "carol", 1)).then_some(())
+    });
+
+    refused(&bob, &["set-role", "carol", "owner", "--password-file", "pw"], "denied");
+    refused(&alice, &["set-role", "bob", "owner"], "auth");
+    refused(&alice, &["continue-album"], "usage");
+
+    // Carol is away, and goes on in the old album.
+    carol.ok(&["offline"]);
+    add(&world, "carol", "late.bmp", 3);
+    alice.ok(&["set-role", "bob", "owner", "--all-albums", "--password-file", "pw"]);
+    wait_for_note(&bob, "alice has handed trip over to you");
+    assert_eq!(bob.json(&["continue-album", "--all-albums"])["albums"][0]["handed_over"], true);
+    wait_for_owner(&alice, "bob");
+    carol.ok(&["online"]);
+    wait_for_owner(&carol, "bob");
+    wait_for_names(&bob, &["lake.bmp", "late.bmp", "mistake.bmp"]);
+    world.sync(&users);
+
+    assert!(!has_file(&world, "carol", 1), "a freed original has come again");
+    assert_eq!(alice.json(&["status"])["role"], "curator");
+    assert_eq!(alice.json(&["get-images", "--all-albums"])["images"].as_array().unwrap().len(), 3);
+    assert!(carol.ok(&["log"]).contains("alice added lake.bmp"));
+    assert!(carol.ok(&["why", "lake.bmp"]).contains("before that: lake.bmp is in trip@alice"));
+    assert!(
+        refused(&alice, &["add-image", "lake.bmp", "--album", "trip@alice"], "denied").contains("trip@bob")
+    );
+
+    // The archive neither keeps a purged file nor fetches it again, although the others still have it.
+    bob.ok(&["purge", "mistake.bmp", "--yes"]);
+    wait_for("the purge", || (!has_file(&world, "bob", 2)).then_some(()));
+    assert_eq!(peers.remove(1).end(), 0);
+    peers.push(world.up("bob", &[]));
+    bob.ok(&["sync", "--album", "trip@alice"]);
+    assert!(!has_file(&world, "bob", 2));
+
+    bob.ok(&["set-role", "carol", "owner", "--password-file", "pw"]);
+    wait_for_note(&carol, "bob has handed trip over to you");
+    carol.ok(&["continue-album"]);
+    wait_for_owner(&alice, "carol");
+    wait_for_owner(&bob, "carol");
+    world.sync(&users);
+    wait_for_names(&alice, &["lake.bmp", "late.bmp"]);
+    assert!(!has_file(&world, "bob", 2));
+
+    assert_eq!(alice.json(&["quit-album", "--yes"])["set_aside"], json!([]));
+    assert_eq!(files_in(&world.path("alice/blobs")), 0);
+    assert_eq!(alice.json(&["list"])["albums"], json!([]));
+}
+
+#[test]
+fn without_the_owner_each_member_chooses_between_two_heirs() {
+    let world = World::new();
+    let users = ["olga", "alice", "bob", "carol"];
+    let _peers = world.trip(&users);
+    let [olga, alice, bob, carol] = users.map(|user| world.home(user));
+    add(&world, "olga", "lake.bmp", 1);
+    world.sync(&users);
+    words(&world, &alice);
+    let laptop = recover(&world, "laptop");
+    let _laptop = laptop.up(&[]);
+    wait_for_owner(&laptop, "olga");
+
+    olga.ok(&["offline"]);
+    bob.ok(&["continue-album"]);
+    carol.ok(&["continue-album", "--without", "bob"]);
+    wait_for_note(&alice, "bob continued trip; 1 of 4");
+    wait_for_note(&alice, "carol continued trip; 1 of 4");
+    refused(&bob, &["continue-album", "--without", "carol"], "exists");
+
+    // Nothing moves without a yes.
+    let asked = alice.run(&["enter-album", "trip@carol"], "");
+    assert!(asked.out.contains("left out: bob") && asked.err.contains("--yes"), "{}{}", asked.out, asked.err);
+    refused(&alice, &["enter-album", "--all-albums", "--yes"], "ambiguous");
+    assert_eq!(alice.json(&["enter-album", "trip"])["owner"], "olga");
+    assert_eq!(owners(&alice), ["olga"]);
+
+    // One yes counts for both computers, and her own photo changes over with her.
+    alice.ok(&["enter-album", "trip@carol", "--yes"]);
+    wait_for_owner(&laptop, "carol");
+    add(&world, "alice", "mine.bmp", 2);
+    alice.ok(&["enter-album", "trip@bob", "--all-albums", "--yes"]);
+    wait_for_owner(&laptop, "bob");
+    wait_for_names(&bob, &["lake.bmp", "mine.bmp"]);
+
+    // The owner returns. She is told, and nothing that she does reaches the successor by itself.
+    add(&world, "olga", "behind.bmp", 3);
+    olga.ok(&["remove-image", "lake.bmp"]);
+    olga.ok(&["online"]);
+    wait_for_note(&olga, "bob continued trip; 2 of 4");
+    olga.ok(&["remove-user", "carol", "--yes"]);
+    wait_for_note(&bob, "carol was removed from trip@olga");
+    wait_for_note(&bob, "has 1 photo that trip lacks");
+    wait_for("a second copy of her photo", || has_file(&world, "bob", 3).then_some(()));
+    bob.ok(&["sync"]);
+
+    let again = bob.json(&["continue-album"]);
+    assert_eq!(
+        (&again["albums"][0]["carried"], &again["albums"][0]["removed"]),
+        (&json!(1), &json!(["carol"]))
+    );
+    assert_eq!(bob.json(&["status"])["successions"], Value::Null);
+    wait_for_names(&alice, &["behind.bmp", "lake.bmp", "mine.bmp"]);
+
+    olga.ok(&["enter-album", "trip@bob", "--yes"]);
+    wait_for_names(&bob, &["behind.bmp", "mine.bmp"]);
+    alice.ok(&["enter-album", "trip@olga", "--yes"]);
+    wait_for_owner(&laptop, "olga");
+}
+
+#[test]
+fn a_command_that_is_killed_again_and_again_makes_one_successor() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add(&world, "alice", "lake.bmp", 1);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["offline"]);
+    assert_eq!(peers.remove(1).end(), 0);
+
+    // Each run lives a little longer. Wherever it dies, one whole album shows.
+    let mut life = Duration::from_millis(20);
+    wait_for("a run that gets through", || {
+        let mut run =
+            bob.command(&["continue-album"]).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        std::thread::sleep(life);
+        life += life / 5;
+        run.kill().unwrap();
+
+        let has_finished = run.wait().unwrap().success();
+        assert_eq!(bob.names(), ["lake.bmp"]);
+        has_finished.then_some(())
+    });
+    assert_eq!(owners(&bob), ["bob"]);
+
+    let _bob = world.up("bob", &[]);
+    bob.ok(&["online"]);
+    wait_for_note(&alice, "bob continued trip");
+    assert_eq!(alice.json(&["list"])["albums"].as_array().unwrap().len(), 2);
+    assert_eq!(alice.ok(&["chat"]).matches("This album goes on as trip@bob").count(), 1);
+}
