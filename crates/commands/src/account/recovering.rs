@@ -138,6 +138,7 @@ impl FoundVaults {
             albums.insert(album);
         }
         drop(lent_root);
+        Box::pin(node::succession::sort_recovered(node, albums.iter().copied().collect())).await?;
 
         for (place, marker) in libraries {
             let id = marker.id;
@@ -292,9 +293,10 @@ fn library_name(node: &Handle, place: &Place) -> String {
     if node.vaults.libraries().is_empty() { "vault".to_owned() } else { free_name(node, place) }
 }
 
-/// A vault still has an album that was deleted or quit, but nobody expects its photos back.
+/// A vault still has an album that was deleted, quit or continued, but nobody expects its photos back.
 fn is_kept(node: &Snapshot, album: &Album) -> bool {
-    album.has_genesis() && !album.is_deleted() && node.my_role(album) > Role::None
+    let is_in_use = node.engine.shelf(&album.id()).is_none();
+    is_in_use && album.has_genesis() && !album.is_deleted() && node.my_role(album) > Role::None
 }
 
 /// Enters the album with the most photos, so that the next command has something to show.

@@ -84,3 +84,35 @@ impl RefusedAnswer {
         )
     }
 }
+
+/// The vault that an album had before it was continued.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FormerVault {
+    pub name: String,
+    /// That of the old album.
+    pub album_id: String,
+    pub place: String,
+    pub bytes: u64,
+    /// How many files it still has that were purged since.
+    pub purged_files: u64,
+}
+
+impl FormerVault {
+    pub(crate) fn delete_command(name: &str, album_id: &str) -> String {
+        format!("/removeVault {} --delete --album {}", terminal::as_argument(name), human::short_id(album_id))
+    }
+
+    pub(super) fn line(&self) -> String {
+        let purged = match self.purged_files {
+            0 => String::new(),
+            count => format!(", with {} purged since", human::count(count, "file", "files")),
+        };
+        format!(
+            "{} also has {} from before the album was continued{purged}; once nobody uses the old album: {}\n",
+            shorten(&self.name, NAME_COLUMNS),
+            human::bytes(self.bytes),
+            Self::delete_command(&self.name, &self.album_id)
+        )
+    }
+}

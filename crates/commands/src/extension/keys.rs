@@ -4,7 +4,7 @@ use messages::Failure;
 use serde::{Deserialize, Serialize};
 use terminal::Paint;
 
-use super::kept::{KeptByAdder, OverLimit, RefusedAnswer};
+use super::kept::{FormerVault, KeptByAdder, OverLimit, RefusedAnswer};
 use super::links::{SendingResult, StillShown, WaitingPhotos};
 use super::succession::{FollowedAlbum, SuccessionNote};
 use super::{ImageSafety, PersonsReport, SafetyCaution};
@@ -71,6 +71,9 @@ pub struct AddedKeys {
     /// Of `backup`: the images whose originals this computer had lost, and has got back from the backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub given_back: Vec<String>,
+    /// Of `vaults`: those from before an album was continued.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_vaults: Vec<FormerVault>,
     /// Of `recover --vault`: the people of the household who are back too.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recovered_people: Vec<String>,
@@ -175,6 +178,7 @@ impl AddedKeys {
         }
 
         page.notes.extend(self.still_shown.iter().map(StillShown::line));
+        page.notes.extend(self.former_vaults.iter().map(FormerVault::line));
         if let Some(sending) = &self.sending {
             sending.amend(page);
         }

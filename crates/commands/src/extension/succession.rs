@@ -47,6 +47,8 @@ pub enum SuccessionKind {
     Removed,
     /// Photos are only in an archive.
     StayedBehind,
+    /// Links of other computers, or invitations, still lead to the old album.
+    LinksBehind,
 }
 
 impl SuccessionNote {

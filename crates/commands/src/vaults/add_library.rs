@@ -163,7 +163,7 @@ impl Command for AddLibrary {
 /// The vaults that this machine uses in a library.
 pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<node::vaults::Vault>> {
     let mut vaults = node.vaults.all();
-    vaults.retain(|vault| vault.library().is_some_and(|own| own.id == library.id));
+    vaults.retain(|vault| vault.library().is_some_and(|own| own.id == library.id) && !vault.is_shelved());
     vaults
 }
 

@@ -196,7 +196,8 @@ impl Command for AddVault {
             let stated = shared.values().filter_map(|it| Place::stated(&it.address, &it.credentials));
             let mut known = stated.chain(node.vaults.of(album).into_iter().map(|it| it.place()));
             let library = libraries.iter().find(|library| library.place.address.contains(&place.address));
-            place.credentials = match (known.find(|it| it.address == place.address), library) {
+            let addresses = [place.address.clone(), place.continued_for(album).address];
+            place.credentials = match (known.find(|it| addresses.contains(&it.address)), library) {
                 (Some(known), _) => known.credentials,
                 (None, Some(library)) => library.place.credentials.clone(),
                 (None, None) => Credentials::find(&place.address.to_string(), None, |_| None)?,
@@ -211,11 +212,12 @@ impl Command for AddVault {
             });
         let may_tell = share || !is_secret_of_library;
 
+        let (place, continued_id) = Box::pin(super::continued::find_place(node, album, place)).await?;
         let others = super::statuses(node, album).await?;
         let known =
             others.iter().find(|(_, it)| it.place == Some(place.address.to_string())).map(|(id, _)| *id);
         let _ = progress_sender.try_send(Progress::new("trying the storage", 0, 0, "nothing"));
-        let mut site = Box::pin(Site::find_or_make(place.clone(), album, known)).await?;
+        let mut site = Box::pin(Site::find_or_make(place.clone(), album, known.or(continued_id))).await?;
         let moved_from = super::second_place::keep_both_if_copy(node, &mut site).await;
         let (id, created, kind) = (site.id, site.is_new, place.address.kind());
         let before = others.iter().find(|(other, _)| *other == id).map(|(_, it)| it);

@@ -76,6 +76,9 @@ impl Command for Vaults {
             results.insert((vault.album(), vault.id), self.attend_to(&vault, progress_sender).await);
         }
 
+        let ids = albums.iter().map(|(_, id)| *id).collect();
+        let former_vaults = super::continued::list_former(node, ids).await?;
+
         let mut list = VaultList { album: String::new(), vaults: Vec::new() };
         let mut loss = None;
         for (name, album) in albums {
@@ -98,7 +101,7 @@ impl Command for Vaults {
         let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
         match results.into_values().find_map(Result::err).or(unrepaired).or(loss) {
             Some(failure) => Err(Failure { reply: Reply::Vaults(list).for_failure(), ..failure }),
-            None => Ok(Reply::Vaults(list)),
+            None => Ok(Reply::Vaults(list).change_keys(|keys| keys.former_vaults = former_vaults)),
         }
     }
 }
@@ -133,7 +136,12 @@ impl Vaults {
         // A full vault fails its check, and tidying is what helps it.
         let mut tidied = None;
         if self.tidy && damaged.as_ref().err().is_none_or(|failure| failure.code == Code::DiskFull) {
-            tidied = Some(patiently(|| vault.tidy()).await?);
+            let mut count = patiently(|| vault.tidy()).await?;
+            for former in vault.former_vaults() {
+                // Another member may have deleted it. If it keeps purged files, the list says so.
+                count += former.tidy().await.unwrap_or(0);
+            }
+            tidied = Some(count);
         }
 
         if !self.cached {

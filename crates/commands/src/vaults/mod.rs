@@ -2,6 +2,7 @@
 
 pub(crate) mod add_library;
 pub(crate) mod add_vault;
+pub(crate) mod continued;
 pub(crate) mod for_household;
 pub(crate) mod list_vaults;
 pub(crate) mod reading_first;

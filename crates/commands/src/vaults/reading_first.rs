@@ -13,7 +13,12 @@ pub(crate) async fn read_vaults(node: &Handle, album: Option<AlbumId>) -> Result
     node::vaults::refresh(node).await?;
     let is_meant = move |id: AlbumId| album.is_none_or(|album| album == id);
 
-    let vaults: Vec<_> = node.vaults.all().into_iter().filter(|vault| is_meant(vault.album())).collect();
+    let vaults: Vec<_> = node
+        .vaults
+        .all()
+        .into_iter()
+        .filter(|vault| is_meant(vault.album()) && !vault.is_offered())
+        .collect();
     let reads: Vec<_> = vaults.into_iter().map(name_if_unread).collect();
     let unread: Vec<_> = futures_util::stream::iter(reads).buffer_unordered(READS_AT_ONCE).collect().await;
     let mut names: BTreeSet<String> = unread.into_iter().flatten().collect();

@@ -98,7 +98,12 @@ impl RemoveVault {
         let library = if all_albums { Some(super::library_named(node, &name)?) } else { None };
         let name = library.as_ref().map_or(name, |library| library.name.clone());
         let vaults = match &library {
-            Some(library) => vaults_in(node, library).into_iter().map(NamedVault::in_use).collect(),
+            Some(library) => {
+                let vaults = super::continued::former_vaults_in(node, library)
+                    .into_iter()
+                    .chain(vaults_in(node, library));
+                vaults.map(NamedVault::in_use).collect()
+            }
             None => vec![NamedVault::find(node, album, &name).await?],
         };
 
@@ -106,6 +111,7 @@ impl RemoveVault {
         let _paused = node::vaults::pause_freeing(node).await?;
 
         // All are checked before the first is touched.
+        node.vaults.loaded().await?;
         if delete {
             for vault in &vaults {
                 require_deletable(node, vault, all_albums).await?;
@@ -137,6 +143,11 @@ impl RemoveVault {
                 require_deletable(node, vault, all_albums).await?;
             }
         }
+
+        let former = match &vaults[..] {
+            [NamedVault { used: Ok(vault), .. }] if !all_albums => super::continued::staying_text(vault),
+            _ => String::new(),
+        };
 
         let mut removals = Vec::new();
         for vault in vaults {
@@ -175,7 +186,7 @@ impl RemoveVault {
         } else {
             format!("; it has ended for {} too, and the files of their own albums stay", people.join(", "))
         };
-        reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}"))
+        reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}{former}"))
     }
 }
 
@@ -228,7 +239,10 @@ async fn require_deletable(node: &Handle, vault: &NamedVault, names_album: bool)
     let NamedVault { album, id, .. } = *vault;
     let check_role = move |node: &mut Node| {
         let here = album_here(node, album)?;
-        if !facts_of(here, id).is_empty() {
+        let is_shared = !facts_of(here, id).is_empty();
+        if is_shared && node.followed(album) != album {
+            super::continued::require_right_to_delete(node, here, id)?;
+        } else if is_shared {
             rights::require_role_even_if_deleted(node, here, Role::Curator)?;
         }
         Ok::<_, Failure>(())

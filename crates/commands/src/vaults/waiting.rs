@@ -47,8 +47,11 @@ pub(crate) async fn exchange(
                 vault.is_behind().await.map(|is_behind| is_behind || vault.is_listing_due())
             }
         };
+        // A former vault brings the changes of those who have not followed yet.
+        let is_former = until != Until::Sent && vault.followed_album() == Some(album);
+
         // It fails if the album was quit meanwhile.
-        if is_needed.unwrap_or(false) {
+        if is_former || is_needed.unwrap_or(false) {
             albums.insert(vault.album());
         }
     }

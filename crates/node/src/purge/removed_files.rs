@@ -7,6 +7,7 @@ use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use crdt::purge::PurgeMark;
 use crdt::story::Undos;
+use engine::Shelf;
 use messages::Failure;
 
 use crate::run::Handle;
@@ -28,11 +29,21 @@ impl RemovedFiles {
     }
 }
 
-/// As [`Album::removed_files`]. An album that is not here has none.
+/// As [`Album::removed_files`], with those of its archives. An album that is not here has none.
 pub async fn removed_files(handle: &Handle, album: AlbumId, undos: Undos) -> Result<Files, Failure> {
     let read = super::with(handle, move |purging, engine, _| {
         purging.removed_files.0.retain(|(id, _), _| engine.album(id).is_some());
-        engine.album(&album).map(|album| purging.removed_files.of(album, undos)).unwrap_or_default()
+        let Some(album) = engine.album(&album) else { return Files::default() };
+        let mut files = purging.removed_files.of(album, undos);
+
+        // What was purged is not carried into a successor, and a watched folder or a phone may still have it.
+        let archives =
+            engine.shelves().filter(|(_, shelf)| *shelf == Shelf::Archive { followed: album.id() });
+        for archive in archives.filter_map(|(id, _)| engine.album(&id)) {
+            let removed = purging.removed_files.of(archive, undos);
+            Arc::make_mut(&mut files).extend(removed.iter().filter(|file| !album.names_blob(file)));
+        }
+        files
     });
     read.await
 }

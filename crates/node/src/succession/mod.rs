@@ -3,6 +3,7 @@
 //!
 //! The task that calls `steps` is in the crate `commands`, because links, phones and folders have to move along.
 
+mod recovered;
 mod steps;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,7 @@ use tokio::sync::{Mutex, Notify};
 use crate::albums::has_quit;
 use crate::run::{Node, Snapshot};
 
+pub use recovered::sort_recovered;
 pub use steps::{begin_successor, choose, fetch, quit_archives, switch_albums, take_steps, write};
 
 /// The database's space for the shelves, by album.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
-use crdt::id::BlobHash;
+use crdt::id::{AlbumId, BlobHash};
 use messages::{Code, Failure};
 use platform::deleting::{Permit, Reason};
 use rand::rngs::OsRng;
@@ -99,9 +99,9 @@ impl Vault {
         set_aside.map(|()| has_got_on)
     }
 
-    /// The purged files that may leave the vault now, and the photos that may once they are set aside for their adders.
-    async fn read_purged(&self) -> Result<(BTreeSet<BlobHash>, Vec<KeptPhoto>)> {
-        let (survey, id) = (self.survey(), self.album);
+    /// The files whose purge in an album is due, and the photos that may leave the vault once they are set aside for their adders.
+    pub(super) async fn read_purged_in(&self, id: AlbumId) -> Result<(BTreeSet<BlobHash>, Vec<KeptPhoto>)> {
+        let survey = self.survey();
 
         let read = move |node: &Snapshot| {
             let Some(album) = node.engine.album(&id) else { return (BTreeSet::new(), Vec::new()) };
@@ -248,6 +248,7 @@ impl Vault {
         self.try_again();
         self.visit(false).await?;
         self.require_all_read().await?;
+        self.check_continued_vault().await?;
 
         let originals = self.originals_in_it().await?;
         let on_hold = self.files_on_hold().await?;
@@ -294,14 +295,26 @@ impl Vault {
         Err(Failure::new(Code::Denied, message, "/sync fetches damaged files again"))
     }
 
-    /// The album's originals that it may have, even if it takes only previews by now.
+    /// The album's originals that it may have, even if it takes only previews by now. A former vault leaves out those
+    /// that its continued vault has, and those that the successor has purged.
     pub async fn originals_in_it(&self) -> Result<Vec<BlobHash>> {
         let album = self.with_album(|album, _| album.clone()).await?;
         let survey = self.survey();
+        let continued = self.continued_vault().map(|vault| vault.survey()).unwrap_or_default();
+
+        let mut albums = vec![album];
+        let mut purged = BTreeSet::new();
+        if let Some(followed) = self.followed_album() {
+            albums.extend(self.handle.with(move |node| node.engine.album(&followed).cloned()).await?);
+            (purged, _) = self.read_purged_in(followed).await?;
+        }
 
         Ok(blocking(move || {
-            let originals = vault::album_files(&album).into_iter().filter(|file| !file.is_preview);
-            originals.map(|file| file.blob).filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
+            let originals = albums.iter().flat_map(vault::album_files).filter(|file| !file.is_preview);
+            let mut blobs: BTreeSet<BlobHash> = originals.map(|file| file.blob).collect();
+
+            blobs.retain(|blob| !continued.holds(*blob) && !purged.contains(blob));
+            blobs.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
         })
         .await)
     }

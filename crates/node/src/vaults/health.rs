@@ -219,6 +219,10 @@ impl Vault {
 
     /// Brings the record up to date after a visit. `has_sent_all` says that the visit has left nothing to send.
     pub(super) async fn record_visit(&self, has_sent_all: bool) {
+        if self.is_offered() {
+            return;
+        }
+
         let key = (self.album, self.id);
         let now = clock_ms();
         let old = self.handle.vaults.record_of(key);

@@ -107,15 +107,23 @@ impl Vault {
         self.state().settings.library.clone()
     }
 
-    /// Makes this vault in its library, after `failure` has come of reading it. Returns whether it was missing, and is there now.
-    pub(super) async fn make_in_library(&self, failure: &Failure) -> Result<bool> {
-        let Some(library) = self.library() else { return Ok(false) };
+    /// Makes this vault in its library or beside its former vault, after `failure` has come of reading it.
+    /// Returns whether it was missing, and is there now.
+    pub(super) async fn make_if_missing(&self, failure: &Failure) -> Result<bool> {
+        if self.is_offered() {
+            return Ok(false);
+        }
 
         // A server that refuses or does not answer would do so again.
         if failure.retry_after_ms.is_some() || matches!(failure.code, Code::Denied | Code::Exists) {
             return Ok(false);
         }
-        if !matches!(read_marker(&library.place.open()?).await, Ok(Some(_))) {
+
+        let is_storage_there = match self.library() {
+            Some(library) => matches!(read_marker(&library.place.open()?).await, Ok(Some(_))),
+            None => self.may_be_made_beside_former().await,
+        };
+        if !is_storage_there {
             return Ok(false);
         }
 

@@ -1,6 +1,7 @@
 //! Reads and writes a vault's log, and keeps what was read in the database.
 
-use crdt::keys::KeyPair;
+use crdt::id::AlbumId;
+use crdt::keys::{Certificate, KeyPair};
 use crdt::op::Op;
 use futures_util::StreamExt;
 use messages::{Code, Failure};
@@ -13,7 +14,7 @@ use super::files::{Folders, Found, list};
 use super::unlogged::{self, Unlogged};
 use super::{LinkState, Result, Vault, key_bytes, links_of, lock, opening};
 use crate::blobs::blocking;
-use crate::run::clock_ms;
+use crate::run::{Node, clock_ms};
 
 /// The database's space of the log files that were read.
 const FILES: &str = "vault-logs";
@@ -35,6 +36,18 @@ pub(super) async fn open_file(
 ) -> Result<(LogFile, Vec<Op>), Unreadable> {
     let file = file.ok_or(Unreadable::Incomplete)?;
     blocking(move || LogFile::open(name, &file, key, &readers)).await
+}
+
+/// The devices that may be members' without having written to the album. A successor's members have written to its archives.
+fn known_certificates(node: &Node, album: AlbumId) -> Vec<Certificate> {
+    let mut known: Vec<_> = node.known_devices.values().map(|device| device.certificate.clone()).collect();
+    let archives: Vec<_> = node.archives_of(album).iter().filter_map(|id| node.engine.album(id)).collect();
+
+    known.extend(archives.iter().flat_map(|archive| archive.certificates()));
+    known.retain(|device| {
+        archives.iter().all(|archive| !archive.device_revoked(&device.user(), &device.device))
+    });
+    known
 }
 
 impl Vault {
@@ -315,10 +328,8 @@ impl Vault {
     pub(super) async fn write_log(&self) -> Result<bool> {
         let (me, mut has_written) = (self.me().await?, false);
         loop {
-            let known = self
-                .handle
-                .with(|node| node.known_devices.values().map(|it| it.certificate.clone()).collect())
-                .await?;
+            let id = self.album;
+            let known = self.handle.with(move |node| known_certificates(node, id)).await?;
             let (certificate, now) = (me.author.certificate.clone(), clock_ms());
             let claim =
                 self.link_key().map(|key| Claim::new(&key, self.album, &certificate, me.name.clone()));

@@ -5,6 +5,7 @@
 //! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
 //! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
 //! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
+//! `trust` says which vaults count as a copy, and `succession` how they go on when an album is continued.
 
 mod checking;
 mod copies;
@@ -29,6 +30,7 @@ mod spare_key;
 mod status;
 mod stock;
 mod storage;
+mod succession;
 mod trust;
 mod unlogged;
 mod visiting;
@@ -187,6 +189,9 @@ impl Vaults {
     pub async fn loaded_for(&self, album: AlbumId) -> Result<()> {
         for vault in self.of(album) {
             vault.load().await?;
+            for former in vault.former_vaults() {
+                former.load().await?;
+            }
         }
         Ok(())
     }
@@ -214,12 +219,7 @@ impl Vaults {
     ) {
         let shared = &mut *lock(&self.0);
         let me = engine.me().map(|me| me.author.user()).filter(|_| !shared.has_ended);
-        let mut wanted = BTreeMap::<Key, Settings>::new();
-        if let Some(me) = me {
-            for album in engine.albums() {
-                wanted.extend(Settings::all(album, &me, &shared.choices, &shared.libraries));
-            }
-        }
+        let wanted = me.map(|me| succession::wanted_vaults(shared, engine, &me)).unwrap_or_default();
         let paces = paces_of(&wanted, &shared.choices, current_album);
 
         shared.running.retain(|key, (vault, _)| {
@@ -286,16 +286,31 @@ fn paces_of(
 
 /// Starts and stops vaults as the albums and the user's choices say now.
 pub async fn refresh(handle: &Handle) -> Result<()> {
-    handle
-        .with(|node| {
-            let Some(whole_home) = node.whole_home() else { return };
-            let now = node.now();
-            node.readable.handle.vaults.follow_albums(
-                &node.readable.handle, &mut node.readable.engine, node.readable.current_album, now,
-                whole_home,
-            );
-        })
-        .await
+    let follow = |node: &mut crate::run::Node| {
+        let Some(whole_home) = node.whole_home() else { return Vec::new() };
+        let handle = node.handle.clone();
+        let me = node.engine.me().map(|me| me.author.user());
+        let handed_on = me
+            .map(|me| succession::hand_on(&mut lock(&handle.vaults.0), &node.engine, &me))
+            .unwrap_or_default();
+
+        // These are queued at once, so that no visit can store a former vault's mark before the continued vault's place.
+        for key in &handed_on {
+            node.put_json(CHOICES, &key_bytes(*key), &handle.vaults.choices(*key));
+        }
+
+        let now = node.now();
+        handle
+            .vaults
+            .follow_albums(&handle, &mut node.readable.engine, node.readable.current_album, now, whole_home);
+        handed_on
+    };
+
+    // A visit may have been about to store older choices.
+    for key in handle.with(follow).await? {
+        remember(handle, key, |_| {}).await;
+    }
+    Ok(())
 }
 
 /// Changes what the user has chosen for a vault, durably.

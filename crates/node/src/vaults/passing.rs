@@ -11,7 +11,7 @@ use vault::{AlbumFile, Pack, Piece, Survey};
 use super::rescuing::PackFaults;
 use super::{Result, Vault};
 
-/// The album's other vaults that can be read, as they are at one moment.
+/// The album's other vaults and those of its archives that can be read, as they are at one moment.
 pub(super) struct Sources(Vec<Source>);
 
 struct Source {
@@ -78,7 +78,8 @@ impl Vault {
     pub(super) fn sources(&self) -> Sources {
         let mut sources = Vec::new();
 
-        for vault in self.handle.vaults.of(self.album).iter().filter(|vault| vault.id != self.id) {
+        let others = self.handle.vaults.of(self.album).into_iter().filter(|vault| vault.id != self.id);
+        for vault in others.chain(self.vaults_of_archives()) {
             let state = vault.state();
             if !state.progress.is_away && state.progress.fetch_failure.is_none() {
                 sources.push(Source {

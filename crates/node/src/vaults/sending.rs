@@ -44,6 +44,10 @@ impl Vault {
     }
 
     async fn send_round(&self, fills_gaps: bool) -> Result<bool> {
+        if Box::pin(self.copy_former_packs()).await? {
+            return Ok(true);
+        }
+
         Box::pin(self.handle.vaults.loaded_for(self.album)).await?;
         let sources = self.sources();
         let (device, survey, now) = (self.me().await?.author.certificate.device, self.survey(), clock_ms());

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{Digest, UserId, VaultId};
+use engine::Shelf;
 use remote::{Address, Credentials, Options, Store};
 use serde::{Deserialize, Serialize};
 
@@ -78,6 +79,8 @@ pub struct Choices {
     pub trusted: Option<Address>,
     /// Whether it is left out of the trust in its library.
     pub(super) is_distrusted: bool,
+    /// Whether its album is an archive, and these choices have been handed on to the successor.
+    pub(super) has_gone_on: bool,
     /// The seed of the link by which the user came.
     pub link: Option<Digest>,
     /// Both in ms since 1970.
@@ -108,9 +111,16 @@ pub(super) struct Settings {
     pub is_trusted: bool,
     pub link: Option<Digest>,
     pub library: Option<Library>,
+    /// These two are about its album.
+    pub shelf: Option<Shelf>,
+    pub has_archives: bool,
 }
 
 impl Settings {
+    pub fn is_offered(&self) -> bool {
+        matches!(self.shelf, Some(Shelf::Offered { .. }))
+    }
+
     /// The vaults of an album that this machine is to use.
     pub fn all(
         album: &Album,
@@ -174,6 +184,8 @@ impl Settings {
             is_trusted: chosen.is_some_and(|chosen| chosen.trusted.as_ref() == Some(&place.address)),
             link: None,
             library: Some(library.clone()),
+            shelf: None,
+            has_archives: false,
             place,
         }
     }
@@ -202,6 +214,8 @@ impl Settings {
                 is_trusted: chosen.trusted.as_ref() == Some(&place.address),
                 link: chosen.link,
                 library: None,
+                shelf: None,
+                has_archives: false,
                 place,
             };
             Some(((album.id(), id), settings))

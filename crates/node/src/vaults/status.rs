@@ -172,6 +172,19 @@ impl Vault {
         is_removed: bool,
         now: u64,
     ) -> Option<(Arc<Survey>, VaultPlace)> {
+        // A stick in a drawer has the photos in its former vault, until it is plugged in again.
+        let is_unmade = self.state().catalog.files().is_empty();
+        if is_unmade {
+            let former_vaults = self.former_vaults();
+            let places =
+                former_vaults.iter().filter_map(|former| former.as_place(album, disk, is_removed, now));
+            if !is_removed
+                && let Some((survey, place)) = places.max_by_key(|(survey, _)| survey.packs().count())
+            {
+                return Some((survey, VaultPlace { id: self.id, ..place }));
+            }
+        }
+
         // These two take the lock of all vaults, which must not be waited for while this one's is held.
         let read_earlier = self.handle.vaults.choices((self.album, self.id)).read;
         let is_separate = self.is_separate_copy();
@@ -253,6 +266,7 @@ impl Vault {
                 })
         };
         let state = match me {
+            _ if settings.is_offered() => VaultState::Ok,
             _ if error.is_some() => VaultState::Failed,
             _ if progress.read_at.is_none() => VaultState::Unread,
             Some(me) if vault::is_member(album, me) && has_unsent() => VaultState::Sending,

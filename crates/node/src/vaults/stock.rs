@@ -81,21 +81,30 @@ impl Vault {
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
         let home = self.handle.with(|node| node.home.path().to_owned()).await?;
         let id = self.id;
+        let is_shelved = self.is_shelved();
+        let is_offered = self.is_offered();
         let compare = move || {
-            let (survey, basis) = (Survey::new(&catalog, &album), Some(Basis::of(&album, previews_only)));
+            let (survey, mut basis) = (Survey::new(&catalog, &album), Some(Basis::of(&album, previews_only)));
             if basis != last_basis {
                 let mut all = vault::album_files(&album);
                 all.retain(|file| file.is_preview || !previews_only);
                 all.shrink_to_fit();
                 files = Arc::new(all);
             }
+
+            // Files go to the vaults of the album that is followed, so this one lacks none.
+            if is_shelved {
+                files = Arc::new(files.iter().filter(|file| survey.holds(file.blob)).copied().collect());
+                basis = None;
+            }
+
             let mut lacking: Vec<_> = files.iter().filter(|file| !survey.holds(file.blob)).copied().collect();
             if !lacking.is_empty() && !shared_vaults(&album).contains_key(&id) {
                 stop_waiting_for_moved_out(&mut lacking, &Household::of(&home));
             }
 
             let lost = lost_originals(&album, &survey, &lacking);
-            let lacks_ops = survey.lacks_ops(&album);
+            let lacks_ops = !is_offered && survey.lacks_ops(&album);
             (Arc::new(survey), files, Arc::new(lacking), lost, lacks_ops, basis)
         };
         let (survey, files, lacking, lost, lacks_ops, basis) = blocking(compare).await;

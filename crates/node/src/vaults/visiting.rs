@@ -106,6 +106,8 @@ pub(super) struct Progress {
 
     /// Files that cannot be read here.
     pub unsendable: BTreeSet<BlobHash>,
+    /// The packs of former vaults that the storage has not copied.
+    pub uncopied: BTreeSet<(VaultId, Name)>,
     pub to_send_bytes: u64,
     /// Those of whom the user was told.
     pub refused_guests: BTreeSet<crdt::id::UserId>,
@@ -205,6 +207,10 @@ impl Vault {
         let is_same =
             (&settings.place.address, settings.link) == (&state.settings.place.address, state.settings.link);
         if is_same && *settings != state.settings {
+            // It may be made now, so there is no reason to wait.
+            if state.settings.is_offered() {
+                state.progress.failure = None;
+            }
             (state.settings, state.progress.store, state.progress.done) = (settings.clone(), None, None);
         }
         is_same
@@ -296,10 +302,15 @@ impl Vault {
     pub(super) async fn stamp(&self) -> Result<Stamp> {
         let (id, state) = (self.album, self.state.clone());
         let sendable_files = self.count_sendable().await?;
+        let followed = self.followed_album().filter(|_| self.have_all_users_left());
         let stamp = self.handle.with(move |node| Stamp {
             ops: node.engine.album(&id).map_or(0, Album::op_count),
             sendable_files,
-            due_purges: node.purging.purger().count_past_delay(&id),
+            due_purges: followed
+                .iter()
+                .chain([&id])
+                .map(|album| node.purging.purger().count_past_delay(album))
+                .sum(),
             known_devices: node.known_devices.len(),
             lost_packs: lock(&state).unlogged.news.lost.len(),
         });
@@ -375,6 +386,7 @@ impl Vault {
         progress.faults.damaged.clear();
         progress.pack_listing = None;
         progress.unsendable.clear();
+        progress.uncopied.clear();
         (progress.done, progress.used_at) = (None, clock_ms());
     }
 
@@ -408,6 +420,7 @@ impl Vault {
 
         // Do not warn if the storage is only unreachable.
         if let Some(failure) = failure.filter(|it| is_new && it.code != Code::Unreachable)
+            && !self.is_shelved()
             && self.storage.is_news(&failure)
         {
             self.handle
@@ -427,7 +440,7 @@ impl Vault {
     /// Reads the log, and tells the engine if the vault has come or gone.
     async fn arrive(&self) -> Result<()> {
         let read = match self.read_log().await {
-            Err(failure) => match self.make_in_library(&failure).await {
+            Err(failure) => match self.make_if_missing(&failure).await {
                 Ok(true) => self.read_log().await,
                 Ok(false) => Err(failure),
                 Err(other_failure) => Err(other_failure),
@@ -477,6 +490,10 @@ impl Vault {
             (progress.done, progress.looked_at) = (None, now);
         }
         self.take_stock().await?;
+        if self.is_offered() {
+            self.state().progress.done = Some(stamp);
+            return Ok(false);
+        }
         if !writes {
             return Ok(false);
         }

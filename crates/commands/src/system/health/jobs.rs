@@ -42,7 +42,12 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
     let report_vaults = |node: &mut Node| {
         let is_here =
             |album: AlbumId| node.engine.album(&album).is_some() && !node::albums::has_quit(node, &album);
-        let vaults = node.handle.vaults.all().into_iter().filter(|vault| is_here(vault.album()));
+        let vaults = node
+            .handle
+            .vaults
+            .all()
+            .into_iter()
+            .filter(|vault| is_here(vault.album()) && !vault.is_shelved());
         let mut reports: Vec<_> = vaults.map(|vault| report_of_vault(&vault, &node.engine)).collect();
         reports.extend(crate::vaults::for_household::reports_of_keys(node));
 

@@ -1,0 +1,61 @@
+//! What may leave a former vault. It may have the only copy of a photo of the successor, or of a member who has stayed behind.
+
+use std::collections::BTreeSet;
+
+use crdt::id::{BlobHash, UserId};
+
+use crate::purge::own_photos::KeptPhoto;
+use crate::run::Snapshot;
+use crate::vaults::{Result, Vault};
+
+impl Vault {
+    /// The files that purges take out of this vault now, and the photos that have to be set aside first.
+    pub(in crate::vaults) async fn read_purged(&self) -> Result<(BTreeSet<BlobHash>, Vec<KeptPhoto>)> {
+        let (mut purged, mut owed) = self.read_purged_in(self.album).await?;
+        let Some(followed) = self.followed_album() else { return Ok((purged, owed)) };
+
+        // The former owner has no say over the successor's files.
+        let spare_carried = move |node: &Snapshot| {
+            match node.engine.album(&followed) {
+                Some(successor) => successor.keep_named(&mut purged, &[]),
+                None => purged.clear(),
+            }
+            purged
+        };
+        let mut purged = self.handle.read_snapshot(spare_carried).await?;
+
+        if self.have_all_users_left() {
+            let (purged_later, owed_later) = self.read_purged_in(followed).await?;
+            purged.extend(purged_later);
+            owed.extend(owed_later);
+        }
+        Ok((purged, owed))
+    }
+
+    /// Whether each member who has used it has written to the continued vault, which only followers do.
+    #[doc(hidden)]
+    pub fn have_all_users_left(&self) -> bool {
+        let users_of = |vault: &Vault| -> BTreeSet<UserId> {
+            vault.survey().visits.values().map(|visit| visit.by.user()).collect()
+        };
+
+        self.continued_vault().is_some_and(|continued| users_of(self).is_subset(&users_of(&continued)))
+    }
+
+    /// How many files it still has that the successor has purged.
+    #[doc(hidden)]
+    pub fn count_purged_in(&self, successor: &crdt::Album) -> u64 {
+        let survey = self.survey();
+        let purged = vault::purged_blobs(successor, &successor.purges());
+
+        purged.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).count() as u64
+    }
+
+    /// Reads all of the continued vault back, before this one is deleted on its word.
+    pub(in crate::vaults) async fn check_continued_vault(&self) -> Result<()> {
+        let Some(continued) = self.continued_vault() else { return Ok(()) };
+
+        let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
+        continued.check(Some(&progress_sender)).await.map(drop)
+    }
+}
