@@ -1,12 +1,16 @@
 //! Finds what the user should know about hand-overs and successors, for `status`, `list`, notices and the gallery.
 
 use crdt::succession::Offer;
+use node::vaults::{LinkState, links_of};
 
+use crate::entrances::announcements::{Publication, links_text};
 use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
 use crate::prelude::*;
 
 /// The database's space that has, for each successor, the removed members whom its owner has chosen to keep.
 pub(crate) const KEPT_SPACE: &str = "succession-kept";
+/// For so long after a succession its links are named. That of a lost computer would otherwise be named for ever.
+const LINKS_NAMED_MS: u64 = 90 * vault::DAY_MS;
 
 /// The offers of albums that the user does not follow, each with the album in which it stands.
 pub(crate) fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
@@ -54,6 +58,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
     for album in node.engine.albums() {
         let archives = node.archives_of(album.id());
         notes.extend(archives.iter().filter_map(|id| of_photos_behind(node, node.engine.album(id)?, album)));
+        notes.extend(archives.iter().filter_map(|id| of_links_behind(node, node.engine.album(id)?, album)));
     }
     notes
 }
@@ -159,4 +164,36 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
         false => format!("/getImages --album {} shows them", human::short_id(&archive.id().hex())),
     };
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
+}
+
+/// The links that still lead to the old album. The heir is told of all, and anybody else of their own.
+fn of_links_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
+    let me = node.user()?;
+    let is_heir = album.owner() == Some(me);
+    let offered_at = archive.offers().iter().map(|offer| offer.at).max()?;
+    if clock_ms().saturating_sub(offered_at) > LINKS_NAMED_MS {
+        return None;
+    }
+
+    let mut links = Publication::all_of(archive, |user| node.name_of(user));
+    links.retain(|link| is_heir || link.by == node.name_of(&me));
+    let mut invitations = links_of(archive);
+    invitations.retain(|link| link.state == LinkState::Open && (is_heir || link.stated.author.user() == me));
+
+    let mut names = Vec::new();
+    let mut fixes = Vec::new();
+    if !links.is_empty() {
+        names.push(links_text(&links));
+        fixes.push("a link moves when its computer follows; if that is lost, make a new one, and delete the old one's web folder");
+    }
+    if !invitations.is_empty() {
+        names.push(human::count(invitations.len() as u64, "invitation link", "invitation links"));
+        fixes.push("/invite --link makes a new invitation");
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    let text = format!("still with the old album {}: {}", node.name_with_owner(archive), names.join(", "));
+    Some(note(Kind::LinksBehind, album, node.name_of(&archive.owner()?), text, fixes.join("; ")))
 }

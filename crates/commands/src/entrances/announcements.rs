@@ -310,6 +310,6 @@ pub(crate) fn is_of_guest_link(fact: &Fact) -> bool {
     matches!(fact, Fact::Note(note) if note.field == Field::Published && note.value.as_deref() == Some(GUEST_PLACE))
 }
 
-fn notes_of(album: &Album, id: &str) -> Vec<NoteView> {
+pub(super) fn notes_of(album: &Album, id: &str) -> Vec<NoteView> {
     album.publications().into_iter().filter(|view| id_in(&view.note.key) == id).collect()
 }

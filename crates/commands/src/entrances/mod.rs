@@ -11,6 +11,7 @@ mod connection;
 mod folder;
 pub(crate) mod guest_keeper;
 mod household_tv;
+pub(crate) mod moving;
 mod ports;
 mod record;
 pub(crate) mod shared_album;

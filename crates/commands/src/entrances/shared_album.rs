@@ -11,6 +11,15 @@ pub(crate) fn shared_album<'a>(node: &'a Node, album: &str, maker: &str) -> Resu
     if id.is_some_and(|id| node.engine.album(&id).is_none()) {
         return Err(Failure::new(Code::Busy, "the album is being read again", "try again"));
     }
+    // Its links are about to move, and must not end before that.
+    let successor = id
+        .map(|id| node.followed(id))
+        .filter(|followed| Some(*followed) != id && node.entered_albums.contains(followed));
+    if successor
+        .is_some_and(|id| node.engine.album(&id).is_none_or(|album| require_right(node, album).is_ok()))
+    {
+        return Err(Failure::new(Code::Busy, "the album has just been continued", "try again"));
+    }
     let album = id.and_then(|id| node.engine.album(&id)).filter(|album| require_right(node, album).is_ok());
     album.ok_or_else(|| Failure::new(Code::Denied, "this link has ended", "ask for a new one"))
 }

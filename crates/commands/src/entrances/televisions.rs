@@ -201,6 +201,12 @@ impl Televisions {
         self.admitted.extract_if(.., |tv| is_meant(tv)).map(|tv| tv.id).collect()
     }
 
+    /// Each place where it has the id of an album.
+    pub(super) fn albums_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        let invited = self.invitation.iter_mut().filter_map(|invitation| invitation.album.as_mut());
+        self.admitted.iter_mut().map(|tv| &mut tv.album).chain(self.announced.values_mut()).chain(invited)
+    }
+
     pub(super) fn announced(&self) -> &BTreeMap<String, String> {
         &self.announced
     }

@@ -66,14 +66,24 @@ impl Command for Appeared {
     const ACCESS: Access = Access::Terminal;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let album_id = require_right_to_add(node, self.album).await?;
-        let db = node.with(|node| node.db().clone()).await?;
+        // A service or a setting may name an album that has been continued since.
+        let label = self.album;
+        let follow = move |node: &mut Node| match node.album_id(label.as_deref()) {
+            Ok(id) if node.followed(id) != id => Some(node.followed(id).hex()),
+            _ => label,
+        };
+        let album_id = require_right_to_add(node, node.with(follow).await?).await?;
+
+        let (db, archives) = node.with(move |node| (node.db().clone(), node.archives_of(album_id))).await?;
         let paths = self.paths;
         let find_new_files = move || -> Vec<NewFile> {
             let new_file = |path: PathBuf| {
                 let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path)?);
-                let noted_stamp = db.get(ADDED_FILES_SPACE, &key).ok().flatten();
-                (noted_stamp.as_ref() != Some(&stamp)).then_some(NewFile { path, key, stamp })
+                let is_noted = archives.iter().chain([&album_id]).any(|album| {
+                    let noted_stamp = db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten();
+                    noted_stamp.as_ref() == Some(&stamp)
+                });
+                (!is_noted).then_some(NewFile { path, key, stamp })
             };
             paths.into_iter().filter_map(new_file).collect()
         };

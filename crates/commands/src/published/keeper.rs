@@ -74,8 +74,9 @@ async fn follow(node: Handle, files: LinkFiles) {
     while let Ok(Some(link)) = files.link().await {
         answers.keep_running(&node, &files, &link);
 
-        // New credentials are tried at once, however long the pause has become.
-        if known_place.replace(link.place.clone()).is_some_and(|before| before != link.place) {
+        // New credentials or a successor album are tried at once, however long the pause has become.
+        let place = (link.place.clone(), link.album.clone());
+        if known_place.replace(place.clone()).is_some_and(|before| before != place) {
             schedule = Schedule::default();
         }
 

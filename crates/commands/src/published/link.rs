@@ -121,6 +121,7 @@ impl Link {
         };
 
         *self = Link {
+            album: self.album.clone(),
             place: self.place.clone(),
             is_ended: self.is_ended,
             opens_by_folder: self.opens_by_folder,

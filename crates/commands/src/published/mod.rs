@@ -14,6 +14,7 @@ pub(crate) mod keeper;
 mod link;
 pub(crate) mod list_published;
 mod making;
+pub(crate) mod moving;
 mod probe;
 pub(crate) mod publish;
 pub(crate) mod restored;

@@ -48,11 +48,14 @@ pub(crate) async fn catch_up(node: &Handle, wait: Duration) -> Result<bool> {
     node.load_whole_home().await?;
 
     let mut compared = None;
+    let mut asked_vaults = BTreeSet::new();
     loop {
         // The command that waits here is about something else, and the keeper tries again.
         if let Err(failure) = keeper::settle(node).await {
             tracing::warn!("a succession is not complete: {}", failure.message);
         }
+
+        Box::pin(crate::vaults::continued::read_offered(node, &mut asked_vaults, deadline)).await?;
 
         let counts = node.with(op_counts).await?;
         if compared.as_ref() == Some(&counts) || Instant::now() >= deadline {
