@@ -58,6 +58,7 @@ part webkit 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=webkit bash scripts/e2e/gall
 part old-browser 10 "all held" "python3 scripts/publish/old_browser.py"
 part answers 20 "all held|^ +[0-9]+ passed" "$SYSTEM_PYTHON scripts/publish/answers.py nginx folder && ANSWERS_SPACE=nginx bash scripts/e2e/gallery.sh answers"
 part vaults 20 "all held" "python3 scripts/vault/apart.py"
+part vaults-continued 20 "ok:" "$SYSTEM_PYTHON scripts/vault/continued.py"
 part vault-losses 90 "seeds, .* failed" "$SYSTEM_PYTHON scripts/vault/losses.py --seeds {200}"
 part outsiders 90 "seeds, .* failed" "$SYSTEM_PYTHON scripts/publish/outsiders.py --seeds {60} --steps 60"
 part library 30 "files came|nothing lost" "bash scripts/e2e/library.sh {2000}"

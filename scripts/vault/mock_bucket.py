@@ -1,6 +1,6 @@
 """A small S3 server on loopback that keeps its objects as files, counts what it is asked, and fails where a test wants it to.
 
-It knows put, ranged get, delete and ListObjectsV2. It checks the key's id and no signature, so a client's clock may be wrong.
+It knows put, copy, ranged get, delete and ListObjectsV2. It checks the key's id and no signature, so a client's clock may be wrong.
 """
 
 import hashlib
@@ -55,6 +55,8 @@ class MockBucket:
 
         # Returns the answer that a request gets instead of the right one.
         self.fault: Callable[[Request], Answer | None] = lambda request: None
+        # If not, it ignores the header that asks for a copy, and stores an empty object.
+        self.can_copy = True
         self.requests: list[Request] = []
         self.open_connections = 0
         self.most_connections = 0
@@ -184,6 +186,12 @@ class Connection(BaseHTTPRequestHandler):
             answer: Answer | None = error(403, "InvalidAccessKeyId")
         else:
             answer = bucket.fault(request)
+
+        if answer is None and bucket.can_copy and (source := self.headers.get("x-amz-copy-source")):
+            try:
+                body = (bucket.data / unquote(source).removeprefix(f"/{BUCKET}/")).read_bytes()
+            except FileNotFoundError:
+                answer = error(404, "NoSuchKey")
 
         if answer is None or answer.is_carried_out:
             result = bucket.listing(query) if is_listing else bucket.access(request, body, self.headers.get("Range", ""))

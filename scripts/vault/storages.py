@@ -198,7 +198,7 @@ class Nginx(WebDav):
         (self.folder / "nginx.conf").write_text(
             f"""load_module {DAV_MODULE}; daemon off; master_process off; pid pid; events {{}}
             http {{ {temp} access_log requests; server {{ listen 127.0.0.1:{self.port}; root data; client_max_body_size 32m;
-              auth_basic share; auth_basic_user_file users; dav_methods PUT DELETE MKCOL; dav_ext_methods PROPFIND; }} }}"""
+              auth_basic share; auth_basic_user_file users; dav_methods PUT DELETE MKCOL COPY; dav_ext_methods PROPFIND; }} }}"""
         )
         self.serve("-e", "stderr", "-c", "nginx.conf", "-p", self.folder)
 

@@ -187,3 +187,32 @@ fn members_go_on_without_the_owner_and_her_central() {
     assert!(refused.code == 6 && refused.err.contains("--central embedded"), "{refused:?}");
     bob.ok(&[&["--central", "embedded"], &change[..]].concat());
 }
+
+#[test]
+fn without_a_central_a_linked_member_lists_and_enters_a_new_album() {
+    let world = World::new();
+    let central = Central::start(&world, "server", "127.0.0.1:0");
+    let at_central = ["--register", "--central", &central.address];
+    let _peers = [world.up("alice", &at_central), world.up("bob", &at_central)];
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    alice.ok(&["create-album", "trip"]);
+    alice.ok(&["add-user", "bob"]);
+    bob.ok(&["enter-album", "trip"]);
+    world.sync(&["alice", "bob"]);
+    drop(central);
+
+    world.image("a.bmp", 1);
+    alice.ok(&["create-album", "private"]);
+    alice.ok(&["create-album", "garden"]);
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["add-user", "bob"]);
+
+    let list = wait_for("the album in bob's list", || {
+        Some(bob.json(&["list"])).filter(|list| list["albums"][0]["name"] == "garden")
+    });
+    assert_eq!(list["albums"][0]["here"], false);
+    assert!(!list.to_string().contains("private"), "{list}");
+
+    bob.ok(&["enter-album", "garden"]);
+    assert_eq!(bob.names(), ["a.bmp"]);
+}

@@ -22,6 +22,7 @@ ROUNDS = (
     "link add add plug_or_unplug revoke shut_out_user plug_or_unplug sync accept recover trust_and_free",
     "link add trust_and_free garble_log tidy tidy purge remove_vault add_vault",
     "add trust_and_free damage_pack check_vaults check_vaults damage_log purge add_vault sync",
+    "add free_all_albums plug_or_unplug continue_album plug_or_unplug add purge delete_former_vault hand_over_album check_vaults recover",
 )
 JUMP_CHANCE = 0.25
 THEMES = TOPICS + ROUNDS

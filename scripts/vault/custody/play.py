@@ -60,7 +60,7 @@ def begin(world: World, theme: str) -> None:
 
     for name in OPENINGS.get(theme, ["add_vault"]):
         take(world, name)
-    if theme in ROUNDS and world.happens(0.4):
+    if theme in ROUNDS and ("continue_album" in theme or world.happens(0.4)):
         take(world, "new_member")
 
 

@@ -9,8 +9,9 @@ from . import (
     members,
     mishaps,
     photos,
+    succession,
     uploads,
     vaults,
 )
 
-__all__ = ["account", "backups", "household", "keeping", "links", "members", "mishaps", "photos", "uploads", "vaults"]
+__all__ = ["account", "backups", "household", "keeping", "links", "members", "mishaps", "photos", "succession", "uploads", "vaults"]

@@ -1,0 +1,253 @@
+"""An album gets another owner, and its vaults, links, phones and folders go on. The members meet only in a vault.
+
+    python3 scripts/vault/continued.py [folder] [minio] [nginx] [rclone] [no-copy] [library] [links]
+
+CALOTYPE names the program. It needs /dev/shm as a second disk, and Python's cryptography for `links`.
+"""
+
+import base64
+import importlib.util
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from urllib.request import ProxyHandler, Request, build_opener
+
+from family import copies_of, has, refused
+from mock_bucket import MockBucket
+from storages import (
+    SCRIPTS,
+    Machine,
+    Minio,
+    Nginx,
+    Rclone,
+    Storage,
+    files_in,
+    make_photos,
+    skip,
+    stop,
+    until,
+)
+
+PASSWORD = ("--password-file", "password")
+# The pause before each kill is this much longer than the one before.
+KILL_FACTOR = 1.5
+
+
+class BucketThatCannotCopy(Storage):
+    def start(self) -> None:
+        self.bucket = MockBucket(self.folder / "bucket", self.stack)
+        self.bucket.can_copy = False
+        self.data = self.bucket.data
+        self.secret_flags = ["--secret-file", self.bucket.secret_file]
+
+    def place(self, machine: Machine) -> str:
+        return Minio.place_at(self.bucket.port)
+
+
+STORAGES = {"folder": Storage, "minio": Minio, "nginx": Nginx, "rclone": Rclone, "no-copy": BucketThatCannotCopy}
+
+
+def packs_in(vault: Path) -> set[str]:
+    """Each upload has a new key, and so a new name."""
+    return {path.name for path in vault.glob("packs/*/*")}
+
+
+def kill_until_done(machine: Machine, *words: str) -> None:
+    pause = 0.02
+    while True:
+        process = machine.driver().start(*words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with suppress(subprocess.TimeoutExpired):
+            process.wait(pause)
+            break
+        process.kill()
+        process.wait()
+        pause *= KILL_FACTOR
+    machine(*words)
+
+
+class Story:
+    def __init__(self, stack: ExitStack, kind: type[Storage]) -> None:
+        self.stack = stack
+        self.world = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.disk = Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        self.storage = kind(self.disk if kind is Storage else self.world, stack)
+        self.photos = make_photos(self.world / "photos", 6, size=100_000, pixels=(64, 48))
+        self.first = [self.photos.pop(), self.photos.pop()]
+
+        self.alice = self.register("alice")
+        self.place = self.storage.place(self.alice)
+        self.alice("create-album", "trip")
+        self.alice("add-image", *self.first)
+        self.alice("add-vault", self.place, *self.storage.secret_flags, "--name", "attic")
+        self.bob = self.let_in("bob")
+
+    def register(self, name: str) -> Machine:
+        machine = Machine(self.world, name)
+        (self.world / f"{name}.words").write_text(machine.register())
+        return machine
+
+    def let_in(self, name: str) -> Machine:
+        guest = self.register(name)
+        guest("join", self.alice("invite", "--link")["link"], "--vault", self.place)
+        self.alice.sync()
+        guest.sync()
+        return guest
+
+    def recover(self, user: str, *place: str | Path) -> Machine:
+        new = Machine(self.world, f"new-{user}")
+        reply = new("recover", user, "--vault", *place, "--words-file", self.world / f"{user}.words", *PASSWORD)
+        assert reply["albums"] == ["trip"] and reply["vault"]["photos"] == len(new.images()), reply
+        return new
+
+    def shared(self) -> None:
+        """originals that only the shared vault has go on through two successions, and who is left out reads nothing new"""
+        alice, bob = self.alice, self.bob
+        self.let_in("eve")
+        for machine in alice, bob:
+            machine("storage", "trust", "attic")
+            machine("free-space")
+
+        kill_until_done(bob, "continue-album", "--without", "eve")
+        [vault] = bob.sync()["vaults"]
+        assert vault["shared"] and vault["trusted"] and vault["lacking_files"] == 0, vault
+        assert not any(copies_of(photo, self.world) for photo in self.first)
+
+        old = self.storage.data / "album"
+        [new] = old.glob("continued-*")
+        uploaded = packs_in(new) - packs_in(old)
+        assert packs_in(new) and bool(uploaded) == isinstance(self.storage, BucketThatCannotCopy), uploaded
+
+        later = self.photos.pop()
+        bob("add-image", later)
+        alice.sync()
+        alice("enter-album", "trip@bob", "--yes")
+        alice.sync()
+        assert has(alice, "trip", later)
+        assert later.name not in self.recover("eve", self.place, *self.storage.secret_flags).images()
+
+        bob("set-role", "alice", "owner", *PASSWORD)
+        alice.sync()
+        alice("continue-album")
+        bob.sync()
+        assert [album["owner"] for album in bob("list")["albums"]] == ["alice"]
+        assert len(list(old.glob("continued-*"))) == 2
+        assert not bob("add-vault", self.place)["created"]
+
+        recovered = self.recover("bob", self.place, *self.storage.secret_flags)
+        assert all(has(recovered, "trip", photo) for photo in [*self.first, later])
+
+    def library(self) -> None:
+        """a disk for all albums is trusted for later ones, goes on after a time in a drawer, and loses what is purged"""
+        bob, place = self.bob, self.disk / "all"
+        bob("remove-vault", "attic")
+        bob("add-vault", self.world / "near", "--all-albums", "--name", "near")
+        assert "same disk" in refused(5, bob, "storage", "trust", "near", "--all-albums")
+        bob("remove-vault", "near", "--all-albums")
+        bob("add-vault", place, "--all-albums", "--name", "disk")
+        bob("storage", "trust", "disk", "--all-albums")
+
+        own = self.photos.pop()
+        bob.script(["/createAlbum later", f"/addImage {own}", "/storage distrust disk", "/enterAlbum trip"])
+        assert own.name in refused(7, bob, "free-space", "--all-albums") and copies_of(own, bob.folder)
+        bob("storage", "trust", "disk", "--all-albums")
+        assert bob("free-space", "--all-albums")["freed"] == [own.name]
+        bob("storage", "keep", "previews", "--all-albums")
+        bob.script(["/createAlbum last", "/enterAlbum trip"])
+        assert {album["keep"] for album in bob("storage")["albums"]} == {"previews"}
+        assert bob("vaults", "--album", "last")["vaults"][0]["trusted"]
+        for album in "later", "last":
+            bob("delete-album", album, "--yes")
+
+        def stored_packs() -> set[int]:
+            return {path.stat().st_ino for path in place.glob("*/packs/*/*")}
+
+        before = stored_packs()
+        drawer = place.rename(self.disk / "drawer")
+        bob("continue-album")
+        assert bob("status")["safety"]["in_vault"] >= len(self.first) and not place.exists()
+        drawer.rename(place)
+        bob.attempt("sync")
+        states = {vault["name"]: (vault["state"], vault["lacking_files"]) for vault in bob("vaults")["vaults"]}
+        assert states == {"attic": ("unused", 0), "disk": ("ok", 0)} and stored_packs() == before, states
+
+        purged, kept = self.first
+        bob("purge", purged.name, "--yes")
+        bob("vaults", "--tidy")
+        [former] = bob("vaults")["former_vaults"]
+        assert former["purged_files"] == 0, former
+
+        bob("remove-vault", "disk", "--delete", "--yes", "--album", former["album_id"])
+        assert not packs_in(Path(former["place"]))
+        assert has(self.recover("bob", place), "trip", kept)
+
+    def links(self) -> None:
+        """a published link, its answers, a guest link, a phone and a watched folder keep their addresses"""
+        if not importlib.util.find_spec("cryptography"):
+            skip("no cryptography for Python here")
+            return
+        sys.path.append(str(SCRIPTS / "publish"))
+        from custody.web_space import WebSpace
+        from sender import Sender
+
+        bob = self.bob
+        answer, from_phone, dropped, purged = self.photos
+        space = WebSpace(self.world / "space", lambda: 0)
+        self.alice("guest-link")
+        old_id = bob("list")["albums"][0]["album_id"]
+        bob("add-image", purged)
+        bob("purge", purged.name, "--yes")
+        bob("web-space", space.folder, "--url", space.url)
+        link, guest, phone = bob("publish", "--add"), bob("guest-link"), bob("connect", "phone", "--album", "trip")
+
+        sender = Sender(link["url"], "visitor")
+        published = {path for path in files_in(space.folder) if "in" not in path.parts}
+        kill_until_done(bob, "continue-album")
+        assert published <= set(files_in(space.folder))
+        [album] = bob("list")["albums"]
+        assert {announced["id"] for announced in album["links"]} == {link["id"], guest["id"]}, album
+        assert "alice's guest link" in str(bob("status")["successions"])
+
+        for piece in sender.file_pieces(answer.name, answer.read_bytes())[1]:
+            assert sender.put(sender.draw_slot(is_file=True), piece)
+        watched = self.world / "watched"
+        watched.mkdir()
+        for photo in dropped, purged:
+            shutil.copy(photo, watched)
+
+        with bob.up():
+            watcher = bob.driver().start("watch-folder", watched, "--album", old_id, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.stack.callback(stop, watcher)
+            bob("published", "--update")
+
+            web = build_opener(ProxyHandler({}))
+            login = base64.b64encode(f"{phone['user']}:{phone['password']}".encode()).decode()
+            web.open(Request(phone["dav"] + from_phone.name, from_phone.read_bytes(), {"Authorization": f"Basic {login}"}, method="PUT"))
+            until(lambda: {answer.name, from_phone.name, dropped.name} <= set(bob.images()))
+            assert purged.name not in bob.images()
+            assert dropped.name in web.open(guest["url"] + "api/tiles").read().decode()
+            stop(watcher)
+
+
+def main() -> None:
+    stories = {**dict.fromkeys(STORAGES, Story.shared), "library": Story.library, "links": Story.links}
+    if set(sys.argv[1:]) - set(stories):
+        sys.exit(__doc__)
+
+    for name in sys.argv[1:] or stories:
+        kind = STORAGES.get(name, Storage)
+        if not kind.is_installed() or not Path("/dev/shm").is_dir():
+            skip(f"no {name} here, or no /dev/shm")
+            continue
+
+        begun = time.monotonic()
+        with ExitStack() as stack:
+            stories[name](Story(stack, kind))
+        print(f"  ok: {name}: {stories[name].__doc__} ({time.monotonic() - begun:.0f} s)", flush=True)
+
+
+if __name__ == "__main__":
+    main()
