@@ -68,6 +68,12 @@ fn authors_words_and_stars_of_all_albums_are_read_back() {
     };
     bob.ok(&EXPORT);
     assert!(read_back(caption).contains("  alice (owner)\n"));
+
+    // The successor inherits the folder with its files, and its sidecars still follow the album.
+    bob.ok(&["--album", "trip", "continue-album"]);
+    bob.ok(&["--album", "trip", "caption", "a.bmp", "newer"]);
+    assert_eq!(bob.json(&EXPORT)["albums"][1]["written"], 0);
+    assert!(read_back("newer").contains("  bob (owner)\n"));
 }
 
 #[test]

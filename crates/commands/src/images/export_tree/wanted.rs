@@ -40,7 +40,12 @@ impl WantedAlbum {
         WantedAlbum {
             id: album.id(),
             name: album.name().to_owned(),
-            former: Vec::new(),
+            former: node
+                .engine
+                .shelves()
+                .map(|(id, _)| id)
+                .filter(|id| node.followed(*id) == album.id())
+                .collect(),
             images: album.image_count() as u64,
             state: state.finalize().to_string(),
         }
