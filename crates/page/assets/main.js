@@ -19,8 +19,8 @@ import { show as showTimeline } from "./timeline/view.js";
 /** @typedef {import("./core/types.js").Me} Me */
 /** @typedef {{address: string, name: string, folder: string, albumId: string | null, parts: string[]}} Place */
 
-/** News after which the user's role or the album's name may be another. */
-const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited"];
+/** News after which the user's role or the album's name may be another. The node tells of following a successor by a warning. */
+const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited", "warning"];
 
 const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 /** @type {{address: string, leave: AbortController, view: Promise<import("./core/types.js").View | void>} | null} */
@@ -60,12 +60,19 @@ const FIRST_VIEWS = new Map(Object.entries({ timeline: { show: showTimeline }, a
 const loadView = async (folder) => FIRST_VIEWS.get(folder) ?? import(`./${folder}/view.js`);
 
 /**
+ * Goes to the same view, or the same photo, in the album that has taken the place of this one.
+ * @param {string} albumId
+ */
+const goOnIn = (albumId) => go(["#", "album", albumId, ...addressParts().slice(2)].join("/"), { replace: true });
+
+/**
  * Keeps `me` current, and shows the view anew when the user's role changes.
  * @param {{api: import("./core/api.js").Api, me: Me, signal: AbortSignal}} context
  */
 function followAlbum({ api, me, signal }) {
   const check = async () => {
     const now = await api.get("api/me", {}, signal).catch(() => me);
+    if ("followed" in now && now.followed) return goOnIn(now.followed);
     if (now.role !== me.role) return show();
     Object.assign(me, now);
     document.title = `${clean(me.album)} · calotype`;
@@ -82,6 +89,7 @@ async function openView(root, { name, folder, albumId, parts }, signal) {
   const api = albumId ? albumApi(albumId) : home;
   const [view, me] = await Promise.all([loadView(folder), api.get(albumId ? "api/me" : "api/home", {}, signal)]);
   if (signal.aborted) return;
+  if ("followed" in me && me.followed) return goOnIn(me.followed);
   document.title = "album" in me ? `${clean(me.album)} · calotype` : "calotype";
   if (albumId && "album" in me) {
     followAlbum({ api, me, signal });
@@ -123,7 +131,7 @@ addEventListener("hashchange", async () => {
     if (shown !== before) return;
     if (view?.navigate) return void view.navigate(placeOfAddress()?.parts ?? []);
   }
-  for (const dialog of document.querySelectorAll("dialog")) if (dialog.matches(".sheet, .menu")) dialog.close();
+  for (const dialog of document.querySelectorAll("dialog")) if (dialog.matches(".sheet:not(:has(.outlasts-view)), .menu")) dialog.close();
   show();
 });
 

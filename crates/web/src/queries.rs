@@ -17,7 +17,7 @@ use super::responses::{Answer, json_response, refuse_query, response};
 use commands::LocalAnswer;
 use commands::api::{
     Access, AlbumCards, Details, FilterChoice, FilterList, GetImages, Members, MyStanding, Request,
-    SelectFlags, Sort, Stage, StageAct, StageState, Standing, Trash,
+    SelectFlags, Sort, Stage, StageAct, StageState, Standing, SuccessionNotes, Trash,
 };
 use commands::sharing::Browser;
 use commands::ui::json;
@@ -89,6 +89,10 @@ pub async fn show_status(State(gallery): GalleryState) -> Answer {
     json_response(gallery.node.ask(Request::Status).await)
 }
 
+pub async fn list_successions(State(gallery): GalleryState) -> Answer {
+    json_response(gallery.node.ask(Request::Successions).await)
+}
+
 /// Who is logged in, their albums, and what the page needs before it has opened one.
 pub async fn show_home(
     State(gallery): GalleryState,
@@ -149,12 +153,20 @@ pub async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum
         /// Size of the largest file that can be uploaded, in bytes. The page checks it before it sends a file, because a browser
         /// whose upload is refused halfway does not read the reason.
         largest: u64,
+        /// The id of the album that this home uses instead. The page goes on there.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        followed: Option<String>,
     }
+
+    // An older node does not know this request.
+    let successions = gallery.node.ask(Request::Successions).await.and_then(SuccessionNotes::try_from);
+    let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
+
     let standing = gallery.node.ask(Standing { album: Some(album) }.into()).await;
     match standing.and_then(MyStanding::try_from) {
         Ok(standing) => {
             let (word, largest) = (gallery.guard.word(), gallery.uploads.file_bytes_max);
-            let answer = StandingAnswer { standing, word, largest };
+            let answer = StandingAnswer { standing, word, largest, followed };
             response("application/json", Body::from(json::to_line(&answer)))
         }
         Err(failure) => json_response(Err(failure)),

@@ -37,6 +37,7 @@ fn table(gallery: &Gallery) -> PageRoutes {
     let path = |name: &str| format!("{path_prefix}{name}");
     PageRoutes::default()
         .route(&path("api/images"), Anywhere, get(queries::list_images))
+        .route(&path("api/successions"), Anywhere, get(queries::list_successions))
         .route(&path("api/home"), Anywhere, get(queries::show_home))
         .route(&path("api/months"), Anywhere, get(timeline::count_months))
         .route(&path("api/tiles"), Anywhere, get(timeline::list_tiles))

@@ -367,6 +367,23 @@ fn request_for(command: &str) -> Option<Rule> {
         "quit-album" => at_home(|page| {
             Ok(QuitAlbum { album: page.album()?, consent: page.get_or("consent", QuitConsent::Ask)? })
         }),
+        "hand-over" => at_home(|page| {
+            Ok(HandOver {
+                album: page.album()?,
+                user: page.get("user")?,
+                all_albums: page.get("all_albums")?,
+                password: page.get("password")?,
+                password_from: None,
+            })
+        }),
+        "continue-album" => at_home(|page| {
+            let album = if page.get::<bool>("all_handed_over")? { None } else { page.album()? };
+            let all_albums = page.get::<bool>("all_albums")? || album.is_none();
+            Ok(ContinueAlbum { album, without: page.get("without")?, all_albums })
+        }),
+        "follow-albums" => at_home(|page| {
+            Ok(FollowAlbums { albums: page.get("albums")?, all_albums: false, consent: page.get("consent")? })
+        }),
         "invite" => at_home(|page| {
             Ok(Invite {
                 album: page.album()?,
@@ -650,6 +667,12 @@ impl PageCommand {
             let Some(rule) = request_for(&command) else {
                 let why = format!("a page cannot give the command {:?}", shorten(&command, 40));
                 return Err(input::refusal(why));
+            };
+
+            // Files that were on their way while the album was continued belong in its successor.
+            let album = match album.as_deref().and_then(AlbumId::from_hex) {
+                Some(id) if uploads.is_some() => Some(node.followed(id).hex()),
+                _ => album,
             };
 
             let mut page = Input::new(node, album, fields, images, uploads).sent_by(sender);

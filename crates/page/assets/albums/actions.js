@@ -6,6 +6,7 @@ import { h } from "../core/dom.js";
 import { change, progress, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
+import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { bytes } from "../core/text.js";
 
@@ -110,18 +111,27 @@ async function quit({ api, me }) {
   if (await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "))) go("#/albums");
 }
 
+/** @param {Target} target */
+const handOver = (target) => import("../succession/dialogs.js").then((dialogs) => dialogs.handOver(target)).catch(showError);
+
+/** @param {Target} target */
+const continueAlbum = (target) => import("../succession/dialogs.js").then((dialogs) => dialogs.continueAlbum(target)).catch(showError);
+
 /**
  * The items of an album's menu that the user's role allows. Each `onClick` resolves when it is over.
  * @param {Target} target
  */
 export function albumActions(target) {
+  const mayContinue = isAtLeast(target.me, "viewer") && target.me.role !== "owner";
+  const continuing = mayContinue ? [{ label: t("Become the owner"), icon: "key", run: continueAlbum }] : [];
   const items =
     target.me.role === "owner" && !target.deleted
       ? [
           { label: t("Rename"), icon: "pencil", run: rename },
           { label: t("Describe"), icon: "caption", run: describe },
+          { label: t("Hand over"), icon: "key", run: handOver },
           { label: t("Delete the album"), icon: "trash", danger: true, run: deleteAlbum },
         ]
-      : [{ label: t("Leave the album"), icon: "leave", danger: true, run: quit }];
+      : [...continuing, { label: t("Leave the album"), icon: "leave", danger: true, run: quit }];
   return items.map(({ run, ...item }) => ({ ...item, onClick: () => run(target) }));
 }

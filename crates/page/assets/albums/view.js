@@ -13,6 +13,7 @@ import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
 import { libraryHealth } from "../storage/health.js";
+import { successionNotes } from "../succession/notes.js";
 import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
 
 /** @typedef {import("../core/types.js").Album} Album */
@@ -86,7 +87,7 @@ export async function show(root, { me, signal }) {
   const head = h("header", { class: "page-head" }, h("h1", null, t("Albums")), h("div", { class: "row" }, buttons));
   draw(me);
   root.classList.add("scrolls");
-  root.append(h("div", { class: "page albums-page" }, head, health, invitations, albums, none));
+  root.append(h("div", { class: "page albums-page" }, head, health, successionNotes({ isAbovePhotos: false, signal }), invitations, albums, none));
   keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
   // Only the central server knows of albums into which the user was just let. It may be away.
   const askCentral = () => home.run("list", {}, null, { signal }).then(load).catch(() => {});

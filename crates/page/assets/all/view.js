@@ -19,12 +19,13 @@ export async function show(root, { me: { account, user, word, largest, albums },
   document.title = `${me.album} · calotype`;
   // In place, since the viewer has copies of `me`.
   const loadAlbums = async () => albums.splice(0, Infinity, ...(await home.get("api/home", {}, signal)).albums);
-  keepCurrent(loadAlbums, ({ kind }) => /^(album|role|member|image|more)-/.test(kind), signal);
+  keepCurrent(loadAlbums, ({ kind }) => /^(album|role|member|image|more)-/.test(kind) || kind === "warning", signal);
   onNews((notice) => /^(image-|more-|noted)/.test(notice.kind) && tellNews(notice, me), signal);
 
   const context = { api: allAlbums, me, parts, signal };
   if (name === "map") return (await import("../map/view.js")).show(root, context);
-  const { head, choice, navigate } = await showTimeline(root, context, `#/${name}`, { favourites });
+  const { head, choice, settled, navigate } = await showTimeline(root, context, `#/${name}`, { favourites });
   head.tools.append(button({ label: t("Choose photos"), icon: "select", iconOnly: true, kind: "plain", onClick: () => choice?.begin() }));
+  settled.then(async () => head.notes.append((await import("../succession/notes.js")).successionNotes({ isAbovePhotos: true, signal }))).catch(() => {});
   return { navigate };
 }

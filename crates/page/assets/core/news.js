@@ -39,6 +39,9 @@ export function onReconnect(listener, signal) {
   events.addEventListener("reconnect", () => listener(), { signal });
 }
 
+/** Has all views load again, after a change of which the node may send no news. */
+export const refreshViews = () => events.dispatchEvent(new Event("reconnect"));
+
 /**
  * Whether a notice is about this album.
  * @param {Notice} notice

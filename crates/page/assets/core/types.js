@@ -38,6 +38,9 @@
  *   "join": Rust.JoinedAlbum | Rust.RecoveredAccount,
  *   "list": Rust.Albums,
  *   "quit-album": Rust.QuitReport,
+ *   "hand-over": Rust.HandedOver,
+ *   "continue-album": Rust.ContinuedAlbums,
+ *   "follow-albums": Rust.FollowedAlbums,
  *   "invite": Rust.InviteCode,
  *   "invite-back": Rust.InviteCode,
  *   "invite-link": Rust.MadeLink,
@@ -85,7 +88,7 @@
 
 /**
  * What these commands reply as long as they have no `consent`. A purge of nothing has no `fingerprint`.
- * @typedef {{"purge": Rust.PurgeQuestion & Rust.AddedKeys, "quit-album": Rust.QuitQuestion}} Questions
+ * @typedef {{"purge": Rust.PurgeQuestion & Rust.AddedKeys, "quit-album": Rust.QuitQuestion, "follow-albums": Rust.FollowQuestion}} Questions
  */
 
 /**
@@ -98,6 +101,7 @@
  * The reply of each other route.
  * @typedef {{
  *   "api/home": Rust.HomeAnswer,
+ *   "api/successions": Rust.SuccessionNotes,
  *   "api/me": Rust.StandingAnswer,
  *   "api/images": Rust.Images,
  *   "api/months": Rust.MonthCounts,

@@ -69,5 +69,6 @@ export async function show(root, context) {
   head.notes.append(publicMark, standing);
   if (isAtLeast(me, "contributor")) settled.then(() => publicMark.before(waitingMark(context, tiles)));
   settled.then(async () => head.notes.append((await import("../stage/banner.js")).stageBanner({ api, me, signal }))).catch(() => {});
+  settled.then(async () => head.notes.append((await import("../succession/notes.js")).successionNotes({ albumId: api.id, isAbovePhotos: true, signal }))).catch(() => {});
   return { navigate };
 }

@@ -39,6 +39,7 @@ guest+  api/uploads/send {}
 guest+  api/uploads/add {"files":[]}
 guest+  api/uploads/drop {"files":[]}
 away    api/home
+away    api/successions
 away    api/images
 away    api/members
 away    api/status
@@ -168,6 +169,9 @@ desktop last-copies {"device":"none"}
 desktop recover {"name":"mia","password":"a long secret"}
 phone   delete-album
 phone   quit-album
+desktop hand-over {"user":"nobody"}
+phone   continue-album
+phone   follow-albums {"albums":["none"]}
 phone   invite
 phone   invites
 phone   connect {"kind":"folder","into":"none"}

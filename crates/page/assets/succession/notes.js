@@ -1,0 +1,104 @@
+// Tells the user of hand-overs and of albums that somebody has continued, each with the button for the next step.
+
+import { albumApi, home } from "../core/api.js";
+import { button, fillList, h, useStyle } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { t, tn } from "../core/language.js";
+import { recall, remember } from "../core/memory.js";
+import { nameOf } from "../core/names.js";
+import { keepCurrent } from "../core/news.js";
+import { go } from "../core/router.js";
+import { listed } from "../core/text.js";
+
+/** @typedef {import("../../replies.js").SuccessionNote} Note */
+
+const ALBUMS_NAMED_MAX = 3;
+
+const dialogs = () => import("./dialogs.js");
+
+/** @param {Note} note */
+const closedKey = ({ kind, album_id, next_id, user }) => `closed.${kind}.${next_id ?? album_id}.${user}`;
+
+/**
+ * Puts together the notes that differ only in their album, since somebody may inherit thirty.
+ * @param {Note[]} notes
+ */
+function grouped(notes) {
+  /** @type {Map<string, Note[]>} */
+  const groups = new Map();
+  for (const note of notes) {
+    const key = `${note.kind} ${note.user}`;
+    groups.set(key, [...(groups.get(key) ?? []), note]);
+  }
+  return [...groups.values()];
+}
+
+/**
+ * @param {Note[]} group
+ * @returns {{text: string, label?: string, run?: () => Promise<unknown>}}
+ */
+function describe(group) {
+  const [first] = group;
+  const who = nameOf(first.user);
+  const albums = group.length > ALBUMS_NAMED_MAX ? tn(group.length, "{n} album", "{n} albums") : listed(group.map(({ album }) => album));
+  const target = { api: albumApi(first.album_id), me: { album: first.album } };
+
+  switch (first.kind) {
+    case "handed-over":
+      return { text: t("{who} has handed {albums} over to you.", { who, albums }), label: t("Become the owner"), run: async () => (await dialogs()).continueAlbum(target) };
+    case "awaits-heir":
+      return { text: t("{who} has yet to accept {albums}.", { who, albums }), label: t("Stay the owner"), run: async () => (await dialogs()).takeBack(group.map(({ album_id }) => album_id)) };
+    case "offered":
+    case "rival":
+      return { text: t("{who} has continued {albums}.", { who, albums }), label: t("See the offer"), run: async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? [])) };
+    case "left-out":
+      return { text: t("{who} has continued {albums} without you. Your photos stay.", { who, albums }) };
+    case "removed":
+      return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
+    default:
+      return { text: first.text };
+  }
+}
+
+/**
+ * A list that is hidden while there is nothing to tell. Above photos a note can be closed; the page of albums always has it.
+ * @param {{albumId?: string | null, isAbovePhotos: boolean, signal: AbortSignal}} options Without `albumId` it is about all albums.
+ */
+export function successionNotes({ albumId, isAbovePhotos, signal }) {
+  const list = h("ul", { class: "succession-notes", hidden: true });
+
+  /** @param {Note[]} group */
+  function row(group) {
+    const { text, label, run } = describe(group);
+    const close = () => {
+      for (const note of group) remember(closedKey(note), "yes");
+      load().catch(showError);
+    };
+    return h(
+      "li",
+      null,
+      h("p", null, text),
+      label && button({ label, onClick: () => run?.().catch(showError) }),
+      isAbovePhotos && button({ label: t("Close"), icon: "close", iconOnly: true, kind: "plain", onClick: close }),
+    );
+  }
+
+  async function load() {
+    const { notes } = await home.get("api/successions", {}, signal);
+    // A rival is an offer against which the user has decided already.
+    const wanted = notes.filter((note) => !isAbovePhotos || (note.kind !== "rival" && !recall(closedKey(note))));
+    const groups = grouped(wanted).filter((group) => !albumId || group.some((note) => note.album_id === albumId));
+    // A button that acts on one album takes the first of its group.
+    for (const group of groups) group.sort((one, other) => Number(other.album_id === albumId) - Number(one.album_id === albumId));
+
+    if (groups.length) await useStyle(import.meta.url, "succession.css");
+    fillList(list, groups, row);
+    list.hidden = !groups.length;
+  }
+
+  // An offer or a hand-over comes with a line of chat, and following with a warning.
+  keepCurrent(load, ({ kind }) => /^(chat|warning|member-|more-)/.test(kind), signal);
+  // If this fails, the next news or the reconnection loads it.
+  load().catch(() => {});
+  return list;
+}

@@ -1,0 +1,75 @@
+// An album gets another owner: by a hand-over, and when the owner is gone.
+import { Album } from "./harness/albums.js";
+import { PASSWORD, checkAccessible, expect, shot, test } from "./harness/index.js";
+import { inWorld } from "./harness/world.js";
+
+test("albums are handed over, continued and followed, and open pages go on in them", async ({ page, open, newPage, newHome }) => {
+  test.slow();
+  // "All albums" must not reach those of other tests, so these members are new.
+  const members = [await newHome(), await newHome(), await newHome()];
+  const [owner, heir, third] = members;
+  await Promise.all(members.map((member) => member.start("--register", "--user", member.name, "--password-file", inWorld("password"))));
+  const albums = [await Album.make(owner, { name: "Lake", photos: 2 }), await Album.make(owner, { name: "Rome", photos: 0 })];
+  for (const album of albums) {
+    for (const member of [heir, third]) {
+      await album.run(owner, "--no-sync", "add-user", member.name);
+      await member.run("enter-album", album.id);
+    }
+  }
+  const [lake] = albums;
+  const ownersFor = async (member) => (await member.run("list")).albums.filter(({ here }) => here).map((album) => album.owner);
+  const heirs = await newPage();
+  await open(heir, `#/album/${lake.id}`, heirs);
+  await open(owner, `#/album/${lake.id}`);
+
+  const handOver = async () => {
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    await page.getByRole("menuitem", { name: "Hand over" }).click();
+    await page.getByLabel("New owner").selectOption(heir.name);
+    await page.getByLabel("Password").fill(PASSWORD);
+    await page.getByLabel("All my albums").check();
+    await shot(page, "succession-hand-over");
+    await page.getByRole("button", { name: "Hand over" }).click();
+  };
+  await handOver();
+  await page.getByRole("button", { name: "Stay the owner" }).click();
+  await page.getByLabel("Password").fill(PASSWORD);
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("button", { name: "Stay the owner" })).toHaveCount(0);
+  await handOver();
+  await expect(page.getByRole("button", { name: "Stay the owner" })).toBeVisible();
+
+  await expect(heirs.getByRole("main").getByText("has handed Lake and Rome over to you")).toBeVisible();
+  await shot(heirs, "succession-note");
+  await heirs.getByRole("button", { name: "Become the owner" }).click();
+  await heirs.getByRole("dialog").getByRole("button", { name: "Become the owner" }).click();
+  for (const shown of [heirs, page]) await expect(shown).not.toHaveURL(new RegExp(lake.id));
+  for (const member of members) await expect.poll(() => ownersFor(member)).toEqual([heir.name, heir.name]);
+
+  // The heir vanishes. The third member goes on from an old bookmark, and leaves the heir out.
+  await heirs.close();
+  await heir.stop();
+  const thirds = await newPage();
+  await open(third, `#/album/${lake.id}`, thirds);
+  await thirds.getByRole("button", { name: "More", exact: true }).click();
+  await thirds.getByRole("menuitem", { name: "Become the owner" }).click();
+  await thirds.getByRole("checkbox", { name: heir.name, exact: true }).uncheck();
+  await thirds.getByLabel(`All albums of ${heir.name}`).check();
+  await checkAccessible(thirds);
+  await shot(thirds, "succession-continue");
+  await thirds.getByRole("button", { name: "Become the owner" }).click();
+
+  await expect(page.getByRole("main").getByText(`${third.name} has continued Lake and Rome.`)).toBeVisible();
+  const addressBefore = page.url();
+  await page.getByRole("button", { name: "See the offer" }).click();
+  await expect(page.getByText(`${third.name} would own it in place of ${heir.name}.`)).toHaveCount(2);
+  await expect(page.getByText(`Left out: ${heir.name}`)).toHaveCount(2);
+  await checkAccessible(page);
+  await shot(page, "succession-offer");
+  expect(await ownersFor(owner)).toEqual([heir.name, heir.name]);
+
+  await page.getByRole("button", { name: "Go along" }).click();
+  await expect(page).not.toHaveURL(addressBefore);
+  await expect(page.locator(".tile")).toHaveCount(2);
+  await expect.poll(() => ownersFor(owner)).toEqual([third.name, third.name]);
+});
