@@ -91,7 +91,8 @@ fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
     bob.ok(&["sync"]);
 
     let photo = write_photo(&world, "lake.bmp", bitmap(64, 48));
-    bob.ok(&["add-image", "lake.bmp"]);
+    let later = write_photo(&world, "later.bmp", bitmap(64, 49));
+    bob.ok(&["add-image", "lake.bmp", "later.bmp"]);
     assert_fails(&bob, &["free-space"], "counts only after");
     bob.ok(&["storage", "trust", "folder"]);
     assert_fails(&bob, &["free-space"], "once another member has seen them");
@@ -109,4 +110,10 @@ fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
     alice.ok(&["vaults", "--tidy"]);
     assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/lake.bmp")).unwrap(), photo);
     assert_eq!(alice.json(&["vaults"])["vaults"][0]["purges_pending"], 0);
+
+    // The whole vault goes while the delay of another purge still runs.
+    fs::remove_file(world.path(".config/calotype/config.toml")).unwrap();
+    alice.ok(&["purge", "later.bmp", "--yes"]);
+    alice.ok(&["remove-vault", "folder", "--delete"]);
+    assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/later.bmp")).unwrap(), later);
 }

@@ -74,6 +74,11 @@ fn find(
     let mut missing = Vec::new();
 
     for id in db.albums().map_err(explain_read_error)?.into_iter().map(AlbumId) {
+        // The album that is followed in place of a hidden one decides what is kept.
+        if db.get(crate::succession::SPACE, &id.0).map_err(explain_read_error)?.is_some() {
+            continue;
+        }
+
         let album = read_album(db, id)?;
         if album.is_deleted() || albums::has_stored_quit(db, id) {
             continue;

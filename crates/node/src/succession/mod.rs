@@ -21,7 +21,7 @@ pub use recovered::sort_recovered;
 pub use steps::{begin_successor, choose, fetch, quit_archives, switch_albums, take_steps, write};
 
 /// The database's space for the shelves, by album.
-const SPACE: &str = "shelves";
+pub(crate) const SPACE: &str = "shelves";
 
 /// The pairs of an archive and the album that is followed, for which this run has moved what was attached.
 pub type Moved = BTreeSet<(AlbumId, AlbumId)>;

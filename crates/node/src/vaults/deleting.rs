@@ -242,13 +242,16 @@ impl Vault {
         super::choose(&self.handle, key, |choices| choices.unnamed = unnamed).await
     }
 
-    /// Reads the log, and fails unless all that the vault has is on this computer too.
+    /// Reads the log, and fails unless all that the vault has is on this computer too. Purged photos that their
+    /// adders have not given up are set aside for that.
     /// Errors: `denied`.
     pub async fn require_nothing_only_there(&self) -> Result<()> {
         self.try_again();
         self.visit(false).await?;
         self.require_all_read().await?;
         self.check_continued_vault().await?;
+
+        Box::pin(self.set_all_purged_aside()).await?;
 
         let originals = self.originals_in_it().await?;
         let on_hold = self.files_on_hold().await?;

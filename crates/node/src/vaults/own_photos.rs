@@ -10,6 +10,7 @@ use vault::Piece;
 use super::{Result, Vault};
 use crate::blobs::blocking;
 use crate::keep::aside;
+use crate::purge::for_adders;
 use crate::purge::own_photos::{self, KeptPhoto};
 use crate::run::Snapshot;
 
@@ -20,6 +21,21 @@ impl Vault {
             let mut photos = KeptPhoto::own(node);
             photos.retain(|photo| !node.engine.is_here(&photo.file()));
             photos
+        };
+        self.set_aside(self.handle.read_snapshot(list).await?).await
+    }
+
+    /// Before the whole vault is deleted, which does not wait for the delay of any purge.
+    pub(super) async fn set_all_purged_aside(&self) -> Result<()> {
+        crate::purge::sweep(&self.handle).await;
+        self.set_own_photos_aside().await?;
+
+        let survey = self.survey();
+        let list = move |node: &Snapshot| {
+            let purger = node.purging.purger();
+            let photos = node.engine.all_albums().flat_map(|album| purger.others_photos_in(&album.id()));
+            let files = photos.map(|photo| photo.image.hash).filter(|file| survey.holds(*file));
+            for_adders::owed_by_vault(node, files)
         };
         self.set_aside(self.handle.read_snapshot(list).await?).await
     }

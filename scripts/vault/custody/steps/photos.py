@@ -96,8 +96,9 @@ def in_trash(world: World, home: Home, album: Album) -> set[Photo]:
 
 def run_removing(world: World, home: Home, album: Album, *words: str) -> None:
     """Gives a command that chooses by itself which photos go to the trash."""
+    before = in_trash(world, home, album)
     world.run(home, *words, "--album", album.name)
-    for photo in in_trash(world, home, album):
+    for photo in in_trash(world, home, album) - before:
         photo.removed_by.add(home.user)
 
 
