@@ -136,7 +136,7 @@ fn a_second_command_gets_the_whole_home_and_a_purge_spares_the_other_albums_file
     let lines: String =
         (1..=600).map(|number| format!("/addImage {number}.jpg {number:064x} 1000\n")).collect();
     assert_eq!(alice.run(&[], &lines).code, 0);
-    with_all_albums(&alice, "copy-image x.bmp --to trip");
+    with_all_albums(&alice, "add-image x.bmp --album trip");
 
     // Its node runs for as long as nobody reads the rest of the list.
     let mut first = quick(&alice, "get-images --json").spawn().unwrap();
@@ -175,4 +175,9 @@ fn a_member_gets_the_edit_and_goes_on_counting_the_copies_of_the_album_left_out(
     });
     assert_eq!(copies(), 2);
     assert_eq!(bob.json(&["status"])["refused"], serde_json::json!({}));
+
+    // A successor needs its archive, and the other albums need neither.
+    with_all_albums(&alice, "continue-album");
+    assert!(with_all_albums(&alice, "log").contains("in the album that this one continues"));
+    with_one_album(&alice, "get-images --album trip");
 }

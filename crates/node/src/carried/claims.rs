@@ -43,6 +43,22 @@ pub(crate) fn apply_findings(node: &Snapshot, album: &mut Album) {
     }
 }
 
+/// Whether a comparison with one of these albums could change an album's findings.
+pub(crate) fn has_open_claims(
+    node: &Snapshot,
+    album: &Album,
+    mut sources: impl Iterator<Item = AlbumId>,
+) -> bool {
+    if !album.has_carried_facts() {
+        return false;
+    }
+
+    let findings = stored(node, album.id());
+    album.false_claim_count() > 0
+        || sources
+            .any(|source| album.has_claims_after(findings.get(&source).map_or(0, |last| last.ops), source))
+}
+
 pub(super) async fn check(handle: &Handle) -> Result<(), Failure> {
     let compare_all = |node: &Snapshot| {
         let albums = node.engine.all_albums().filter(|album| album.has_carried_facts());

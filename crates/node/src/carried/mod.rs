@@ -13,7 +13,7 @@ use crdt::{Album, Draft};
 use messages::Failure;
 use tokio::sync::Notify;
 
-pub(crate) use self::claims::{SPACE, apply_findings};
+pub(crate) use self::claims::{SPACE, apply_findings, has_open_claims};
 use crate::run::{FACTS_PER_TURN, Handle, Node, Origin, Snapshot};
 
 /// The shortest pause between a change and the look at it. Meanwhile the other album can catch up.

@@ -6,7 +6,7 @@ use crdt::Album;
 use crdt::fact::{Fact, Role};
 use crdt::id::{AlbumId, BlobHash};
 use crdt::op::Op;
-use engine::Event;
+use engine::{Event, Shelf};
 use messages::Failure;
 
 use super::{Stage, Stubs};
@@ -62,6 +62,10 @@ impl OneAlbum {
             return false;
         }
 
+        if is_tied_to_others(node, album) {
+            return false;
+        }
+
         // Vaults run only on the whole home, and an edit has to reach them.
         if self.usage == AlbumUse::Edits && node.handle.vaults.may_take(album) {
             return false;
@@ -87,6 +91,17 @@ impl OneAlbum {
             has_place && !has_revoked_holder
         })
     }
+}
+
+/// Whether what an album shows, or whether it is still in use, depends on another album.
+fn is_tied_to_others(node: &Snapshot, album: &Album) -> bool {
+    let id = album.id();
+    let has_shelf = node.engine.shelves().any(|(shelved, shelf)| {
+        shelved == id || shelf == Shelf::Archive { followed: id } || shelf == Shelf::Offered { from: id }
+    });
+    let others = node.left_out.iter().map(|(other, _)| other);
+
+    has_shelf || album.knows_succession() || crate::carried::has_open_claims(node, album, others)
 }
 
 impl Node {

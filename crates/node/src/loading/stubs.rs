@@ -154,12 +154,12 @@ impl Node {
     pub(crate) fn write_stubs(&self) {
         let mut albums: Vec<(AlbumId, Stub)> =
             self.left_out.iter().map(|(id, stub)| (id, stub.clone())).collect();
-        if albums.len() + self.engine.albums().count() < 2 {
+        if albums.len() + self.engine.all_albums().count() < 2 {
             return;
         }
 
         // During a large edit the database has ops that the album in memory lacks.
-        let settled = self.engine.albums().filter(|album| !self.handle.edit_turns.is_writing(album.id()));
+        let settled = self.engine.all_albums().filter(|album| !self.handle.edit_turns.is_writing(album.id()));
         albums.extend(settled.filter_map(|album| Some((album.id(), Stub::of(album)?))));
         if albums.iter().map(|(_, stub)| stub.history_size).sum::<usize>() < left_out_history_min() {
             return;
