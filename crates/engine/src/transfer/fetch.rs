@@ -152,6 +152,11 @@ impl Transfer {
                 break;
             }
         }
+
+        // Devices take different stretches of this list (`own_place`). That keeps them apart only if all have it in one order.
+        rarest.sort_by_cached_key(|(blob, _): &(BlobHash, u32)| {
+            (self.wants.get(blob).map(|want| want.rank.unshuffled()), *blob)
+        });
         least.map(|_| Choice::Chunks(rarest))
     }
 

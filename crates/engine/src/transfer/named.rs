@@ -41,6 +41,13 @@ pub(crate) enum Class {
     Original,
 }
 
+impl Rank {
+    /// The part of it that is the same on all devices.
+    pub(super) fn unshuffled(self) -> Rank {
+        Rank { shuffle: 0, ..self }
+    }
+}
+
 impl NamedBlob {
     /// `salt` is the device's own random number.
     pub(crate) fn rank(&self, salt: u16) -> Rank {
