@@ -181,6 +181,13 @@ class Story:
         assert has(home_of(new, "ben"), "camera", private["ben"])
         assert "Pixel" in new.attempt("status").stdout
 
+        # A damaged list still gives the files that it names.
+        for path in self.disk.glob("state-*/files.json"):
+            path.write_bytes(b"?" + path.read_bytes()[1:])
+        third = Machine(self.world, "third")
+        assert "keep this backup" in refused(7, third, "restore-backup", self.disk)
+        assert (third.folder / "home" / others[0]).read_text() == others[0].name
+
     def links(self) -> None:
         """a restored home does not bring back a link that has ended, nor a photo that has left one"""
         self.alice("add-image", *self.photos[:2])

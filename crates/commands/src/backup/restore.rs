@@ -122,6 +122,9 @@ impl Show for RestoreReport {
             let damaged =
                 human::count(self.damaged.len() as u64, "file of the backup is", "files of the backup are");
             let hint = match self.user {
+                Some(_) if self.damaged.iter().any(|name| name.ends_with("files.json")) => {
+                    "keep this backup: published links are not restored, and files that were in no album may be missing"
+                }
                 Some(_) => {
                     "all else is restored; start calotype: it fetches what is missing from other members"
                 }

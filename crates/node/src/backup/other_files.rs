@@ -19,6 +19,8 @@ use super::contents::{GALLERY, Kind, kind_of};
 
 /// The list, in a state of the backup.
 const LIST: &str = "files.json";
+/// How far an entry of a damaged list is read. It is more than the longest path takes.
+const ENTRY_BYTES_MAX: usize = 8192;
 /// The gallery's record says who is let in, which may have changed since the backup. So a restore gives it this name, and the
 /// next start takes over what still holds. The file is empty if there was no record.
 #[doc(hidden)]
@@ -267,10 +269,36 @@ fn read_list(
         FileState::Damaged => None,
     };
 
-    if files.is_none() {
-        damaged.push(LIST.to_owned());
+    if let Some(files) = files {
+        return Ok(files);
     }
-    Ok(files.unwrap_or_default())
+
+    damaged.push(LIST.to_owned());
+    Ok(salvage(&fs::read(backup.state_folder().join(LIST)).unwrap_or_default()))
+}
+
+/// The entries that can still be read in a damaged list, since they may name last copies. Their hashes vouch for their content.
+/// Records are left out: one under a wrong path could give a link the keys of another.
+fn salvage(list: &[u8]) -> Vec<ListedFile> {
+    #[derive(Deserialize)]
+    struct Entry {
+        path: String,
+        hash: BlobHash,
+    }
+
+    let starts = list.iter().enumerate().filter(|(_, byte)| **byte == b'{');
+    let entries = starts.filter_map(|(start, _)| {
+        let text = &list[start..list.len().min(start + ENTRY_BYTES_MAX)];
+        Entry::deserialize(&mut serde_json::Deserializer::from_slice(text)).ok()
+    });
+
+    entries
+        .filter(|entry| kind_of(&entry.path) == Kind::Content)
+        .map(|Entry { path, hash }| ListedFile {
+            path,
+            stored: Stored::Content { hash, bytes: 0, modified: None },
+        })
+        .collect()
 }
 
 /// `None` for a path that no backup lists, such as one that leads out of the home.
