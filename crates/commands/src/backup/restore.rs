@@ -62,6 +62,11 @@ fn put_in_place(restored: &Path, file: &Path) -> bool {
     fits_any_machine(restored) && copy().is_ok()
 }
 
+/// Whether the list of the files outside albums is among the damaged files of a backup.
+fn has_damaged_list(damaged: &[String]) -> bool {
+    damaged.iter().any(|name| name.ends_with("files.json"))
+}
+
 impl Show for RestoreReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let path = |path: &str| shorten(path, REASON_COLUMNS);
@@ -86,7 +91,10 @@ impl Show for RestoreReport {
             notes += "each of their phones needs a new code: calotype household code NAME\n";
         }
         if self.user.is_some() {
-            notes += "published links in the backup go on; phones, browsers, TVs and guest links have to be connected anew\n";
+            if !has_damaged_list(&self.damaged) {
+                notes += "published links in the backup go on; ";
+            }
+            notes += "phones, browsers, TVs and guest links have to be connected anew\n";
         }
         if let Some(folder) = &self.other_central {
             notes += &format!(
@@ -122,7 +130,7 @@ impl Show for RestoreReport {
             let damaged =
                 human::count(self.damaged.len() as u64, "file of the backup is", "files of the backup are");
             let hint = match self.user {
-                Some(_) if self.damaged.iter().any(|name| name.ends_with("files.json")) => {
+                Some(_) if has_damaged_list(&self.damaged) => {
                     "keep this backup: published links are not restored, and files that were in no album may be missing"
                 }
                 Some(_) => {
