@@ -170,8 +170,10 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
 fn of_links_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
     let me = node.user()?;
     let is_heir = album.owner() == Some(me);
-    let offered_at = archive.offers().iter().map(|offer| offer.at).max()?;
-    if clock_ms().saturating_sub(offered_at) > LINKS_NAMED_MS {
+    let Ok(Fact::Genesis { at: continued_at, .. }) = Fact::read(album.genesis_op()?.fact_text(0)?) else {
+        return None;
+    };
+    if clock_ms().saturating_sub(continued_at) > LINKS_NAMED_MS {
         return None;
     }
 
