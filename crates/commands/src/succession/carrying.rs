@@ -36,6 +36,9 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
     let mut carried = 0;
     for _ in 0..PLANS_MAX {
         let ((photos, mark), edit) = plan_edit(node, Origin::Background, plan).await?;
+        if photos > 0 {
+            forget_other_marks(node, from, to).await?;
+        }
         if Box::pin(edit.write(node)).await?.is_none() {
             node.keep_json(SPACE, &from.0, &mark).await?;
             break;
@@ -43,6 +46,16 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
         carried += photos;
     }
     Ok(carried)
+}
+
+/// The user may have removed in one archive a photo that another is about to bring. So the others have to be read again.
+async fn forget_other_marks(node: &Handle, from: AlbumId, to: AlbumId) -> Result<()> {
+    let archives = node.with(move |node| node.archives_of(to)).await?;
+
+    for other in archives.into_iter().filter(|archive| *archive != from) {
+        node.keep_json(SPACE, &other.0, &None::<Mark>).await?;
+    }
+    Ok(())
 }
 
 /// Carries the user's own changes, if the archive has got any since the last time.

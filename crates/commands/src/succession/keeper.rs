@@ -59,6 +59,11 @@ pub(super) async fn settle_in_turn(node: &Handle, moved: &mut Moved) -> Result<(
     let pairs = node.with(|node| archives_to_tend(node)).await?;
     moved.retain(|pair| pairs.contains(pair));
 
+    // What one archive brings can make another due again, so they are carried twice. A failure shows the second time.
+    for (archive, followed) in &pairs {
+        let _ = carrying::carry_late_changes(node, *archive, *followed).await;
+    }
+
     // One album's failure does not hold up the others.
     let mut outcome = Ok(());
     for (archive, followed) in pairs {
