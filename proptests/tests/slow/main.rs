@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod crowd;
+mod heirs;
 mod losses;
 mod mutants;
 mod purge;
