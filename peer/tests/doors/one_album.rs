@@ -5,7 +5,8 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use crate::world::{Home, World, album, files_in, wait_for};
+use crate::world::set_ups::{album, files_in};
+use crate::world::{Home, World, wait_for};
 
 /// A command that leaves out other albums however small they are, and logs what it loads.
 fn quick(home: &Home<'_>, line: &str) -> Command {
