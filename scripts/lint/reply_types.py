@@ -36,6 +36,8 @@ STANDARD = {
     "Vec|BTreeSet": "Array<{0}>",
     "BTreeMap": "Record<string, {1}>",
     "Box|Cow": "{0}",
+    # A reply inside another one. A macro writes this enum, and the page does not look into it.
+    "Reply": "unknown",
 }
 
 
