@@ -2,6 +2,7 @@
 
 use crdt::story::Undos;
 
+use crate::common::transfers::is_within_reach;
 use crate::images::export::{Export, ExportReport, chosen_images};
 use crate::images::writing::{Cleared, FollowedFolder, ImageToWrite, Leftover, write_and_fetch};
 use crate::prelude::*;
@@ -82,10 +83,17 @@ pub(super) async fn bring_up_to_date(
     let (spare, leftovers) =
         node.read_snapshot(move |node| (spare_among(node, album, &leftovers), leftovers)).await?;
 
+    let find_coming = move |node: &Snapshot| {
+        let absent = images.iter().map(|image| image.hash).filter(|file| !node.engine.is_here(file));
+        let coming: BTreeSet<BlobHash> = absent.filter(|file| is_within_reach(node, file)).collect();
+        (coming, images)
+    };
+    let (coming, images) = node.read_snapshot(find_coming).await?;
+
     let (spare, blobs) = (spare?, node.blobs.clone());
     let clear = move || {
         let cleared = folder.clear(&blobs, leftovers, &spare);
-        folder.announce(&blobs, &images).map(|()| (cleared, folder, images))
+        folder.announce(&blobs, &images, &coming).map(|()| (cleared, folder, images))
     };
     let (cleared, folder, images) = blocking(clear).await?;
 

@@ -143,7 +143,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             format!("/connections shows more; /connections --end {id} ends it")
         }
         JobKind::Export if job.id == node::jobs::EXPORT_FOLDER_JOB => {
-            "the export goes on by itself".to_owned()
+            "calotype tries again by itself".to_owned()
         }
         JobKind::Export => "/export --follow goes on by itself".to_owned(),
         JobKind::Watch => "/watchFolder tries again when it is started anew".to_owned(),

@@ -132,11 +132,17 @@ impl FollowedFolder {
     }
 
     /// Lists the files that are about to be written, so that they are known as the export's after a crash too.
-    pub fn announce(&mut self, blobs: &Blobs, wanted: &[ImageToWrite]) -> Result<()> {
+    /// `coming` has the originals that will be fetched for it.
+    pub fn announce(
+        &mut self,
+        blobs: &Blobs,
+        wanted: &[ImageToWrite],
+        coming: &BTreeSet<BlobHash>,
+    ) -> Result<()> {
         let mut announced = self.ledger.clone();
         for image in wanted.iter().filter(|image| Stamp::of(&self.dir.join(&image.file.name)).is_none()) {
             self.ledger.files.remove(&image.file.name);
-            if blobs.size(&image.hash.0).is_some() {
+            if blobs.size(&image.hash.0).is_some() || coming.contains(&image.hash) {
                 let entry = Entry { hash: image.hash.hex(), origin: Origin::Written, stamp: None };
                 announced.files.insert(image.file.name.clone(), entry);
             }
