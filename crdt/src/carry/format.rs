@@ -33,7 +33,7 @@ pub(crate) enum Way {
     /// From the album with this [`source_tag`].
     Copied { from: HeaderRef },
     Inherited {
-        /// How often these entries had been restored or added again in the old album.
+        /// How often these facts had been restored or added again in the old album.
         again: u64,
         /// Whether they were in its trash.
         is_removed: bool,

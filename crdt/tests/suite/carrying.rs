@@ -52,14 +52,14 @@ fn plan(from: &Peer, to: &Peer) -> Plan {
 }
 
 fn carry(from: &Peer, to: &mut Peer) {
-    for _ in 0..3 {
+    for _ in 0..4 {
         let plan = plan(from, to);
         if plan.is_empty() {
             return;
         }
         to.write(&plan.draft.facts, &plan.draft.removes);
     }
-    panic!("two edits were not enough");
+    panic!("three edits were not enough");
 }
 
 fn note(name: &str, field: Field, value: &str, at: u64) -> Fact {
@@ -268,6 +268,26 @@ fn late_changes_follow_but_overrule_nothing_in_the_successor() {
 
     remove(&mut new[CAROL], "c");
     assert!(plan(&old[CAROL], &new[CAROL]).is_empty());
+}
+
+#[test]
+fn nothing_returns_from_an_older_album_and_who_goes_back_brings_their_removals() {
+    let mut old = family();
+    old[CAROL].write(
+        &[image("kept"), image("purged"), note("purged", Field::Caption, "a secret", AT), chat("oops")],
+        &[],
+    );
+    let mut second = successor(&mut old, HEIR);
+
+    let removes = [second[CAROL].album.chat().next().unwrap().id, entry(&second[CAROL], "purged")];
+    second[CAROL].write(&[Fact::Purge { image: blob("purged"), at: AT, expired: false }], &removes);
+    let mut third = successor(&mut second, OWNER);
+    let fourth = successor(&mut third, HEIR);
+    assert!(plan(&old[CAROL], &third[CAROL]).is_empty() && plan(&old[CAROL], &fourth[CAROL]).is_empty());
+
+    carry(&second[CAROL], &mut old[CAROL]);
+    assert_eq!(old[CAROL].names(), ["kept"]);
+    assert_eq!(old[CAROL].album.chat().count(), 0);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! rule serves the first run, a run after a crash, and changes that turn up late, and nothing returns that was taken out.
 
 mod origins;
+mod tombstones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,11 +16,13 @@ use crate::author::Draft;
 use crate::fact::{Fact, Role};
 use crate::graph::{FactPosition, OpNumber};
 use crate::history::author_clock;
-use crate::id::{BlobHash, UserId};
+use crate::id::{BlobHash, PublicKey, UserId};
 use crate::note::table::note_keys;
 use crate::note::{Field, NoteStanding};
+use crate::packed::Class;
 use crate::purge::source_of;
-use origins::{Origins, stated_times_again};
+use origins::Origins;
+use tombstones::{Ended, Tombstones};
 
 /// Whose changes are carried.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -85,6 +88,8 @@ impl Carrying<'_> {
             is_first_run,
             old: Origins::of(from),
             new: Origins::of(to),
+            tombstones: Tombstones::of(to),
+            revoked: to.revoked_devices().chain(to.inherited_revocations()).collect(),
             facts: Labelled::new(from, writer, self.now),
             removes: to.confirmations(&writer).removes,
             plan: Plan::default(),
@@ -99,6 +104,10 @@ struct Planner<'a> {
     is_first_run: bool,
     old: Origins<'a>,
     new: Origins<'a>,
+    /// Those of the successor.
+    tombstones: Tombstones,
+    /// The devices that the successor knows to be revoked.
+    revoked: BTreeSet<(UserId, PublicKey)>,
     facts: Labelled<'a>,
     removes: Vec<FactId>,
     plan: Plan,
@@ -110,6 +119,8 @@ impl Planner<'_> {
         let entries = self.entries();
         let files: BTreeSet<BlobHash> =
             entries.iter().map(|entry| from.graph.packed(*entry).file()).collect();
+
+        self.write_tombstones(&entries);
 
         // Ops arrive one by one. With the notes first, no photo shows without its crop or before the ban on faces.
         self.carry_notes(&files);
@@ -128,7 +139,7 @@ impl Planner<'_> {
         Plan { draft: Draft { facts: self.facts.into_facts(), removes: self.removes }, ..self.plan }
     }
 
-    /// The entries of the old album and of its trash, in their order, but not those whose files the successor has purged.
+    /// The entries of the old album and of its trash, in their order, but not those that the successor knows to be purged.
     fn entries(&self) -> Vec<FactPosition> {
         let Carrying { from, to, .. } = *self.job;
         let graph = &from.graph;
@@ -138,6 +149,10 @@ impl Planner<'_> {
         let trash = from.gone().into_iter().filter_map(|gone| from.find_fact(&gone.id));
         let mut entries: Vec<FactPosition> = from.live.images.by_age.iter().chain(trash).collect();
         entries.retain(|entry| !purged.contains(&graph.packed(*entry).file()));
+        entries.retain(|entry| {
+            let has_ended = self.tombstones.times_again(self.origin_of(*entry)).is_some();
+            !has_ended || self.is_missing(*entry) || self.present(*entry).next().is_some()
+        });
 
         // A purge covers only versions that came after their photo. So a restored photo with versions gets its first place again.
         let sources: BTreeSet<BlobHash> =
@@ -150,8 +165,44 @@ impl Planner<'_> {
         entries
     }
 
-    fn carry_entry(&mut self, entry: FactPosition) {
+    /// The heir names all that has ended and is not in the trash. Later each member names such carried facts of their own.
+    fn write_tombstones(&mut self, entries: &[FactPosition]) {
         let Carrying { from, to, writer, .. } = *self.job;
+        let graph = &from.graph;
+
+        let trash: BTreeSet<FactPosition> =
+            entries.iter().copied().filter(|entry| !from.is_live(*entry)).collect();
+        let goes_on =
+            |fact: FactPosition| (from.is_live(fact) && !from.purges.covers(fact)) || trash.contains(&fact);
+        let is_concerned = |fact: FactPosition| match self.is_first_run {
+            true => {
+                matches!(graph.packed(fact).class(), Class::Image | Class::Rating | Class::Note | Class::Chat)
+            }
+            false => {
+                graph.label_of(fact).is_some_and(|label| label.user == writer)
+                    && to.may(&writer, Role::Viewer)
+            }
+        };
+
+        let mut ended = if self.is_first_run { Tombstones::of(from).of_heir } else { Ended::new() };
+        for fact in from
+            .all_facts()
+            .filter(|fact| graph.node(fact.op).valid && !goes_on(*fact) && is_concerned(*fact))
+        {
+            let origin = from.origin(fact);
+            let again = self.old.times_again(origin);
+
+            let is_known =
+                self.new.facts(origin).next().is_some() || self.tombstones.times_again(origin) >= Some(again);
+            if !is_known && !self.old.facts(origin).any(goes_on) {
+                ended.insert(origin.prefix(), again);
+            }
+        }
+        tombstones::to_facts(&ended).into_iter().for_each(|fact| self.facts.push_unlabelled(fact));
+    }
+
+    fn carry_entry(&mut self, entry: FactPosition) {
+        let Carrying { from, writer, .. } = *self.job;
         let origin = self.origin_of(entry);
         let is_removed = !from.is_live(entry);
 
@@ -159,14 +210,7 @@ impl Planner<'_> {
         let again = self.old.times_again(origin);
         let way = self.way_for(origin, Way::Inherited { again, is_removed });
         let is_inherited = matches!(way, Way::Inherited { .. });
-        let is_restored_since = |present: FactPosition| {
-            is_inherited
-                && !is_removed
-                && stated_times_again(to, present).is_some_and(|stated| stated < again)
-        };
-
-        let is_missing = self.present(entry).all(is_restored_since);
-        if !is_missing || (is_removed && !is_inherited) || !self.is_in_scope(entry) {
+        if !self.is_missing(entry) || (is_removed && !is_inherited) || !self.is_in_scope(entry) {
             return;
         }
 
@@ -283,15 +327,14 @@ impl Planner<'_> {
                 continue;
             }
 
-            // Another device may have carried a restore of which this one has not heard yet.
-            let again = self.old.times_again(origin);
-            if self.new.facts(origin).any(|copy| stated_times_again(to, copy) > Some(again)) {
+            // It was restored since: in the successor, or by an op of the old album that this device has not received yet.
+            if self.new.times_again(origin) > self.old.times_again(origin) {
                 continue;
             }
 
-            // What was restored in the successor has no label, or is part of a restore, and stays.
+            // Somebody who goes back to an album finds their first fact there, which has no label.
             let is_carried =
-                |copy: &FactPosition| to.graph.label_of(*copy).is_some() && !to.is_undo_or_restore(copy.op);
+                |copy: &FactPosition| to.graph.label_of(*copy).is_some() || origin.author == writer;
             let copies = self.new.facts(origin).filter(|copy| to.is_live(*copy)).filter(is_carried);
             let may_remove =
                 |id: &FactId| to.remove_need(id, &writer).is_some_and(|need| to.may(&writer, need));
@@ -301,7 +344,8 @@ impl Planner<'_> {
 
     fn carry(&mut self, fact: FactPosition) {
         let origin = self.origin_of(fact);
-        let way = self.way_for(origin, Way::INHERITED);
+        let way =
+            self.way_for(origin, Way::Inherited { again: self.old.times_again(origin), is_removed: false });
         self.facts.push(origin.author, way, self.job.from.said(fact));
     }
 
@@ -325,7 +369,20 @@ impl Planner<'_> {
             // To remove a fact of one's own takes the same role as to write it.
             false => from.graph.packed(fact).remove_need(true),
         };
-        self.is_in_scope(fact) && self.has_right(fact, need()) && self.present(fact).next().is_none()
+        self.is_in_scope(fact) && self.has_right(fact, need()) && self.is_missing(fact)
+    }
+
+    /// Whether the successor has never heard of a fact, or it was restored in the old album since.
+    fn is_missing(&self, fact: FactPosition) -> bool {
+        let Carrying { from, writer, .. } = *self.job;
+        let origin = self.origin_of(fact);
+
+        let had = self.present(fact).next().map(|_| self.new.times_again(origin));
+        let Some(known) = had.max(self.tombstones.times_again(origin)) else { return true };
+
+        // Otherwise somebody who stayed behind could have the author's device bring back what the successor has removed.
+        let may_restore = self.is_heir || (origin.author == writer && from.graph.author(fact.op) == writer);
+        may_restore && from.is_live(fact) && known < self.old.times_again(origin)
     }
 
     /// What the successor has or had of a fact. Any contributor can claim a copy, which must not keep the fact itself out.
@@ -343,17 +400,26 @@ impl Planner<'_> {
     /// A member carries only what they have signed. Otherwise others could have them sign anything, by a label in the old album.
     fn is_in_scope(&self, fact: FactPosition) -> bool {
         let Carrying { from, writer, .. } = *self.job;
-        let is_own = || {
-            let label = from.graph.label_of(fact);
-            from.graph.author(fact.op) == writer
-                && label.is_none_or(|it| !it.is_inherited() || it.user == writer)
+        let origin = self.origin_of(fact);
+        let is_signed = |same: FactPosition| {
+            let is_copied = from.graph.label_of(same).is_some_and(|label| !label.is_inherited());
+            from.graph.author(same.op) == writer
+                && (origin.author == writer || is_copied)
+                && !self.is_of_revoked_device(same.op)
         };
+
+        // A photo stays its author's to carry when somebody else has restored it.
+        let may_be_restored =
+            from.graph.packed(fact).class() == Class::Image && from.graph.label_of(fact).is_none();
+        let is_own = || is_signed(fact) || (may_be_restored && self.old.facts(origin).any(is_signed));
         (self.is_heir || is_own()) && !self.is_of_revoked_device(fact.op)
     }
 
     /// After the first run, the old album is no way round the successor's roles.
     fn has_right(&self, fact: FactPosition, need: Role) -> bool {
-        self.is_first_run || self.job.to.may(&self.job.from.graph.author(fact.op), need)
+        let Carrying { from, to, writer, .. } = *self.job;
+        let user = if self.is_heir { from.graph.author(fact.op) } else { writer };
+        self.is_first_run || to.may(&user, need)
     }
 
     /// Whether an op is of a device whose revocation only the successor has. A thief may go on writing into the old album.
@@ -362,6 +428,6 @@ impl Planner<'_> {
         let user = from.graph.author(op);
         let device = &from.graph.actors[from.graph.node(op).actor as usize].intro.device;
 
-        !self.is_first_run && to.device_revoked(&user, device) && !from.device_revoked(&user, device)
+        !self.is_first_run && self.revoked.contains(&(user, *device)) && !from.device_revoked(&user, device)
     }
 }

@@ -13,7 +13,7 @@ pub(super) struct Origins<'a> {
 }
 
 /// How many facts with one origin are looked at. The limit keeps a cheat from making a plan slow.
-const SAME_ORIGIN_MAX: usize = 256;
+pub(super) const SAME_ORIGIN_MAX: usize = 256;
 
 impl<'a> Origins<'a> {
     pub(super) fn of(album: &'a Album) -> Self {
@@ -41,26 +41,22 @@ impl<'a> Origins<'a> {
         self.facts(origin).max_by_key(|fact| self.album.graph.order(*fact))
     }
 
-    /// How often a fact was said again in this album, as by a restore. Copies that several devices inherited count as one.
+    /// How often a fact was said again, as by a restore, here or in the albums that it came from. So of two albums, the one with the
+    /// higher number has the later word. Copies that several devices carried count as one.
     pub(super) fn times_again(&self, origin: Origin) -> u64 {
-        let mut own_count = 0;
-        let mut inherited = None;
-        for fact in self.facts(origin) {
-            match stated_times_again(self.album, fact) {
-                None => own_count += 1,
-                stated => inherited = inherited.max(stated),
-            }
+        let graph = &self.album.graph;
+        let mut facts: Vec<FactPosition> = self.facts(origin).collect();
+        facts.sort_unstable_by_key(|fact| graph.order(*fact));
+
+        let mut times = 0;
+        for (place, fact) in facts.iter().enumerate() {
+            let follows_another = facts[..place].iter().any(|earlier| graph.sees(fact.op, earlier.op));
+            times = match graph.label_of(*fact).map(|label| label.way) {
+                Some(Way::Inherited { again, .. }) => again.max(times),
+                Some(Way::Copied { .. }) => times + u64::from(follows_another),
+                None => times + u64::from(place > 0),
+            };
         }
-
-        let times = inherited.map_or(u64::saturating_sub(own_count, 1), |again| again + own_count);
         times.min(SAME_ORIGIN_MAX as u64)
-    }
-}
-
-/// That number as the label of an inherited fact states it.
-pub(super) fn stated_times_again(album: &Album, fact: FactPosition) -> Option<u64> {
-    match album.graph.label_of(fact)?.way {
-        Way::Inherited { again, .. } => Some(again),
-        Way::Copied { .. } => None,
     }
 }
