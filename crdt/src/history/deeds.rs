@@ -308,6 +308,8 @@ impl Tally {
             Fact::Expiry { after, .. } => self.expiry = Some(Some(after)),
             Fact::Chat { .. } | Fact::Called(_) | Fact::Preview { .. } => {}
             Fact::Note(note) => self.count_note(album.with_names_then(note, Some(fact)), false),
+            // Withdrawals and tombstones have this kind.
+            Fact::Opaque { kind } if kind == "chat" => {}
             Fact::Image(_) | Fact::Opaque { .. } => self.other_facts += 1,
             Fact::Vault(vault) => {
                 // New credentials replace the fact.

@@ -2,6 +2,7 @@
 
 use crdt::carry::{Carrying, Copies, Plan, Scope};
 use crdt::fact::{Fact, Role};
+use crdt::history::Deed;
 use crdt::id::AlbumSeed;
 use crdt::note::{Field, Note};
 use crdt::{Album, Draft, FactId};
@@ -216,6 +217,9 @@ fn an_author_takes_out_what_the_heir_wrote_and_nobody_else_can() {
     new[CAROL].say(Fact::verbatim(forged));
 
     remove(&mut new[CAROL], "c");
+    let album = &new[CAROL].album;
+    assert!(matches!(album.deeds(&album.history().next().unwrap())[..], [Deed::Removed { count: 1, .. }]));
+
     let stars = new[VIEWER].album.rating_ids(&user(b'V'), &blob("o"));
     new[VIEWER].write(&[], &stars);
     meet(&mut new);

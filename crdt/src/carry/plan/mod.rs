@@ -49,7 +49,7 @@ pub struct Carrying<'a> {
     pub skips_line: &'a dyn Fn(&str) -> bool,
 }
 
-/// The next edit of the successor. After it is written, a second plan may remove the carried trash for older programs.
+/// The next edit of the successor. After it is written, plan again: the carried trash, for one, is then removed for older programs.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Plan {
