@@ -114,7 +114,7 @@ class Story:
         kill_until_done(bob, "continue-album", "--without", "eve")
         [vault] = bob.sync()["vaults"]
         assert vault["shared"] and vault["trusted"] and vault["lacking_files"] == 0, vault
-        assert not any(copies_of(photo, self.world) for photo in self.first)
+        assert not any(copies_of(photo, bob.folder) for photo in self.first)
 
         old = self.storage.data / "album"
         [new] = old.glob("continued-*")
@@ -197,6 +197,7 @@ class Story:
         answer, from_phone, dropped, purged = self.photos
         space = WebSpace(self.world / "space", lambda: 0)
         self.alice("guest-link")
+        self.alice.sync()
         old_id = bob("list")["albums"][0]["album_id"]
         bob("add-image", purged)
         bob("purge", purged.name, "--yes")
