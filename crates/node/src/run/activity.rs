@@ -29,6 +29,10 @@ impl RunningCommands {
     /// Waits until no command is running and none has run for a while, or until the first short pause if they follow
     /// each other without end.
     pub async fn wait_for_pause(&self) {
+        if super::rest::is_resting() && !self.has_any() {
+            return;
+        }
+
         let (began, mut count) = (Instant::now(), self.0.subscribe());
         loop {
             // It can fail only when all senders are gone, and `self` is one.

@@ -28,7 +28,7 @@ pub struct Pace {
 
 impl Default for Pace {
     fn default() -> Self {
-        Self { period: Duration::from_secs(6), ticks: 10 }
+        Self { period: Duration::from_secs(12), ticks: 5 }
     }
 }
 

@@ -19,11 +19,15 @@ use super::connecting::note_central_fault;
 use super::member_devices::learn_members;
 use super::own_devices::compare_devices;
 use crate::code::{answer, own_codes};
-use crate::run::{Handle, Node};
+use crate::run::{Handle, Node, rest};
 use crate::{news, reach};
 
 /// Time between two regular updates. The central forgets an address after three times as long.
 pub(crate) const UPDATE_INTERVAL: Duration = Duration::from_secs(20);
+/// The same while the process rests. It is a multiple of [`rest::STEP`].
+const RESTING_INTERVAL: Duration = Duration::from_secs(18);
+/// A resting process only renews its address so many times between two regular updates. News come as pushes.
+const RENEWALS_AT_REST: u32 = 3;
 /// How long to wait after an update has failed on a connection that still works.
 const UPDATE_RETRY_WAIT: Duration = Duration::from_secs(1);
 
@@ -38,10 +42,21 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
     let (mut next_update, mut next_regular_update) = (Instant::now(), Instant::now());
     let mut in_session = false;
     let mut albums = AlbumUpdates::default();
+    let mut renewals_left = 0;
     loop {
+        let is_resting = in_session && next_update == next_regular_update && rest::is_resting();
         let (first_push, mut is_due) = tokio::select! {
             reason = client.closed() => return reason,
-            () = tokio::time::sleep_until(next_update) => (None, true),
+            () = tokio::time::sleep_until(next_update), if !is_resting => (None, true),
+            () = rest::sleep_in_step(RESTING_INTERVAL), if is_resting => {
+                // If the renewal fails, the update deals with the cause.
+                if renewals_left > 0 && rest::is_resting() && announce_address(handle, client).await.is_ok() {
+                    renewals_left -= 1;
+                    continue;
+                }
+                next_regular_update = Instant::now();
+                (None, true)
+            }
             () = update_request.notified() => (None, true),
             Some(push) = pushes.recv() => (Some(push), false),
         };
@@ -59,6 +74,7 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
             next_regular_update = Instant::now() + UPDATE_INTERVAL;
         }
         let updated = update_session(handle, client, &mut in_session, &mut albums, is_regular).await;
+        renewals_left = if updated.is_ok() { RENEWALS_AT_REST } else { 0 };
         let session_error = match &updated {
             Err(ClientError::Refused(failure)) if !in_session => Some(failure.message.clone()),
             _ => None,

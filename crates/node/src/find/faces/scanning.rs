@@ -53,7 +53,7 @@ async fn keep_deleting(handle: &Handle) {
         for album in albums(handle).await {
             let _ = super::consent(handle, album).await;
         }
-        crate::run::rest::sleep_in_step(period()).await;
+        crate::run::rest::sleep_or_rest(period()).await;
         for (album, stamp) in changed(handle, &settled).await {
             settled.extend(plan::current(handle, album).await.map(|_| (album, stamp)));
         }
@@ -63,7 +63,7 @@ async fn keep_deleting(handle: &Handle) {
 async fn keep_scanning(handle: &Handle) {
     let (mut settled, mut has_warned) = (BTreeMap::new(), false);
     loop {
-        crate::run::rest::sleep_in_step(period()).await;
+        crate::run::rest::sleep_or_rest(period()).await;
         for (album, stamp) in changed(handle, &settled).await {
             if !model(handle).files().is_installed() {
                 break;

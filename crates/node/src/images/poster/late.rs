@@ -98,8 +98,10 @@ pub(crate) async fn run(handle: Handle) {
     let (mut tried, mut tried_since, mut last_stamp) = (BTreeSet::new(), Instant::now(), None);
     loop {
         crate::run::rest::sleep_or_rest(Duration::ZERO).await;
-        let pause = Duration::from_millis(rand::thread_rng().gen_range(PAUSE_MS));
-        tokio::time::sleep(pause).await;
+        if !crate::run::rest::is_resting() {
+            let pause = Duration::from_millis(rand::thread_rng().gen_range(PAUSE_MS));
+            tokio::time::sleep(pause).await;
+        }
         handle.running_commands.wait_for_pause().await;
         if !video::is_installed() {
             continue;
