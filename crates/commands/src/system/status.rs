@@ -17,6 +17,7 @@ use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::with_waiting_photos;
 use crate::selection::twins::LaterTwins;
+use crate::system::health::safety::SafetyCount;
 use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs, people};
 use crate::system::notices::alarms;
 
@@ -161,7 +162,13 @@ struct CopyCounts {
 
 impl CopyCounts {
     /// Without `losses` the album is a hidden one, and counts for `only_copies` alone.
-    fn add(&mut self, node: &Snapshot, album: &Album, losses: Option<&Losses<'_>>) {
+    fn add<'a>(
+        &mut self,
+        node: &Snapshot,
+        album: &'a Album,
+        losses: Option<&Losses<'_>>,
+        safety: &mut SafetyCount<'a>,
+    ) {
         let engine = &node.engine;
         let custody = Custody::of(node, album);
         let twins = LaterTwins::of(album);
@@ -179,9 +186,23 @@ impl CopyCounts {
                     .any(|(other, custody)| other.names_blob(file) && custody.verdict(file).exists())
         };
 
-        for entry in album.entry_refs().filter(|entry| !twins.hides(*entry)) {
-            let crdt::Outline { file, size, media, .. } = entry.outline();
+        let has_vaults = custody.vaults().next().is_some();
+        let has_twins = twins.count() > 0;
+        safety.begin_album(album);
+
+        for entry in album.entry_refs() {
+            let outline = entry.outline();
+            let crdt::Outline { file, size, .. } = outline;
             let verdict = custody.verdict_of_homes(&file);
+
+            if let Some(losses) = losses {
+                let with_vaults = if has_vaults { custody.verdict(&file) } else { verdict };
+                safety.add(entry, &outline, &with_vaults, losses);
+            }
+            if has_twins && twins.hides(entry) {
+                continue;
+            }
+
             let is_here = verdict.is_in_this_home;
             self.only_copies += u64::from(
                 is_here
@@ -191,7 +212,7 @@ impl CopyCounts {
             let Some(losses) = losses else { continue };
             match verdict.households {
                 // An entry that was added without a file.
-                0 if media.is_none() => continue,
+                0 if outline.media.is_none() => continue,
                 0 if has_place(&file) => self.unsafe_images += 1,
                 0 => {
                     self.unsafe_images += 1;
@@ -250,15 +271,16 @@ impl Status {
         let whole_home = node.load_whole_home().await?;
         let count = move |node: &Snapshot| {
             let mut counts = CopyCounts::default();
+            let mut safety = SafetyCount::default();
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
                 let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
-                counts.add(node, album, losses);
+                counts.add(node, album, losses, &mut safety);
             }
             (
                 Transfers::of(node, node.engine.albums()),
                 counts,
-                Safety::of(node, whole_home),
+                safety.finish(node, whole_home),
                 cautions::of(node),
             )
         };

@@ -1,5 +1,6 @@
 //! Adds up the verdicts (`node::custody`) about the photos of all albums, and puts the sum into words.
 
+use crdt::{EntryRef, Outline};
 use node::custody::{Custody, Level, Verdict, was_removed_from};
 use node::loading::WholeHome;
 use node::view::Losses;
@@ -43,31 +44,43 @@ struct Tally {
     in_vault_on_own_disk: u64,
 }
 
-impl Safety {
-    /// Looks at each entry of each album once, so it belongs in `Handle::read_snapshot`.
-    pub(crate) fn of(node: &Snapshot, _: WholeHome) -> Self {
-        let albums: Vec<&Album> =
-            node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())).collect();
+/// Collects the verdicts for a [`Safety`]. `status` fills one in its own pass, because reading the entries is most of the work.
+#[derive(Default)]
+pub(crate) struct SafetyCount<'a> {
+    albums: Vec<&'a Album>,
+    files: Vec<Whereabouts>,
+}
 
-        let mut files = Vec::new();
-        for (position, album) in albums.iter().enumerate() {
-            let custody = Custody::of(node, album);
-            let losses = Losses::new(&node.engine, &node.known_devices, album);
+impl<'a> SafetyCount<'a> {
+    /// The entries that follow are of this album.
+    pub(crate) fn begin_album(&mut self, album: &'a Album) {
+        self.albums.push(album);
+    }
 
-            for entry in album.entry_refs() {
-                let crdt::Outline { file, media, .. } = entry.outline();
-                let mut found =
-                    Whereabouts { file, album: position, verdict: custody.verdict(&file), is_lost: false };
-                if !found.verdict.exists() {
-                    // An entry that was added without a file is no photo.
-                    if media.is_none() {
-                        continue;
-                    }
-                    found.is_lost = entry.view().is_some_and(|view| losses.is_lost(&view));
-                }
-                files.push(found);
-            }
+    pub(crate) fn add(
+        &mut self,
+        entry: EntryRef<'_>,
+        outline: &Outline<'_>,
+        verdict: &Verdict,
+        losses: &Losses<'_>,
+    ) {
+        let has_place = verdict.exists();
+        // An entry that was added without a file is no photo.
+        if !has_place && outline.media.is_none() {
+            return;
         }
+
+        let is_lost = !has_place && entry.view().is_some_and(|view| losses.is_lost(&view));
+        self.files.push(Whereabouts {
+            file: outline.file,
+            album: self.albums.len() - 1,
+            verdict: *verdict,
+            is_lost,
+        });
+    }
+
+    pub(crate) fn finish(self, node: &Snapshot, _: WholeHome) -> Safety {
+        let SafetyCount { albums, mut files } = self;
 
         // A file of several albums is as safe as the album that keeps it best.
         let rank = |found: &Whereabouts| (std::cmp::Reverse(found.verdict.places()), found.album);
@@ -75,7 +88,26 @@ impl Safety {
             one.file.cmp(&other.file).then_with(|| rank(one).cmp(&rank(other)))
         });
         files.dedup_by_key(|found| found.file);
-        Self::count(node, &albums, &files)
+        Safety::count(node, &albums, &files)
+    }
+}
+
+impl Safety {
+    /// Looks at each entry of each album once, so it belongs in `Handle::read_snapshot`.
+    pub(crate) fn of(node: &Snapshot, whole_home: WholeHome) -> Self {
+        let mut count = SafetyCount::default();
+
+        for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+            let custody = Custody::of(node, album);
+            let losses = Losses::new(&node.engine, &node.known_devices, album);
+
+            count.begin_album(album);
+            for entry in album.entry_refs() {
+                let outline = entry.outline();
+                count.add(entry, &outline, &custody.verdict(&outline.file), &losses);
+            }
+        }
+        count.finish(node, whole_home)
     }
 
     fn count(node: &Snapshot, albums: &[&Album], files: &[Whereabouts]) -> Self {
