@@ -196,4 +196,5 @@ def main() -> None:
         print(f"| {row} | {' | '.join(cells)} | {f'{last / tables[0][row]:.3f}' if tables[0].get(row) else ''} |")
 
 
-main()
+if __name__ == "__main__":
+    main()
