@@ -79,7 +79,7 @@ part machines 15 "alice grew|all held" "bash scripts/net/three_machines.sh"
 part narrow 40 "kB were|waited|whole" "bash scripts/net/narrow_lines.sh {12} 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
 part routers 15 "album was open|all held" 'for by in pcp nat-pmp upnp; do bash scripts/net/mapped_port.sh "$by" long || exit; done'
 part released 60 "all held" "bash scripts/e2e/with_release.sh"
-part owner-gone 60 "ok:|all held" "bash scripts/e2e/owner_gone.sh"
+part owner-gone 60 "ok:|all held" "bash scripts/e2e/owner_gone.sh && SERVER=gone bash scripts/e2e/owner_gone.sh"
 part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'
 part_with_build interface 45 "released items" "bash scripts/interface.sh"
 part_with_build loaded 90 "runs under load" "bash scripts/faults/under_load.sh {3}"

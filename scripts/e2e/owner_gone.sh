@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# An owner's computer is gone, and with it the family's central server. Bob continues the album, Carol follows, and so does Dave
+# An owner's computer is gone. Bob continues the album, Carol follows, and so does Dave
 # with a released program. They invite Erin, and exiftool reads authors, words and stars from what she exports.
 #
 #   scripts/e2e/owner_gone.sh [PROGRAM]
 #
 # PROGRAM is the released calotype, by default CALOTYPE_RELEASED. Without either, one is built in target/released.
+# With SERVER=gone the family's central server ran on the owner's computer.
 set -euo pipefail
+SERVER="${SERVER:-stays}"
 cd "$(dirname "$0")/../.."
 
 # Inside the namespaces nothing could be downloaded for a build.
@@ -54,14 +56,20 @@ lets_in() {
   own stays "$2"
 }
 
-python3 scripts/lib/small_jpegs.py "$WORLD/pictures" 8
+python3 scripts/lib/small_jpegs.py "$WORLD/photos" 8
 number=0
 for name in alice bob carol dave erin purged trashed withdrawn; do
-  mv "$WORLD/pictures/picture-0000$((number++)).jpg" "$WORLD/pictures/$name.jpg"
+  mv "$WORLD/photos/picture-0000$((number++)).jpg" "$WORLD/photos/$name.jpg"
 done
 for name in alice bob carol dave erin; do
   machine "$name" "192.168.7.$((number++))"
 done
+
+if [ "$SERVER" = stays ]; then
+  ip addr add 192.168.7.1/24 dev wire
+  started central central --listen 192.168.7.1:0 --data "$WORLD/central"
+  SETTINGS+=$'\n'"central = $(jq .address "$WORLD/central.ready")"
+fi
 
 say "Alice's family fills an album"
 types alice register alice --password-file "$WORLD/password"
@@ -70,11 +78,11 @@ types alice create-album trip
 old="$(reads '.albums[0].album_id' alice list)"
 for name in bob carol dave; do
   lets_in alice "$name"
-  types "$name" add-image "$WORLD/pictures/$name.jpg"
+  types "$name" add-image "$WORLD/photos/$name.jpg"
 done
 
-types alice add-image "$WORLD"/pictures/{alice,purged,trashed}.jpg
-types carol add-image "$WORLD/pictures/withdrawn.jpg"
+types alice add-image "$WORLD"/photos/{alice,purged,trashed}.jpg
+types carol add-image "$WORLD/photos/withdrawn.jpg"
 meet "$old" alice bob carol dave
 
 types alice caption alice.jpg "The lake & <the boat>"
@@ -106,7 +114,12 @@ expect "Carol's albums after it" bob "$(reads "$owners" carol list)"
 
 line="$(reads '.. | strings | select(contains("/enterAlbum "))' dave chat)"
 say "Dave reads: $line"
-types dave enter-album "${line##*/enterAlbum }"
+if [ "$SERVER" = stays ]; then
+  types dave enter-album "${line##*/enterAlbum }"
+else
+  # A released program learns of albums only from the central server or from an invitation.
+  types dave join "$(reads .code bob invite)"
+fi
 meet "$new" bob carol dave
 expect "Dave's role" contributor "$(reads .role dave status)"
 
@@ -123,7 +136,7 @@ types bob set-role carol curator
 types dave rate-image dave.jpg 2
 meet "$new" bob carol dave
 lets_in carol erin
-types erin add-image "$WORLD/pictures/erin.jpg"
+types erin add-image "$WORLD/photos/erin.jpg"
 meet "$new" bob carol dave erin
 
 for album in "$old" "$new"; do
@@ -143,7 +156,7 @@ for name in carol erin; do
   expect "the number of sidecars" 5 "$(jq length "$WORLD/read.json")"
   for author in alice bob carol dave erin; do
     expect "who added $author.jpg" "[\"$author\"]" "$(of_photo "$author" .Contributor)"
-    cmp "$WORLD/pictures/$author.jpg" "$(find "$tree" -name "$author.jpg")"
+    cmp "$WORLD/photos/$author.jpg" "$(find "$tree" -name "$author.jpg")"
   done
 
   stars='[.Stars[] | [.User, .Count]] | sort'

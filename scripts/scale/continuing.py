@@ -36,6 +36,8 @@ def cost_of(nodes: Nodes, user: str, work: Callable[[], object]) -> Cost:
     for name in nodes.running:
         nodes.wait_for_rest(name)
 
+    # The peak begins anew at what is resident, as the password has taken much memory (proc_pid_clear_refs(5)).
+    Path(f"/proc/{nodes.running[user].pid}/clear_refs").write_text("5")
     began, used = time.monotonic(), nodes.seconds(user)
     work()
     clock_s = time.monotonic() - began

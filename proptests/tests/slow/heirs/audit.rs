@@ -40,9 +40,6 @@ impl Family {
         }
 
         for device in honest {
-            if let Err(broken) = self.homes[device].album().check_invariants() {
-                self.fail("an album fails its own check", &broken);
-            }
             for thing in self.content.things() {
                 self.audit_author(device, thing);
                 self.audit_state(device, thing);

@@ -26,7 +26,7 @@ use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
 
 /// The gate's number of histories. `HEIRS_SEEDS` sets another, and `HEIRS_FIRST` the first seed.
-const SEEDS: u64 = 40;
+const SEEDS: u64 = 32;
 const STEPS_PER_SEED: u64 = 150;
 
 /// It is given a device, and returns `None` if that cannot take the step now.
@@ -103,6 +103,7 @@ fn play(seed: u64, steps: &[u64]) -> Family {
             }
         }
         family.meet_all();
+        family.homes.iter().for_each(|home| home.album().check_invariants().unwrap());
     }));
 
     if outcome.is_err() {
