@@ -7,6 +7,9 @@ import { markUnread } from "./navigation.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
+/** These lines of chat are for older programs. The page has notes of its own, in the user's language. */
+const SUCCESSION_LINE = /^(I hand this album over to |This album goes on as )/;
+
 /** @type {Record<string, (notice: Notice) => string | false>} */
 const TEXTS = {
   "image-added": ({ author, name }) => t("{who} added {name}", { who: nameOf(author), name }),
@@ -15,7 +18,7 @@ const TEXTS = {
   "version-false": ({ name }) => t("{name} does not match its edits", { name }),
   rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
   noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: nameOf(by), name }),
-  chat: ({ user, text }) => !location.hash.endsWith("/activity") && `${nameOf(user)}: ${text}`,
+  chat: ({ user, text }) => !location.hash.endsWith("/activity") && !SUCCESSION_LINE.test(text) && `${nameOf(user)}: ${text}`,
   "member-added": ({ user }) => t("{who} is a member now", { who: nameOf(user) }),
   "member-removed": ({ user }) => t("{who} is no longer a member", { who: nameOf(user) }),
   "peer-joined": ({ user }) => t("{who} is here", { who: nameOf(user) }),

@@ -77,8 +77,7 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
     return h(
       "li",
       null,
-      h("p", null, text),
-      label && button({ label, onClick: () => run?.().catch(showError) }),
+      h("div", { class: "row grows" }, h("p", null, text), label && button({ label, kind: "primary", onClick: () => run?.().catch(showError) })),
       isAbovePhotos && button({ label: t("Close"), icon: "close", iconOnly: true, kind: "plain", onClick: close }),
     );
   }
