@@ -7,6 +7,7 @@ CALOTYPE names the program. It needs /dev/shm as a second disk, and Python's cry
 
 import base64
 import importlib.util
+import json
 import shutil
 import subprocess
 import sys
@@ -14,6 +15,7 @@ import tempfile
 import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
+from urllib.parse import urljoin
 from urllib.request import ProxyHandler, Request, build_opener
 
 from family import copies_of, has, refused
@@ -35,6 +37,7 @@ from storages import (
 PASSWORD = ("--password-file", "password")
 # The pause before each kill is this much longer than the one before.
 KILL_FACTOR = 1.5
+WEB = build_opener(ProxyHandler({}))
 
 
 class BucketThatCannotCopy(Storage):
@@ -67,6 +70,16 @@ def kill_until_done(machine: Machine, *words: str) -> None:
         process.wait()
         pause *= KILL_FACTOR
     machine(*words)
+
+
+def let_tv_in(machine: Machine) -> tuple[str, str]:
+    """Returns its id, and the address of its list of photos."""
+    with machine.up():
+        origin = urljoin(machine("tv")["url"], "/").removesuffix("/")
+        request = Request(f"{origin}/api/code", b"", {"calotype-tv": "none", "Origin": origin})
+        album = f"{origin}/album/{json.load(WEB.open(request))['secret']}"
+        digits = json.load(WEB.open(f"{album}/state"))["digits"]
+        return machine("tv", digits)["id"], f"{album}/photos"
 
 
 class Story:
@@ -185,7 +198,7 @@ class Story:
         assert has(self.recover("bob", place), "trip", kept)
 
     def links(self) -> None:
-        """a published link, its answers, a guest link, a phone and a watched folder keep their addresses"""
+        """a published link, its answers, a guest link, a TV, a phone and a watched folder keep their addresses"""
         if not importlib.util.find_spec("cryptography"):
             skip("no cryptography for Python here")
             return
@@ -202,6 +215,7 @@ class Story:
         bob("add-image", purged)
         bob("purge", purged.name, "--yes")
         bob("web-space", space.folder, "--url", space.url)
+        tv_id, tv_photos = let_tv_in(bob)
         link, guest, phone = bob("publish", "--add"), bob("guest-link"), bob("connect", "phone", "--album", "trip")
 
         sender = Sender(link["url"], "visitor")
@@ -209,7 +223,7 @@ class Story:
         kill_until_done(bob, "continue-album")
         assert published <= set(files_in(space.folder))
         [album] = bob("list")["albums"]
-        assert {announced["id"] for announced in album["links"]} == {link["id"], guest["id"]}, album
+        assert {announced["id"] for announced in album["links"]} == {link["id"], guest["id"], tv_id}, album
         assert "alice's guest link" in str(bob("status")["successions"])
 
         for piece in sender.file_pieces(answer.name, answer.read_bytes())[1]:
@@ -224,12 +238,12 @@ class Story:
             self.stack.callback(stop, watcher)
             bob("published", "--update")
 
-            web = build_opener(ProxyHandler({}))
             login = base64.b64encode(f"{phone['user']}:{phone['password']}".encode()).decode()
-            web.open(Request(phone["dav"] + from_phone.name, from_phone.read_bytes(), {"Authorization": f"Basic {login}"}, method="PUT"))
+            WEB.open(Request(phone["dav"] + from_phone.name, from_phone.read_bytes(), {"Authorization": f"Basic {login}"}, method="PUT"))
             until(lambda: {answer.name, from_phone.name, dropped.name} <= set(bob.images()))
             assert purged.name not in bob.images()
-            assert dropped.name in web.open(guest["url"] + "api/tiles").read().decode()
+            assert dropped.name in WEB.open(guest["url"] + "api/tiles").read().decode()
+            assert bob.images()[dropped.name]["hash"] in WEB.open(tv_photos).read().decode()
             stop(watcher)
 
 
