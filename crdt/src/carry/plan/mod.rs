@@ -316,6 +316,12 @@ impl Planner<'_> {
             graph.numbers().filter(is_own_removal).flat_map(|op| from.taken_out_by(op)).collect();
 
         for fact in removed {
+            // A link that moves is retracted in the old album, and has the very same notes in the successor.
+            let packed = graph.packed(fact);
+            if matches!(packed.class(), Class::Note) && packed.note_field() == Some(Field::Published) {
+                continue;
+            }
+
             let origin = from.origin(fact);
             let is_last_word = self.old.facts(origin).all(|other| {
                 !from.is_live(other) && (graph.is_inherited(other) || graph.order(other) <= graph.order(fact))
