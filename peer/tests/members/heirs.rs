@@ -42,6 +42,13 @@ fn has_file(world: &World, user: &str, seed: u8) -> bool {
     world.path(&format!("{user}/blobs/{}/{hash}", &hash[..2])).exists()
 }
 
+fn free_the_lake(world: &World, user: &str) {
+    wait_for("the lake is freed", || {
+        world.home(user).run(&["free-space", "lake.bmp"], "");
+        (!has_file(world, user, 1)).then_some(())
+    });
+}
+
 #[test]
 fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     let world = World::new();
@@ -51,10 +58,7 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     add(&world, "alice", "lake.bmp", 1);
     add(&world, "bob", "mistake.bmp", 2);
     world.sync(&users);
-    wait_for("carol has freed the lake", || {
-        carol.run(&["free-space", "lake.bmp"], "");
-        (!has_file(&world, "carol", 1)).then_some(())
-    });
+    free_the_lake(&world, "carol");
 
     refused(&bob, &["set-role", "carol", "owner", "--password-file", "pw"], "denied");
     refused(&alice, &["set-role", "bob", "owner"], "auth");
@@ -170,6 +174,7 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     add(&world, "alice", "lake.bmp", 1);
     world.sync(&["alice", "bob"]);
+    free_the_lake(&world, "bob");
     bob.ok(&["offline"]);
     assert_eq!(peers.remove(1).end(), 0);
 
@@ -193,4 +198,8 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     wait_for_note(&alice, "bob continued trip");
     assert_eq!(alice.json(&["list"])["albums"].as_array().unwrap().len(), 2);
     assert_eq!(alice.ok(&["chat"]).matches("This album goes on as trip@bob").count(), 1);
+
+    // Only Alice has the original, and she refuses all questions about the successor.
+    bob.ok(&["save", "lake.bmp", "saved.bmp"]);
+    assert_eq!(std::fs::read(world.path("saved.bmp")).unwrap(), bmp(1));
 }

@@ -32,6 +32,8 @@ use crate::wire::Holding;
 pub(crate) struct Holder {
     /// Albums here that it may read.
     pub(crate) albums: BTreeSet<AlbumId>,
+    /// Albums about which it has refused the last question, as a member does who has not followed a successor.
+    pub(super) refused: BTreeSet<AlbumId>,
     /// What is known about each wanted blob.
     records: SharedMap<BlobHash, BlobRecord>,
     /// An index over `records`: the blobs in [`State::Holds`] and [`State::HoldsPart`], in the order of fetching.
@@ -190,9 +192,15 @@ impl Holder {
         }
     }
 
-    /// An album that names the blob and that the peer may read.
+    /// An album that names the blob and that the peer may read. One that it refuses comes last.
     pub(crate) fn common_album(&self, want: &WantedBlob) -> Option<AlbumId> {
-        want.albums.iter().find(|album| self.albums.contains(album)).copied()
+        let common = want.albums.iter().filter(|album| self.albums.contains(album));
+        common.min_by_key(|album| self.refused.contains(album)).copied()
+    }
+
+    /// Whether the peer refuses this album, but may give the blob under another.
+    pub(super) fn has_better_album(&self, album: &AlbumId, want: &WantedBlob) -> bool {
+        self.refused.contains(album) && self.common_album(want).is_some_and(|it| !self.refused.contains(&it))
     }
 
     /// Plans to ask the peer about a blob at this time, if they share an album that names it.

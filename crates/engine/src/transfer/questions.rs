@@ -96,7 +96,11 @@ impl Transfer {
         // Blobs without an answer are asked for again later.
         for blob in holder.asking.remove(&album).unwrap_or_default() {
             if let Some(want) = self.wants.get(&blob).filter(|_| holder.is_asked(&blob)) {
-                holder.note_missing(now, blob, want);
+                if holder.has_better_album(&album, want) {
+                    holder.ask_at(now, blob, want);
+                } else {
+                    holder.note_missing(now, blob, want);
+                }
             }
         }
     }
@@ -146,6 +150,9 @@ impl Engine {
     /// A member's device does not have the album, or gives this one nothing of it.
     pub(super) fn on_album_refused(&mut self, peer: &PublicKey, album: AlbumId) {
         self.transfer.receipts.note_album(peer, album, false);
+        if let Some(holder) = self.transfer.holders.get_mut(peer) {
+            holder.refused.insert(album);
+        }
         self.add_to_counter("asked_in_vain", 1);
     }
 
@@ -159,6 +166,7 @@ impl Engine {
             _ => return self.count_refusal("answer_form", Some(peer)),
         };
         self.transfer.receipts.note_album(&peer, album, true);
+        holder.refused.remove(&album);
         let asked_blobs = holder.asking.remove(&album).unwrap_or_default();
         // An answer that is too short says no to the rest.
         let answers = answers.into_iter().chain(std::iter::repeat(false));

@@ -244,6 +244,9 @@ impl Engine {
         stock.told_since = Some(BTreeSet::new());
         let checksums = std::mem::take(&mut stock.checksums);
         self.transfer.receipts.note_album(&peer, album, true);
+        if let Some(holder) = self.transfer.holders.get_mut(&peer) {
+            holder.refused.remove(&album);
+        }
         self.begin_pass(now, Job::TakeStock(peer, album, Taking { answers, checksums }));
     }
 
