@@ -62,6 +62,9 @@ fn put_in_place(restored: &Path, file: &Path) -> bool {
     fits_any_machine(restored) && copy().is_ok()
 }
 
+const DAMAGED_LIST_HINT: &str =
+    "keep this backup: published links are not restored, and files that were in no album may be missing";
+
 /// Whether the list of the files outside albums is among the damaged files of a backup.
 fn has_damaged_list(damaged: &[String]) -> bool {
     damaged.iter().any(|name| name.ends_with("files.json"))
@@ -121,8 +124,11 @@ impl Show for RestoreReport {
 
     fn shortfall(&self) -> Option<Failure> {
         if let Some(failure) = covering::shortfall(&self.household, "the backup has no whole home of") {
-            let hint =
-                "all else is restored; their recovery words bring back what a vault or other members have";
+            let hint = if has_damaged_list(&self.damaged) {
+                DAMAGED_LIST_HINT
+            } else {
+                "all else is restored; their recovery words bring back what a vault or other members have"
+            };
             return Some(Failure { hint: hint.to_owned(), ..failure });
         }
 
@@ -130,9 +136,7 @@ impl Show for RestoreReport {
             let damaged =
                 human::count(self.damaged.len() as u64, "file of the backup is", "files of the backup are");
             let hint = match self.user {
-                Some(_) if has_damaged_list(&self.damaged) => {
-                    "keep this backup: published links are not restored, and files that were in no album may be missing"
-                }
+                Some(_) if has_damaged_list(&self.damaged) => DAMAGED_LIST_HINT,
                 Some(_) => {
                     "all else is restored; start calotype: it fetches what is missing from other members"
                 }
