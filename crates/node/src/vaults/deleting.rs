@@ -77,6 +77,8 @@ impl Vault {
                     Ok(false) => {
                         !survey.is_sound(&pack.name) && staying.iter().all(|it| survey.holds(it.blob))
                     }
+                    // A former vault takes no more files, so it would not get the rest again.
+                    Err(failure) if self.is_shelved() => return Err(failure),
                     // There is no room for the rest beside the pack. If all of it is here, it can be sent afterwards.
                     Err(failure) if failure.code == Code::DiskFull && is_synced => {
                         self.has_intact(staying).await
@@ -249,11 +251,11 @@ impl Vault {
         self.try_again();
         self.visit(false).await?;
         self.require_all_read().await?;
-        self.check_continued_vault().await?;
+        let read_back = self.check_continued_vault().await?;
 
         Box::pin(self.set_all_purged_aside()).await?;
 
-        let originals = self.originals_in_it().await?;
+        let originals = self.originals_not_continued(Some(read_back)).await?;
         let on_hold = self.files_on_hold().await?;
         let all_files = [&originals[..], &on_hold[..]].concat();
         let count_absent = self.handle.read_snapshot(move |node| {
@@ -301,6 +303,11 @@ impl Vault {
     /// The album's originals that it may have, even if it takes only previews by now. A former vault leaves out those
     /// that its continued vault has, and those that the successor has purged.
     pub async fn originals_in_it(&self) -> Result<Vec<BlobHash>> {
+        self.originals_not_continued(None).await
+    }
+
+    /// With `read_back`, only these packs of the continued vault count.
+    async fn originals_not_continued(&self, read_back: Option<BTreeSet<Name>>) -> Result<Vec<BlobHash>> {
         let album = self.with_album(|album, _| album.clone()).await?;
         let survey = self.survey();
         let continued = self.continued_vault().map(|vault| vault.survey()).unwrap_or_default();
@@ -316,7 +323,10 @@ impl Vault {
             let originals = albums.iter().flat_map(vault::album_files).filter(|file| !file.is_preview);
             let mut blobs: BTreeSet<BlobHash> = originals.map(|file| file.blob).collect();
 
-            blobs.retain(|blob| !continued.holds(*blob) && !purged.contains(blob));
+            let counts = |pack: &Name| {
+                continued.is_sound(pack) && read_back.as_ref().is_none_or(|packs| packs.contains(pack))
+            };
+            blobs.retain(|blob| continued.locate(*blob, &counts).is_none() && !purged.contains(blob));
             blobs.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).collect()
         })
         .await)

@@ -172,10 +172,13 @@ impl Vault {
         is_removed: bool,
         now: u64,
     ) -> Option<(Arc<Survey>, VaultPlace)> {
-        // A stick in a drawer has the photos in its former vault, until it is plugged in again.
+        // A stick in a drawer has the photos in its former vault, until it is plugged in again. One that others use does not
+        // count, since whoever has stayed behind obeys the purges of the old album there.
         let is_unmade = self.state().catalog.files().is_empty();
-        if is_unmade {
-            let former_vaults = self.former_vaults();
+        if is_unmade && !shared_vaults(album).contains_key(&self.id) {
+            let mut former_vaults = self.former_vaults();
+            former_vaults.retain(|former| former.users().len() <= 1);
+
             let places =
                 former_vaults.iter().filter_map(|former| former.as_place(album, disk, is_removed, now));
             if !is_removed

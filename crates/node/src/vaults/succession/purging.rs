@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use crdt::id::{BlobHash, UserId};
+use messages::{Code, Failure};
+use vault::Name;
 
 use crate::purge::own_photos::KeptPhoto;
 use crate::run::Snapshot;
@@ -35,27 +37,44 @@ impl Vault {
     /// Whether each member who has used it has written to the continued vault, which only followers do.
     #[doc(hidden)]
     pub fn have_all_users_left(&self) -> bool {
-        let users_of = |vault: &Vault| -> BTreeSet<UserId> {
-            vault.survey().visits.values().map(|visit| visit.by.user()).collect()
-        };
+        self.continued_vault().is_some_and(|continued| self.users().is_subset(&continued.users()))
+    }
 
-        self.continued_vault().is_some_and(|continued| users_of(self).is_subset(&users_of(&continued)))
+    /// The members who have written to it.
+    pub(in crate::vaults) fn users(&self) -> BTreeSet<UserId> {
+        self.survey().visits.values().map(|visit| visit.by.user()).collect()
     }
 
     /// How many files it still has that the successor has purged.
     #[doc(hidden)]
     pub fn count_purged_in(&self, successor: &crdt::Album) -> u64 {
+        if self.state().progress.is_gone {
+            return 0;
+        }
+
         let survey = self.survey();
         let purged = vault::purged_blobs(successor, &successor.purges());
 
         purged.into_iter().filter(|blob| survey.locate(*blob, &|_| true).is_some()).count() as u64
     }
 
-    /// Reads all of the continued vault back, before this one is deleted on its word.
-    pub(in crate::vaults) async fn check_continued_vault(&self) -> Result<()> {
-        let Some(continued) = self.continued_vault() else { return Ok(()) };
+    /// Reads all of the continued vault back, before this one is deleted on its word. Returns the packs that were read whole.
+    /// Errors: `denied` if it has found damage.
+    pub(in crate::vaults) async fn check_continued_vault(&self) -> Result<BTreeSet<Name>> {
+        let Some(continued) = self.continued_vault() else { return Ok(BTreeSet::new()) };
+
+        // A check ends by sending what is lacking, and does not read that. So only the packs from before it count.
+        continued.exchange().await?;
+        let before = continued.survey();
 
         let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);
-        continued.check(Some(&progress_sender)).await.map(drop)
+        if continued.check(Some(&progress_sender)).await? > 0 {
+            let message = "the vault is not deleted: the one that continues it had missing or damaged files";
+            return Err(Failure::new(Code::Denied, message, "/vaults --check repairs them; then try again"));
+        }
+
+        let after = continued.survey();
+        let names = before.packs().map(|pack| pack.name);
+        Ok(names.filter(|name| before.is_sound(name) && after.is_sound(name)).collect())
     }
 }
