@@ -125,6 +125,7 @@ class Story:
             machine("free-space")
 
         kill_until_done(bob, "continue-album", "--without", "eve")
+        assert bob("continue-album")["albums"][0]["vaults"] == ["attic"]
         [vault] = bob.sync()["vaults"]
         assert vault["shared"] and vault["trusted"] and vault["lacking_files"] == 0, vault
         assert not any(copies_of(photo, bob.folder) for photo in self.first)
@@ -152,6 +153,10 @@ class Story:
 
         recovered = self.recover("bob", self.place, *self.storage.secret_flags)
         assert all(has(recovered, "trip", photo) for photo in [*self.first, later])
+
+        # Eve has not followed, so the first vault keeps it.
+        assert alice("purge", self.first[0].name, "--yes")["former_vaults"]
+        assert alice("purges")["former_vaults"]
 
     def library(self) -> None:
         """a disk for all albums is trusted for later ones, goes on after a time in a drawer, and loses what is purged"""

@@ -1,6 +1,7 @@
 //! Finds what the user should know about hand-overs and successors, for `status`, `list`, notices and the gallery.
 
 use crdt::succession::Offer;
+use node::custody::Custody;
 use node::vaults::{LinkState, links_of};
 
 use crate::entrances::announcements::{Publication, links_text};
@@ -59,6 +60,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
         let archives = node.archives_of(album.id());
         notes.extend(archives.iter().filter_map(|id| of_photos_behind(node, node.engine.album(id)?, album)));
         notes.extend(archives.iter().filter_map(|id| of_links_behind(node, node.engine.album(id)?, album)));
+        notes.extend(archives.iter().filter_map(|id| of_uncopied(node, node.engine.album(id)?, album)));
     }
     notes
 }
@@ -163,6 +165,32 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
         true => format!("/continueAlbum --album {} brings them along", quote_if_needed(album.name())),
         false => format!("/getImages --album {} shows them", human::short_id(&archive.id().hex())),
     };
+    Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
+}
+
+/// The originals that have no place but a vault of the archive. Whoever has stayed behind can purge them there.
+fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
+    if node.handle.vaults.of(archive.id()).is_empty() {
+        return None;
+    }
+
+    let custody = Custody::of(node, album);
+    let former = Custody::of(node, archive);
+    let is_only_there =
+        |file: &BlobHash| !custody.verdict(file).exists() && former.vaults_with(file).next().is_some();
+    let files: BTreeSet<BlobHash> =
+        album.entry_refs().map(|entry| entry.file()).filter(is_only_there).collect();
+    if files.is_empty() {
+        return None;
+    }
+
+    let originals = human::count(files.len() as u64, "original", "originals");
+    let text = format!(
+        "only a vault of the old album {} is known to have {originals} of {}, which a purge there can delete",
+        node.name_with_owner(archive),
+        album.name()
+    );
+    let fix = "/sync copies them to this album's vault, once the storage is within reach".to_owned();
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
 }
 

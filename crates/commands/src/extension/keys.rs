@@ -71,7 +71,7 @@ pub struct AddedKeys {
     /// Of `backup`: the images whose originals this computer had lost, and has got back from the backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub given_back: Vec<String>,
-    /// Of `vaults`: those from before an album was continued.
+    /// Of `vaults`: those from before an album was continued. Of `purge` and `purges`: those of them with purged files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_vaults: Vec<FormerVault>,
     /// Of `recover --vault`: the people of the household who are back too.

@@ -45,7 +45,7 @@ pub enum SuccessionKind {
     LeftOut,
     /// A member of this user's successor was removed from the old album.
     Removed,
-    /// Photos are only in an archive.
+    /// Photos are only in an archive, or in its vault.
     StayedBehind,
     /// Links of other computers, or invitations, still lead to the old album.
     LinksBehind,

@@ -193,7 +193,7 @@ impl Command for Purge {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
-        let keys = reply.added_keys();
+        let mut keys = reply.added_keys();
         let mut reply = reply.without_keys();
 
         let (album, command) = (edit.album(), edit.write(node).await?);
@@ -209,6 +209,7 @@ impl Command for Purge {
             crate::phones::sent_files::delete_purged(node, album, files.collect()).await?;
             node::find::faces::tidy(node).await;
             purged.devices = delete_and_ask(node, album, command).await?;
+            keys.former_vaults = crate::vaults::continued::with_purged_files(node, album).await?;
         }
         Ok(reply.with_keys(keys))
     }

@@ -118,13 +118,15 @@ impl Command for Purges {
             let mut commands: Vec<Vec<Purge>> = commands.into_values().collect();
             commands.sort_by_key(|purges| std::cmp::Reverse(purges[0].at));
             let listed = commands.iter().take(self.limit.unwrap_or(LISTED));
-            Ok(Reply::Purges(PurgeList {
+            Ok::<_, Failure>(Reply::Purges(PurgeList {
                 album: album.name().to_owned(),
                 purges: listed.map(|purges| describe(node, album, purges)).collect(),
                 total: commands.len() as u64,
             }))
         };
-        node.read_snapshot(read_list).await?
+        let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
+        let reply = node.read_snapshot(read_list).await??;
+        Ok(reply.change_keys(|keys| keys.former_vaults = former_vaults))
     }
 }
 

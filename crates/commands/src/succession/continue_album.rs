@@ -65,6 +65,9 @@ pub struct ContinuedAlbum {
     pub removed: Vec<String>,
     /// Other members who have continued the album too.
     pub rivals: Vec<String>,
+    /// The vaults that those who are left out may still be able to delete.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vaults: Vec<String>,
 }
 
 impl Command for ContinueAlbum {
@@ -285,6 +288,12 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
     let removed = successor.members_removed_from(old);
     node.put_json(KEPT_SPACE, &new.0, &removed);
 
+    let left_out = names_of(node, &old.members_missing_in(successor));
+    let mut vaults = Vec::new();
+    if !left_out.is_empty() {
+        vaults.extend(node::vaults::shared_vaults(old).into_values().map(|fact| fact.name));
+    }
+
     Ok(ContinuedAlbum {
         album: successor.name().to_owned(),
         album_id: new.hex(),
@@ -293,7 +302,8 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
         former_owner: owner_of(old),
         handed_over: old.heir() == successor.owner(),
         images: successor.image_count() as u64,
-        left_out: names_of(node, &old.members_missing_in(successor)),
+        left_out,
+        vaults,
         removed: names_of(node, &removed),
         rivals: names_of(node, &rivals),
         ..ContinuedAlbum::default()
@@ -331,6 +341,14 @@ impl ContinuedAlbum {
         ];
         for (label, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
             lines += &format!("  {label}: {}\n", human::list_names(names, 10));
+        }
+
+        if !self.vaults.is_empty() {
+            lines += &format!(
+                "  whoever is left out reads nothing new in the vault {}, but may still delete it: take their access away, \
+                 or give /addVault new credentials\n",
+                human::list_names(&self.vaults, 3)
+            );
         }
         lines
     }

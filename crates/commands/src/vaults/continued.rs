@@ -158,7 +158,14 @@ pub(super) fn staying_text(vault: &Vault) -> String {
     vault.former_vaults().iter().map(text_of).collect()
 }
 
-/// The vaults of these albums' archives that have photos and are within reach.
+/// The former vaults that still have files which an album has purged.
+pub(crate) async fn with_purged_files(node: &Handle, album: AlbumId) -> Result<Vec<FormerVault>> {
+    let mut vaults = Box::pin(list_former(node, vec![album])).await?;
+    vaults.retain(|vault| vault.purged_files > 0);
+    Ok(vaults)
+}
+
+/// The vaults of these albums' archives that have purged files, or have photos and are within reach.
 pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<Vec<FormerVault>> {
     let mut list = Vec::new();
 
@@ -167,10 +174,7 @@ pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<V
             continue;
         };
         let statuses = super::statuses(node, vault.album()).await?;
-        let Some((_, status)) = statuses
-            .into_iter()
-            .find(|(id, status)| *id == vault.id && status.files > 0 && status.error.is_none())
-        else {
+        let Some((_, status)) = statuses.into_iter().find(|(id, status)| *id == vault.id) else {
             continue;
         };
 
@@ -178,12 +182,17 @@ pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<V
         let purged_files = node.read_snapshot(move |node| {
             node.engine.album(&followed).map(|album| vault.count_purged_in(album))
         });
+        let purged_files = purged_files.await?.unwrap_or(0);
+        if purged_files == 0 && (status.files == 0 || status.error.is_some()) {
+            continue;
+        }
+
         list.push(FormerVault {
             name: status.name,
             album_id,
             place: status.place.unwrap_or_default(),
             bytes: status.bytes,
-            purged_files: purged_files.await?.unwrap_or(0),
+            purged_files,
         });
     }
     Ok(list)
