@@ -64,6 +64,12 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     refused(&alice, &["set-role", "bob", "owner"], "auth");
     refused(&alice, &["continue-album"], "usage");
 
+    // The derived parser cannot express a hand-over, and must not make another role of it.
+    let parses = |role: &str| {
+        <commands::Cli as clap::Parser>::try_parse_from(["calotype", "set-role", "bob", role]).is_ok()
+    };
+    assert!(parses("curator") && !parses("owner"));
+
     // Carol is away, and goes on in the old album.
     carol.ok(&["offline"]);
     add(&world, "carol", "late.bmp", 3);
@@ -161,6 +167,11 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     assert_eq!(bob.json(&["status"])["successions"], Value::Null);
     wait_for_names(&alice, &["behind.bmp", "lake.bmp", "mine.bmp"]);
 
+    // The old album has lost the lake. Alice's own photo would go back with her.
+    wait_for("the question counts the lake", || {
+        alice.run(&["enter-album", "trip@olga"], "").out.contains("it lacks 1 photo of").then_some(())
+    });
+
     olga.ok(&["enter-album", "trip@bob", "--yes"]);
     wait_for_names(&bob, &["behind.bmp", "mine.bmp"]);
     alice.ok(&["enter-album", "trip@olga", "--yes"]);
@@ -173,6 +184,8 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     let mut peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     add(&world, "alice", "lake.bmp", 1);
+    add(&world, "alice", "old.bmp", 2);
+    alice.ok(&["remove-image", "old.bmp"]);
     world.sync(&["alice", "bob"]);
     free_the_lake(&world, "bob");
     bob.ok(&["offline"]);
@@ -202,4 +215,19 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     // Only Alice has the original, and she refuses all questions about the successor.
     bob.ok(&["save", "lake.bmp", "saved.bmp"]);
     assert_eq!(std::fs::read(world.path("saved.bmp")).unwrap(), bmp(1));
+
+    // The heir has neither added nor removed what he carried.
+    let log = bob.ok(&["log"]);
+    assert!(log.contains("bob brought along") && !log.contains("bob added"), "{log}");
+    assert_eq!(bob.json(&["trash"])["images"][0]["removed_by"], "alice");
+    bob.ok(&["trash", "--expire", "30d"]);
+    assert!(bob.run(&["trash"], "").err.contains("the old album's trash stays"));
+
+    // A purge in the old album has to be repeated in the successor.
+    alice.ok(&["purge", "old.bmp", "--yes"]);
+    alice.ok(&["enter-album", "trip@bob", "--yes"]);
+    wait_for_note(&alice, "still in the trash of trip: old.bmp");
+    assert_eq!(alice.json(&["purges", "--album", "trip@alice"])["purges"][0]["devices"][0]["state"], "kept");
+    alice.ok(&["purge", "old.bmp", "--yes"]);
+    assert_eq!(alice.json(&["purges"])["successions"], Value::Null);
 }

@@ -60,6 +60,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
         let archives = node.archives_of(album.id());
         notes.extend(archives.iter().filter_map(|id| of_photos_behind(node, node.engine.album(id)?, album)));
         notes.extend(archives.iter().filter_map(|id| of_links_behind(node, node.engine.album(id)?, album)));
+        notes.extend(of_purges_behind(node, album));
         notes.extend(archives.iter().filter_map(|id| of_uncopied(node, node.engine.album(id)?, album)));
     }
     notes
@@ -192,6 +193,27 @@ fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<Succes
     );
     let fix = "/sync copies them to this album's vault, once the storage is within reach".to_owned();
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
+}
+
+/// A purge in an archive reaches the successor only as a removal, so its author has to repeat it.
+pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
+    let me = node.user()?;
+    let archives = node.archives_of(album.id());
+    let purges = archives.iter().filter_map(|id| node.engine.album(id)).flat_map(|archive| archive.purges());
+    let files: BTreeSet<BlobHash> =
+        purges.filter(|purge| purge.user == me && !purge.is_expiry).map(|purge| purge.file).collect();
+    if files.is_empty() {
+        return None;
+    }
+
+    let in_trash = album.gone().into_iter().filter(|gone| files.contains(&gone.image.hash));
+    let names: Vec<String> = in_trash.map(|gone| gone.name).collect();
+    let first = as_argument(names.first()?);
+
+    let listed = human::list_names(&names, 3);
+    let text = format!("purged in the old album, but still in the trash of {}: {listed}", album.name());
+    let fix = format!("/purge --album {} {first} deletes it there too", quote_if_needed(album.name()));
+    Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
 }
 
 /// The links that still lead to the old album. The heir is told of all, and anybody else of their own.

@@ -157,6 +157,11 @@ pub fn effects_text(effects: &[Effect]) -> String {
     effects.map(text).collect::<Vec<_>>().join("; ")
 }
 
+/// The same for a command that has carried photos into a successor. Its effects may be anybody's work.
+pub(crate) fn inherited_text(effects: &[Effect]) -> String {
+    format!("brought along what members did in the old album: {}", effects_text(effects))
+}
+
 fn effect_text(effect: &Effect) -> String {
     match effect {
         Effect::Created { name: album } => format!("made the album {}", short_name(album)),

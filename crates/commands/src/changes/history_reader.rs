@@ -57,6 +57,29 @@ impl<'a> HistoryReader<'a> {
         }
     }
 
+    /// Whether a command has carried photos here from an old album. `entry` is its description.
+    pub(crate) fn is_inherited(&self, command: &Command, entry: &LogEntry) -> bool {
+        let album = self.album;
+        let first_added = entry.did.iter().find_map(|effect| match effect {
+            Effect::Added(names) => names.images.first(),
+            _ => None,
+        });
+        let Some(image) = first_added.filter(|_| album.continues().is_some()) else { return false };
+        let Some(file) = BlobHash::from_hex(&image.hash) else { return false };
+
+        // While the album has that entry, a large command need not be read again.
+        for view in album.images_of_blob(&file) {
+            if dot_of_fact(&view.id) == image.dot {
+                return album.is_inherited(&view.id);
+            }
+        }
+
+        album.deeds_in_brief(command).iter().any(|deed| match deed {
+            Deed::Added { images, .. } => images.iter().any(|image| album.is_inherited(&image.id)),
+            _ => false,
+        })
+    }
+
     /// Takes the summaries that are worth storing.
     pub(crate) fn take_new_summaries(&mut self) -> Vec<(CommandId, Summary)> {
         std::mem::take(&mut self.new_summaries)

@@ -11,6 +11,7 @@ use crate::arguments::dashed_words;
 use crate::cli::names::{self, Spelling};
 use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 use crate::extension::AddedFlags;
+use crate::people::set_role::accepting_owner;
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
@@ -116,9 +117,10 @@ fn built_prompt_parser() -> &'static clap::Command {
     PARSER.get_or_init(|| with_spellings_and_headings(PromptLine::command()))
 }
 
-/// Gives each command its second spelling (`addImage` beside `add-image`).
+/// Gives each command its second spelling (`addImage` beside `add-image`), and `set-role` the role owner.
 fn with_spellings(command: clap::Command) -> clap::Command {
     command.mut_subcommands(|sub| {
+        let sub = if sub.get_name() == "set-role" { accepting_owner(sub) } else { sub };
         let prompt_name = names::to_camel_case(sub.get_name());
         if prompt_name == sub.get_name() { sub } else { sub.alias(prompt_name) }
     })

@@ -18,6 +18,9 @@ pub(crate) struct CarryKeys {
     /// Of `copy-image` and `move-image`: the users whose stars stay behind, since they are not members of both albums.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stars_left: Vec<String>,
+    /// Of `log` and `trash`: the ids of the entries and removals that only repeat what was done in an old album.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub inherited: BTreeSet<String>,
 }
 
 impl CarryKeys {

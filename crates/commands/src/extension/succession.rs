@@ -49,6 +49,8 @@ pub enum SuccessionKind {
     StayedBehind,
     /// Links of other computers, or invitations, still lead to the old album.
     LinksBehind,
+    /// Photos that this user purged in an archive are in the successor's trash.
+    PurgedBehind,
 }
 
 impl SuccessionNote {
@@ -73,6 +75,9 @@ pub struct FollowedAlbum {
     pub new: Vec<String>,
     /// When this computer was last linked with one of the former owner's.
     pub owner_heard: Option<String>,
+    /// How many photos of the album that is left it lacks, if any. Those that go along with this user do not count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lacks: Option<u64>,
 }
 
 impl FollowedAlbum {
@@ -92,8 +97,11 @@ impl FollowedAlbum {
                 format!("has not handed it over, and was last heard here on {}", clean(day))
             }
         };
+        let lacks = self.lacks.map_or_else(String::new, |count| {
+            format!("  it lacks {} of the album that you leave\n", human::count(count, "photo", "photos"))
+        });
         format!(
-            "{album}: owned by {owner} instead of {former}, with you as {}\n  {former} {word}\n  left out: {}; new: {}\n",
+            "{album}: owned by {owner} instead of {former}, with you as {}\n  {former} {word}\n  left out: {}; new: {}\n{lacks}",
             clean(&self.role),
             all(&self.left_out),
             all(&self.new)

@@ -5,7 +5,7 @@
 use crdt::history;
 
 use crate::changes::arrivals::{fill_arrival_times, time_text};
-use crate::changes::effects::{LogEntry, effects_text};
+use crate::changes::effects::{LogEntry, effects_text, inherited_text};
 use crate::changes::history_reader::{HistoryReader, find_past_image};
 use crate::changes::overruled::OverruledWork;
 use crate::changes::summaries::{self, Summary};
@@ -70,7 +70,8 @@ impl Command for Log {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let ReadHistory { album, mut history, overruled, mut skipped, .. } = self.clone().read(node).await?;
+        let ReadHistory { album, mut history, overruled, mut skipped, mut inherited, .. } =
+            self.clone().read(node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
@@ -85,14 +86,16 @@ impl Command for Log {
             // The member or the image may have come later.
             let Ok(earlier) = rest.read(node).await else { break };
             skipped += earlier.skipped;
+            inherited.extend(earlier.inherited);
             history.entries.extend(earlier.history.entries);
             history.more = earlier.history.more;
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history)
-            .with_overruled(overruled)
-            .change_keys(|keys| keys.archived_from = archived_from))
+        Ok(Reply::Log(history).with_overruled(overruled).change_keys(|keys| {
+            keys.archived_from = archived_from;
+            keys.of_carrying.inherited = inherited;
+        }))
     }
 }
 
@@ -101,6 +104,8 @@ struct ReadHistory {
     history: History,
     /// How many entries the offset has left out.
     skipped: usize,
+    /// The ids of the entries that have carried photos here.
+    inherited: BTreeSet<String>,
     overruled: Vec<OverruledWork>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
@@ -144,6 +149,10 @@ impl Log {
         let mut entries: Vec<LogEntry> = commands.iter().map(|command| reader.entry(command)).collect();
         reader.fill_rated_names(&mut entries);
 
+        let carrying =
+            commands.iter().zip(&entries).filter(|(command, entry)| reader.is_inherited(command, entry));
+        let inherited: BTreeSet<String> = carrying.map(|(_, entry)| entry.id.clone()).collect();
+
         // A command that is on hold has its own mark.
         commands.retain(|command| command.held.is_none());
         let mut found = album.overruled_in(&commands);
@@ -160,6 +169,7 @@ impl Log {
             album: album.id(),
             history,
             skipped,
+            inherited,
             overruled,
             new_summaries: reader.take_new_summaries(),
         })
@@ -177,11 +187,14 @@ impl Show for History {
             let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
             let without_effect = entry.undone_by.is_some() || entry.held.is_some();
             let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
+            let text = match keys.of_carrying.inherited.contains(&entry.id) {
+                true => text_around(entry, inherited_text(&entry.did)),
+                false => entry_text(entry),
+            };
             vec![
                 left(human::short_id(&entry.id)).paint(|t| paint.dim(t)),
                 left(time).paint(|t| paint.dim(t)),
-                left(entry_text(entry) + &mark)
-                    .paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
+                left(text + &mark).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
             ]
         };
         let notes = match (self.entries.len() as u64, self.more) {
@@ -201,7 +214,11 @@ impl Show for History {
 }
 
 pub(crate) fn entry_text(entry: &LogEntry) -> String {
-    let effects = effects_text(&entry.did);
+    text_around(entry, effects_text(&entry.did))
+}
+
+/// Adds to the words for an entry's effects who wrote it, and what became of it.
+fn text_around(entry: &LogEntry, effects: String) -> String {
     let effects = match &entry.undoes {
         Some(id) if effects.is_empty() => {
             format!("undid {}, but nothing was left to undo", human::short_id(id))

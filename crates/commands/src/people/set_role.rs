@@ -24,8 +24,12 @@ pub struct SetRole {
     /// A member's name
     pub user: String,
     /// What they may do from now on
-    #[arg(value_parser = roles_with_owner())]
     pub role: GivenRole,
+}
+
+/// Lets the parser of this command accept the role owner, which the derived one refuses.
+pub(crate) fn accepting_owner(parser: clap::Command) -> clap::Command {
+    parser.mut_args(|arg| if arg.get_id() == "role" { arg.value_parser(roles_with_owner()) } else { arg })
 }
 
 /// [`GivenRole`] has no owner, so that word is read as the next role. `cli/succession.rs` then replaces the whole command.

@@ -5,9 +5,11 @@ use crdt::purge::Purge;
 use engine::purge::Progress;
 
 use super::call_back;
+use crate::albums::succession_notes::of_purges_behind;
 use crate::arguments::period;
 use crate::changes::effects::RemovedEntry;
 use crate::changes::without_copy;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::select::parse_count;
 
@@ -118,11 +120,14 @@ impl Command for Purges {
             let mut commands: Vec<Vec<Purge>> = commands.into_values().collect();
             commands.sort_by_key(|purges| std::cmp::Reverse(purges[0].at));
             let listed = commands.iter().take(self.limit.unwrap_or(LISTED));
-            Ok::<_, Failure>(Reply::Purges(PurgeList {
+            let reply = Reply::Purges(PurgeList {
                 album: album.name().to_owned(),
                 purges: listed.map(|purges| describe(node, album, purges)).collect(),
                 total: commands.len() as u64,
-            }))
+            });
+
+            let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
+            Ok::<_, Failure>(reply.change_keys(|keys| keys.successions.extend(note)))
         };
         let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
         let reply = node.read_snapshot(read_list).await??;
@@ -158,6 +163,15 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
     let images = album.purged_by(purges).into_iter().map(|entry| (entry.image.name, entry.image.hash));
     let images = images.collect::<BTreeSet<_>>().into_iter();
     let time_left = ops.iter().map(|op| node::purge::time_left(node, op)).min().unwrap_or_default();
+
+    let mut devices = device_states(node, album, &ops);
+    if is_kept_by_successor(node, album, purges) {
+        // A device that has deleted the file can fetch it again through the successor.
+        for device in devices.iter_mut().filter(|device| device.state == "deleted") {
+            device.state = String::from("kept");
+        }
+    }
+
     PurgeEntry {
         id: purges[0].command.hex(),
         user: node.name_of(&purges[0].user),
@@ -165,8 +179,20 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
         expired: purges[0].is_expiry,
         images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.hex() }).collect(),
         seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
-        devices: device_states(node, album, &ops),
+        devices,
     }
+}
+
+/// Whether `album` is an archive, and its successor has one of the purged files, if only in the trash.
+fn is_kept_by_successor(node: &Snapshot, album: &Album, purges: &[Purge]) -> bool {
+    let followed = node.followed(album.id());
+    let Some(successor) = node.engine.album(&followed).filter(|_| followed != album.id()) else {
+        return false;
+    };
+
+    let mut unnamed: BTreeSet<BlobHash> = purges.iter().map(|purge| purge.file).collect();
+    successor.keep_named(&mut unnamed, &successor.purges());
+    purges.iter().any(|purge| !unnamed.contains(&purge.file))
 }
 
 /// How far this machine and the members' devices are with the purges in these ops: each with the one that it is least far with.
@@ -259,6 +285,12 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
 }
 
 impl Show for PurgeList {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.page(paint, columns);
+        page.notes.extend(keys.successions.iter().map(|note| note.line()));
+        page
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let entry = |purge: &PurgeEntry| {
             let names: Vec<String> = purge.images.iter().map(|image| image.name.clone()).collect();

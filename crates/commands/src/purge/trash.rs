@@ -93,31 +93,50 @@ impl Command for Trash {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let (album_id, mut trash, overruled) =
+        let (album_id, mut trash, overruled, inherited) =
             node.read_snapshot(move |node| self.read_trash(node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
-        Ok(Reply::Trash(trash).with_overruled(overruled))
+        Ok(Reply::Trash(trash)
+            .with_overruled(overruled)
+            .change_keys(|keys| keys.of_carrying.inherited = inherited))
     }
 }
 
 impl Trash {
-    /// Reads the list, still without the times at which the images were removed.
-    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList, Vec<OverruledWork>)> {
+    /// Reads the list, still without the times at which the images were removed. The set has the inherited removals.
+    fn read_trash(
+        self,
+        node: &Snapshot,
+    ) -> Result<(AlbumId, TrashList, Vec<OverruledWork>, BTreeSet<String>)> {
         let album = node.album(self.album.as_deref())?;
         let removed_images = album.gone();
         let total = removed_images.len() as u64;
+        let has_inherited = removed_images.iter().any(|view| view.removal == view.id.header);
+        let removers = if has_inherited { removers_in_archives(node, album) } else { BTreeMap::new() };
+
+        let mut inherited = BTreeSet::new();
         let limit = self.limit.unwrap_or(usize::MAX);
         let images = removed_images.into_iter().skip(self.offset).take(limit).map(|view| {
             let (version_of, recipe) =
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
+
+            // The op that carries an entry into a successor's trash is its removal too.
+            let removed_by = if view.removal == view.id.header {
+                inherited.insert(view.removal.hex());
+                removers
+                    .get(&view.image.hash)
+                    .map_or_else(|| "a member".to_owned(), |user| node.name_of(user))
+            } else {
+                node.name_of(&view.removed_by)
+            };
             TrashEntry {
                 name: view.name,
                 hash: view.image.hash.hex(),
                 size: view.image.size,
                 author: node.name_of(&view.added_by),
                 added: rfc3339(view.image.at),
-                removed_by: node.name_of(&view.removed_by),
+                removed_by,
                 removed: None,
                 removal: view.removal.hex(),
                 version_of,
@@ -135,8 +154,21 @@ impl Trash {
 
         let hashes = trash.images.iter().map(|image| image.hash.as_str()).collect();
         let overruled = OverruledWork::in_trash(node, album, &hashes);
-        Ok((album.id(), trash, overruled))
+        Ok((album.id(), trash, overruled, inherited))
     }
+}
+
+/// Who removed each file in the albums that this one continues. The latest album counts.
+fn removers_in_archives(node: &Snapshot, album: &Album) -> BTreeMap<BlobHash, UserId> {
+    let mut removers = BTreeMap::new();
+    for id in node.predecessors_of(album.id()) {
+        let Some(archive) = node.engine.album(&id) else { continue };
+
+        for view in archive.gone().into_iter().filter(|view| view.removal != view.id.header) {
+            removers.entry(view.image.hash).or_insert(view.removed_by);
+        }
+    }
+    removers
 }
 
 impl Show for TrashList {
@@ -181,8 +213,10 @@ impl Show for TrashList {
         let expiry = self.expires_after.map(|seconds| {
             let exception =
                 if overruled.is_empty() { "" } else { ", but not those that were worked on meanwhile" };
+            let inherited =
+                if keys.of_carrying.inherited.is_empty() { "" } else { "; the old album's trash stays" };
             format!(
-                "images are purged after {} in the trash{exception}\n",
+                "images are purged after {} in the trash{exception}{inherited}\n",
                 period::text(Duration::from_secs(seconds))
             )
         });

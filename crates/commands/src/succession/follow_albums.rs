@@ -188,7 +188,7 @@ pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: FollowC
     let mut question = FollowQuestion::default();
 
     for id in albums.iter().copied() {
-        match node.with(move |node| describe(node, id)).await? {
+        match node.read_snapshot(move |node| describe(node, id)).await? {
             Ok(None) => {}
             Ok(Some((from, album))) => {
                 if consent == FollowConsent::Yes {
@@ -227,6 +227,11 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
     let (old, new) = (album_here(node, from)?, album_here(node, id)?);
     let owner_of = |album: &Album| album.owner().map(|owner| node.name_of(&owner)).unwrap_or_default();
 
+    let goes_along = |adder: UserId| Some(adder) == node.user() && new.may(&adder, Role::Contributor);
+    let missing =
+        old.entry_refs().filter(|entry| !new.names_blob(&entry.file()) && !goes_along(entry.user()));
+    let missing: BTreeSet<BlobHash> = missing.map(|entry| entry.file()).collect();
+
     let album = FollowedAlbum {
         album: new.name().to_owned(),
         album_id: id.hex(),
@@ -237,6 +242,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         left_out: names_of(node, &old.members_missing_in(new)),
         new: names_of(node, &new.members_missing_in(old)),
         owner_heard: old.owner().and_then(|owner| last_heard(node, owner)).map(rfc3339),
+        lacks: (!missing.is_empty()).then_some(missing.len() as u64),
     };
     Ok(Some((from, album)))
 }

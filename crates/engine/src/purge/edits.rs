@@ -29,6 +29,17 @@ pub fn plans_for_trash(album: &Album, user: &UserId, files: &BTreeSet<BlobHash>)
     plans
 }
 
+/// The files that came into a successor as trash. They do not expire, since only the old album knows of overruled work on them.
+pub(super) fn inherited_trash(album: &Album) -> BTreeSet<BlobHash> {
+    if !album.has_carried_facts() {
+        return BTreeSet::new();
+    }
+
+    // The op that carries such an entry is its removal too.
+    let inherited = album.gone().into_iter().filter(|gone| gone.removal == gone.id.header);
+    inherited.map(|gone| gone.image.hash).collect()
+}
+
 /// The files of the trash that do not expire: those with overruled work, and the versions, RAWs and films that belong to them.
 pub(super) fn files_with_overruled_work(album: &Album) -> BTreeSet<BlobHash> {
     let files = album.overruled().into_iter().filter_map(|work| work.file);

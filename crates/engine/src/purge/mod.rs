@@ -426,6 +426,7 @@ impl Purger {
                 continue;
             }
             known.with_work = edits::files_with_overruled_work(album);
+            known.with_work.extend(edits::inherited_trash(album));
             let plans = plans_for_trash(album, &user, &(&expired - &known.with_work));
             known.expired = expired;
             if !plans.is_empty() {
