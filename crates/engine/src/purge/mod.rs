@@ -427,6 +427,14 @@ impl Purger {
             }
             known.with_work = edits::files_with_overruled_work(album);
             known.with_work.extend(edits::inherited_trash(album));
+
+            // A removal that was carried here late comes after the work that it had not seen. Only the archive still tells that.
+            let archives =
+                engine.shelves().filter(|(_, shelf)| *shelf == crate::Shelf::Archive { followed: *id });
+            for archive in archives.filter_map(|(archive, _)| engine.album(&archive)) {
+                known.with_work.extend(edits::files_with_overruled_work(archive));
+            }
+
             let plans = plans_for_trash(album, &user, &(&expired - &known.with_work));
             known.expired = expired;
             if !plans.is_empty() {
