@@ -74,10 +74,13 @@ fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> S
 fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
     let in_use = node.engine.album(&node.followed(old.id())).unwrap_or(old);
     let (heir, name) = (node.name_of(&offer.by), old.name());
-    let followers = old.followers().values().filter(|album| **album == offer.next).count() as u64;
+    let (followers, elsewhere) = count_followers(old, offer);
     let members = old.roles().len() as u64;
 
-    let went = format!("{followers} of {members} members went along");
+    let went = match elsewhere {
+        0 => format!("{followers} of {members} members went along"),
+        _ => format!("{followers} of {members} members went along, and {elsewhere} went on to another album"),
+    };
     let (kind, text, fix) = if leaves_me_out(node, offer) {
         (
             Kind::LeftOut,
@@ -101,8 +104,30 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
     }
 }
 
+/// How many members went with an heir, also through later successions, and how many others use an album that is not offered here.
+fn count_followers(old: &Album, offer: &Offer) -> (u64, u64) {
+    let followed = old.followers();
+    let offered: BTreeSet<AlbumId> = old.offers().iter().map(|it| it.next).collect();
+
+    let (mut along, mut elsewhere) = (0, 0);
+    for album in followed.values() {
+        let is_later = *album != old.id() && !offered.contains(album);
+
+        if *album == offer.next || (is_later && followed.get(&offer.by) == Some(album)) {
+            along += 1;
+        } else if is_later {
+            elsewhere += 1;
+        }
+    }
+    (along, elsewhere)
+}
+
 fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
     let heir = album.heir().filter(|heir| album.offers().iter().all(|offer| offer.by != *heir))?;
+    if node::custody::was_removed_from(node, album) {
+        return None;
+    }
+
     let (name, argument) = (album.name(), quote_if_needed(album.name()));
     let owner = node.name_of(&album.owner()?);
 
@@ -214,6 +239,29 @@ pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<Success
     let text = format!("purged in the old album, but still in the trash of {}: {listed}", album.name());
     let fix = format!("/purge --album {} {first} deletes it there too", quote_if_needed(album.name()));
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
+}
+
+/// For a user who has stayed in an album: the members who have gone on, and whose album a purge here does not reach.
+pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
+    let me = node.user()?;
+    if node.followed(album.id()) != album.id() {
+        return None;
+    }
+
+    let mut followers = album.followers();
+    followers.retain(|user, followed| *user != me && *followed != album.id());
+    let mut names: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
+    names.sort();
+    let first = names.first()?.clone();
+
+    let text = format!(
+        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has, even if \
+         listed as hidden or deleted",
+        human::list_names(&names, 5),
+        node.name_with_owner(album)
+    );
+    let fix = "ask its owner to purge them there".to_owned();
+    Some(note(Kind::PurgeOutOfReach, album, first, text, fix))
 }
 
 /// The links that still lead to the old album. The heir is told of all, and anybody else of their own.

@@ -51,6 +51,8 @@ pub enum SuccessionKind {
     LinksBehind,
     /// Photos that this user purged in an archive are in the successor's trash.
     PurgedBehind,
+    /// Members use another album instead, and keep there what is purged in this one.
+    PurgeOutOfReach,
 }
 
 impl SuccessionNote {
@@ -78,6 +80,9 @@ pub struct FollowedAlbum {
     /// How many photos of the album that is left it lacks, if any. Those that go along with this user do not count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<u64>,
+    /// Whether the user returns to an album that the present one continues.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub goes_back: bool,
 }
 
 impl FollowedAlbum {
@@ -90,6 +95,7 @@ impl FollowedAlbum {
         let (album, owner, former) = (clean(&self.album), clean(&self.owner), clean(&self.former_owner));
 
         let word = match (self.handed_over, &self.owner_heard) {
+            _ if self.goes_back => "keeps the later album, and you go back to an earlier one".to_owned(),
             (true, _) => "has handed it over".to_owned(),
             (false, None) => "has not handed it over".to_owned(),
             (false, Some(time)) => {

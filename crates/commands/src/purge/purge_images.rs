@@ -12,6 +12,7 @@ use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::purges::{DeviceState, device_rows, device_states};
+use crate::albums::succession_notes::of_purges_out_of_reach;
 use crate::arguments::period;
 use crate::changes::overruled::OverruledWork;
 use crate::extension::AddedKeys;
@@ -155,7 +156,12 @@ impl Purge {
         let images = list_images(&plans, entries.into_values(), &draft.removes.iter().copied().collect());
         let custody = Custody::of(node, album);
         let (set_aside_by, kept_here) = kept_by_adders(node, album, &user, &plans);
-        let keys = AddedKeys { set_aside_by, ..AddedKeys::default() };
+        let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !plans.is_empty());
+        let keys = AddedKeys {
+            set_aside_by,
+            successions: out_of_reach.into_iter().collect(),
+            ..AddedKeys::default()
+        };
         let last_copies = plans
             .iter()
             .filter(|plan| !kept_here.contains(&plan.file))
@@ -453,6 +459,7 @@ impl Show for PurgeQuestion {
             page.out +=
                 &format!("Somebody worked on {names} without knowing of the removal. That work goes too.\n");
         }
+        page.out.extend(keys.successions.iter().map(|note| note.line()));
         page
     }
 
@@ -475,6 +482,12 @@ impl Show for PurgeQuestion {
 }
 
 impl Show for PurgedImages {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let mut page = self.page(paint, columns);
+        page.notes.extend(keys.successions.iter().map(|note| note.line()));
+        page
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = match self.left {
             0 => String::new(),

@@ -5,7 +5,7 @@ use crdt::purge::Purge;
 use engine::purge::Progress;
 
 use super::call_back;
-use crate::albums::succession_notes::of_purges_behind;
+use crate::albums::succession_notes::{of_purges_behind, of_purges_out_of_reach};
 use crate::arguments::period;
 use crate::changes::effects::RemovedEntry;
 use crate::changes::without_copy;
@@ -127,7 +127,9 @@ impl Command for Purges {
             });
 
             let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
-            Ok::<_, Failure>(reply.change_keys(|keys| keys.successions.extend(note)))
+            let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !commands.is_empty());
+            let notes = note.into_iter().chain(out_of_reach);
+            Ok::<_, Failure>(reply.change_keys(|keys| keys.successions.extend(notes)))
         };
         let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
         let reply = node.read_snapshot(read_list).await??;

@@ -159,7 +159,7 @@ impl Trash {
 }
 
 /// Who removed each file in the albums that this one continues. The latest album counts.
-fn removers_in_archives(node: &Snapshot, album: &Album) -> BTreeMap<BlobHash, UserId> {
+pub(crate) fn removers_in_archives(node: &Snapshot, album: &Album) -> BTreeMap<BlobHash, UserId> {
     let mut removers = BTreeMap::new();
     for id in node.predecessors_of(album.id()) {
         let Some(archive) = node.engine.album(&id) else { continue };

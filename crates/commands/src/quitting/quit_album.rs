@@ -188,6 +188,14 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bo
         let Some(album) = node.engine.album(&id) else { return Ok((id, false)) };
         if node.my_role(album) == Role::Owner && !album.is_deleted() && node.followed(id) == id {
             let message = format!("you own {}, and an album needs its owner", album.name());
+            if let Some(heir) = album.heir() {
+                let heir = node.name_of(&heir);
+                let hint = format!(
+                    "you can quit once {heir} has typed /continueAlbum and you have followed; /status tells how far that is"
+                );
+                return Err(Failure::new(Code::Denied, message, hint));
+            }
+
             let hint = "/setRole USER owner hands it over, and /deleteAlbum ends it for all members; after that /quitAlbum frees its room";
             return Err(Failure::new(Code::Denied, message, hint));
         }

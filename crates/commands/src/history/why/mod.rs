@@ -17,6 +17,7 @@ use crate::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image
 use crate::extension::carried::CarryKeys;
 use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
+use crate::purge::trash::removers_in_archives;
 
 /// Tell why an image is here, or why it is gone
 ///
@@ -149,7 +150,11 @@ impl Why {
         let mut hashes_with_name = album.files_named(added_name);
         hashes_with_name.remove(&hash);
 
-        let events: Vec<StoryEvent> = scenes.map(|scene| event_of_scene(&mut reader, scene)).collect();
+        let mut events: Vec<StoryEvent> = scenes.map(|scene| event_of_scene(&mut reader, scene)).collect();
+        if present_view.is_none() && album.continues().is_some() {
+            name_first_remover(node, album, hash, &mut events);
+        }
+
         let writers: BTreeSet<&String> =
             events.iter().filter_map(|event| Some(&event.dot.as_ref()?.0)).collect();
         let mut actors = list_actors(node, album);
@@ -168,6 +173,23 @@ impl Why {
             same_name: hashes_with_name.iter().map(BlobHash::hex).collect(),
         };
         Ok((album.id(), story, carried))
+    }
+}
+
+/// The heir only repeats the removal of what was in the old album's trash, so it gets the name of who removed it there.
+fn name_first_remover(node: &Snapshot, album: &Album, file: BlobHash, events: &mut [StoryEvent]) {
+    let inherited =
+        album.gone().into_iter().find(|view| view.image.hash == file && view.removal == view.id.header);
+    let Some(inherited) = inherited else { return };
+    let carrying_op = inherited.removal.hex();
+
+    let removers = removers_in_archives(node, album);
+    let remover = removers.get(&file).map_or_else(|| "a member".to_owned(), |user| node.name_of(user));
+
+    for event in events {
+        if event.kind == "removed" && event.saw.iter().any(|add| add.header == carrying_op) {
+            event.user.clone_from(&remover);
+        }
     }
 }
 

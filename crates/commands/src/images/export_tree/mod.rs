@@ -27,6 +27,7 @@ use self::root::{Root, Starter};
 use self::wanted::WantedAlbum;
 use super::export::Export;
 use crate::albums::list::known_albums;
+use crate::albums::succession_notes::open_offers;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -65,7 +66,11 @@ impl Command for ExportTree {
 
 /// Whether there is anything to export, and the names of the user's albums that this computer does not have.
 fn survey(node: &Snapshot) -> (bool, Vec<String>) {
-    let elsewhere = known_albums(node).into_iter().filter(|album| !album.here);
+    // A successor that the user does not follow is none of their albums.
+    let offered: BTreeSet<String> = open_offers(node).iter().map(|(_, offer)| offer.next.hex()).collect();
+    let elsewhere =
+        known_albums(node).into_iter().filter(|album| !album.here && !offered.contains(&album.album_id));
+
     (!WantedAlbum::all(node).is_empty(), elsewhere.map(|album| album.name).collect())
 }
 
