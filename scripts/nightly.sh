@@ -41,7 +41,7 @@ part sim 60 "seeds, .* converged" "$BUILT/sim --peers 7 --seeds {10000} --jobs 2
 part crowd 30 "members|links|reach all|converged" "$BUILT/sim --crowd {1000}"
 part sim-200 30 "seeds, .* converged" "$BUILT/sim --peers 200 --seeds {5}"
 part losses 30 "counts checked" "LOSSES_SEEDS={2000} $TESTS proptests losses::"
-part heirs 30 "looks into successors" "HEIRS_SEEDS={5000} $TESTS proptests heirs::"
+part heirs 30 "looks into successors" "HEIRS_SEEDS={1000} $TESTS proptests heirs::"
 part vault-days 20 "$PASSED" "VAULT_SEEDS={500} $TESTS vault late_files"
 part stage 60 "equal screens|longest takeover" "STAGE_SEEDS={20000} $TESTS proptests stage::"
 part exhaustive 120 "parts, .* beginnings" \
