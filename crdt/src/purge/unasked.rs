@@ -117,8 +117,7 @@ impl<'a> History<'a> {
         let graph = &self.album.graph;
         let entries = self.entries.of_file(graph, &file);
         let removals_of = |entry: &FactPosition| self.removals.get(entry).into_iter().flatten().copied();
-        let own_removals: Vec<OpNumber> =
-            entries.iter().flat_map(removals_of).filter(|op| graph.author(*op) == *user).collect();
+        let own_removals = self.removals_meant_by(user, &entries);
 
         // When the trash expires the owner's device writes the purge, but no person has chosen it.
         let mut own_purges = self.purges_of(&files);
@@ -138,6 +137,28 @@ impl<'a> History<'a> {
         // A purge also covers what an older program restores after it. That is nobody's wish to keep the photo.
         let is_only_own = !own_purges.is_empty() && own_purges.len() == self.purges_of(&files).len();
         !entries.iter().all(|entry| is_given_up(entry) || (is_only_own && self.album.purges.covers(*entry)))
+    }
+
+    /// The ops by which a user has removed some entries of one file. A repeated add only replaces an entry, so neither it nor its
+    /// undo is among them.
+    fn removals_meant_by(&self, user: &UserId, entries: &[FactPosition]) -> Vec<OpNumber> {
+        let album = self.album;
+        let removals_of = |entry: &FactPosition| self.removals.get(entry).into_iter().flatten().copied();
+        let adding: BTreeSet<OpNumber> = entries.iter().map(|entry| entry.op).collect();
+        let removing: BTreeSet<OpNumber> = entries.iter().flat_map(removals_of).collect();
+
+        let mut meant = Vec::new();
+        for entry in entries {
+            let is_repeated = removing.contains(&entry.op) && !album.is_undo_or_restore(entry.op);
+
+            for op in removals_of(entry).filter(|op| album.graph.author(*op) == *user) {
+                let is_replacement = adding.contains(&op) || (is_repeated && album.is_undo_or_restore(op));
+                if !is_replacement {
+                    meant.push(op);
+                }
+            }
+        }
+        meant
     }
 
     fn first_adders(&self, file: &BlobHash) -> BTreeSet<UserId> {

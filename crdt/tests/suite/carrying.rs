@@ -204,6 +204,23 @@ fn what_several_devices_carry_shows_once_and_stays_out_once_it_is_taken_out() {
 }
 
 #[test]
+fn undoing_a_repeated_add_does_not_give_the_photo_up() {
+    let mut all = family();
+    all[CAROL].say(image("a"));
+    meet(&mut all);
+
+    let first = entry(&all[CAROL], "a");
+    all[CAROL].write(&[image("a")], &[first]);
+    remove(&mut all[OWNER], "a");
+    meet(&mut all);
+    undo(&mut all[CAROL]);
+    meet(&mut all);
+
+    all[OWNER].say(Fact::Purge { image: blob("a"), at: AT, expired: false });
+    assert_eq!(all[OWNER].album.purged_unasked(&user(b'C')).len(), 1);
+}
+
+#[test]
 fn an_author_takes_out_what_the_heir_wrote_and_nobody_else_can() {
     let mut old = family();
     old[CAROL].write(&[image("c"), image("d")], &[]);
