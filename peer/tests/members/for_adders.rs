@@ -62,6 +62,43 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
 }
 
 #[test]
+fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    let cut = write_photo(&world, "cut.bmp", bitmap(64, 48));
+    let saved = write_photo(&world, "saved.bmp", bitmap(64, 49));
+    let moved = write_photo(&world, "moved.bmp", bitmap(64, 50));
+    bob.ok(&["add-image", "cut.bmp", "saved.bmp", "moved.bmp"]);
+    world.sync(&users);
+    for photo in [&cut, &saved, &moved] {
+        wait_for("all copies", || {
+            users.iter().all(|user| stored_file(&world, user, photo).exists()).then_some(())
+        });
+        fs::remove_file(stored_file(&world, "bob", photo)).unwrap();
+    }
+    fs::write(stored_file(&world, "bob", &cut), "").unwrap();
+
+    bob.ok(&["save", "saved.bmp", "out.bmp"]);
+    assert_eq!(fs::read(world.path("out.bmp")).unwrap(), saved);
+
+    bob.ok(&["create-album", "solo"]);
+    bob.ok(&["move-image", "moved.bmp", "--album", "trip", "--to", "solo"]);
+    assert_eq!(fs::read(stored_file(&world, "bob", &moved)).unwrap(), moved);
+
+    alice.ok(&["purge", "cut.bmp", "--yes"]);
+    wait_for("bob's check", || (!stored_file(&world, "bob", &cut).exists()).then_some(()));
+    assert!(!world.path("bob/set-aside/trip-purged/cut.bmp").exists());
+
+    // This asks Bob's computer, after which Carol's knows that it may have the last copy.
+    world.sync(&users);
+    carol.ok(&["purges"]);
+    carol.ok(&["quit-album", "trip", "--yes"]);
+    assert_eq!(fs::read(world.path("carol/set-aside/trip-trash/cut.bmp")).unwrap(), cut);
+}
+
+#[test]
 fn a_quit_during_the_delay_sets_the_last_copy_aside() {
     let world = World::new();
     let users = ["alice", "bob", "carol"];

@@ -11,6 +11,7 @@ pub(crate) mod words;
 use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
+use node::blobs::discard_if_damaged;
 use node::stacks::Reach;
 
 use crate::changes::effects::RemovedEntry;
@@ -277,6 +278,25 @@ fn new_entry(node: &Snapshot, from: &Album, view: &ImageView, now: u64) -> Resul
     Ok(Image { at: now, taken, preview, ..view.image.clone() })
 }
 
+/// Reads the originals that count as here, and fetches the damaged and vanished ones again. After a move they may be the last copies.
+/// Errors: `not_found` if one does not come.
+async fn replace_bad_originals(
+    node: &Handle,
+    views: &[ImageView],
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    for (done, view) in views.iter().enumerate() {
+        let progress = Progress::new("checking the originals", done as u64, views.len() as u64, "images");
+        let _ = progress_sender.try_send(progress);
+
+        let file = view.image.hash;
+        if node.with(move |node| node.engine.is_here(&file)).await? && discard_if_damaged(node, file).await {
+            transfers::require(node, file, &view.name, progress_sender).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Copies images to the album `to`, and with `is_move` then removes them.
 async fn copy(
     node: &Handle,
@@ -292,6 +312,10 @@ async fn copy(
     if !missing_files.is_empty() {
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }
+    if is_move {
+        Box::pin(replace_bad_originals(node, &plan.views, progress_sender)).await?;
+    }
+
     let make_copies =
         move |node: &Snapshot| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
     let (((mut report, files), plan), edit) = plan_edit(node, Origin::Person, make_copies).await?;

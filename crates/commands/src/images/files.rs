@@ -44,6 +44,13 @@ pub async fn find_local_image(
         })
     };
     let image = node.read_snapshot(find_image).await??;
+
+    // A file that has vanished from the disk must stop counting as here, or it would not be fetched.
+    let file = image.hash;
+    if !node.blobs.has(&file.0) && node.with(move |node| node.engine.is_here(&file)).await? {
+        discard_if_damaged(node, file).await;
+    }
+
     crate::common::transfers::require(node, image.hash, &image.name, progress_sender).await?;
     Ok(image)
 }

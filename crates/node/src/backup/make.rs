@@ -173,6 +173,8 @@ pub async fn make_for(
     // Listed after the database was copied, so that no image of that copy is overlooked.
     handle.vaults.loaded().await?;
     let named = handle.read_snapshot(named_files).await?;
+    crate::file_check::discard_vanished(handle).await?;
+
     let blobs = handle.blobs.clone();
     let copy = move || {
         let here = blobs.list().map_err(|error| {

@@ -1,5 +1,6 @@
 //! The word of a first adder's computer that it keeps a photo which somebody else has purged. It comes with the answer to the request
 //! `purged`. After it no other computer has to keep that photo, so a copy that was set aside for the adder is deleted.
+//! The same answer names the photos that it lacks, since the engine tells nobody of the loss of a purged file during the delay.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +17,8 @@ use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each confirmation: the file, the op of its purge, and the adder.
 const SPACE: &str = "purged-confirmed";
+/// The space with such a key for each photo that a computer of its adder lacks.
+const LACKED: &str = "purged-lacked";
 /// Most photos in a request. With the most ops it stays below the limit of a request's size.
 pub(super) const PHOTOS_MAX: usize = 128;
 
@@ -25,6 +28,7 @@ pub(super) type PurgedFile = (BlobHash, HeaderHash);
 #[derive(Default, Clone)]
 pub(super) struct Confirmations {
     given: Shared<BTreeSet<(PurgedFile, UserId)>>,
+    lacked: Shared<BTreeSet<(PurgedFile, UserId)>>,
     /// The file at which the next question to a device begins, so that photos which it lacks do not crowd out the others.
     next_files: BTreeMap<(PublicKey, AlbumId), BlobHash>,
     /// Whether the copies that are set aside have been compared with `given`, since the start and since either has changed.
@@ -33,18 +37,27 @@ pub(super) struct Confirmations {
 
 impl Confirmations {
     pub(super) fn load(db: &Db) -> Self {
-        let mut given = BTreeSet::new();
-        for (key, _) in db.scan(SPACE, b"").unwrap_or_default() {
-            if let [file, purge, adder] = key.as_chunks::<32>().0 {
-                given.insert(((BlobHash(*file), HeaderHash(*purge)), UserId(*adder)));
-            }
-        }
-        Confirmations { given: given.into(), ..Confirmations::default() }
+        let (given, lacked) = (read_space(db, SPACE), read_space(db, LACKED));
+        Confirmations { given: given.into(), lacked: lacked.into(), ..Confirmations::default() }
+    }
+
+    pub(super) fn is_lacked(&self, photo: &PurgedUnasked) -> bool {
+        self.lacked.contains(&((photo.image.hash, photo.purge), photo.adder))
     }
 
     pub(super) fn has(&self, photo: &PurgedUnasked) -> bool {
         self.given.contains(&((photo.image.hash, photo.purge), photo.adder))
     }
+}
+
+fn read_space(db: &Db, space: &'static str) -> BTreeSet<(PurgedFile, UserId)> {
+    let mut photos = BTreeSet::new();
+    for (key, _) in db.scan(space, b"").unwrap_or_default() {
+        if let [file, purge, adder] = key.as_chunks::<32>().0 {
+            photos.insert(((BlobHash(*file), HeaderHash(*purge)), UserId(*adder)));
+        }
+    }
+    photos
 }
 
 fn user_of(engine: &Engine, peer: PublicKey) -> Option<UserId> {
@@ -82,6 +95,29 @@ impl Purging {
         let mut photos = self.purger.own_photo(file).filter(|photo| photo.purge == *purge);
 
         photos.any(|photo| self.purger.has_set_aside(photo) || is_in_other_album())
+    }
+
+    /// Whether one of the user's own photos is neither in the store nor was set aside.
+    pub(super) fn lacks(&self, engine: &Engine, (file, purge): &PurgedFile) -> bool {
+        let mut photos = self.purger.own_photo(file).filter(|photo| photo.purge == *purge);
+
+        !engine.is_here(file) && photos.any(|photo| !self.purger.has_set_aside(photo))
+    }
+
+    /// Takes in which photos a linked device lacks. It speaks only for its own user.
+    pub(super) fn note_lacked(
+        &mut self,
+        engine: &Engine,
+        peer: PublicKey,
+        photos: impl Iterator<Item = PurgedFile>,
+    ) {
+        let Some(user) = user_of(engine, peer) else { return };
+
+        for (file, purge) in photos {
+            if self.confirmations.lacked.insert(((file, purge), user)) {
+                self.effects.store(LACKED, &[file.0, purge.0, user.0].concat(), &true);
+            }
+        }
     }
 
     /// Takes in which photos a linked device keeps. It speaks only for its own user.

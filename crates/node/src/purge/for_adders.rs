@@ -30,7 +30,7 @@ struct Evidence {
     is_confirmed: bool,
     /// Somebody may have freed the photo because of this copy.
     was_proof: bool,
-    /// This computer knows some of the adder's, and none of them has the photo.
+    /// This computer knows some of the adder's, and none of them has the photo. Or one has said that it lacks it.
     adder_lacks_it: bool,
 }
 
@@ -72,8 +72,10 @@ fn is_owed_by_home(node: &Snapshot, custody: &Custody<'_>, photo: &PurgedUnasked
         return false;
     }
 
-    let is_confirmed = node.purging.confirmations.has(photo);
-    Evidence { is_confirmed, ..Evidence::in_home(node, custody, photo.adder, file) }.is_owed()
+    let mut evidence = Evidence::in_home(node, custody, photo.adder, file);
+    evidence.is_confirmed = node.purging.confirmations.has(photo);
+    evidence.adder_lacks_it |= node.purging.confirmations.is_lacked(photo);
+    evidence.is_owed()
 }
 
 /// What has to be set aside before these files leave the store.

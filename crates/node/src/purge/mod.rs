@@ -13,7 +13,7 @@ pub(crate) mod own_photos;
 mod removed_files;
 mod reports;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,6 +57,8 @@ pub(crate) struct Purging {
     index_rows: index_rows::IndexRows,
     removed_files: removed_files::RemovedFiles,
     confirmations: confirmations::Confirmations,
+    /// When this run has said, with nobody watching, that the user's photos of a purge are not here. In the node's time.
+    absence_told_at: BTreeMap<HeaderHash, u64>,
     has_had_turn: bool,
     /// What is left to delete of the last step's blobs.
     left: Shared<Vec<BlobHash>>,

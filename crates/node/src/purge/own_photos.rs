@@ -16,7 +16,7 @@ use messages::Failure;
 use store::{Db, Write};
 use terminal::human;
 
-use crate::blobs::blocking;
+use crate::blobs::{blocking, discard_if_damaged};
 use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot};
 
@@ -25,6 +25,8 @@ use crate::run::{Handle, Node, Snapshot};
 const SET_ASIDE: &str = "purged-set-aside";
 /// The space with the purges of which the user was told that this computer lacks their photos.
 const TOLD_OF_ABSENT: &str = "purged-absent";
+/// A node that runs for so many milliseconds has had the time to deliver a notice.
+const LASTING_RUN_MS: u64 = 10 * 60 * 1000;
 /// After this time a round begins no further file, since the start of the node waits for one.
 const ROUND_MAX: Duration = Duration::from_secs(2);
 
@@ -145,9 +147,14 @@ pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> R
     let mut done = Vec::new();
     let mut failure = None;
     for photo in stored {
-        match photo.set_aside(handle, None).await {
-            Ok(()) => done.push(photo),
-            Err(error) => failure = Some(error),
+        // Others delete their copies once this one is called kept. A bad one is among the absent in the next round.
+        if discard_if_damaged(handle, photo.file()).await {
+            handle.enqueue(|node| node.purging.wake.notify_one());
+        } else {
+            match photo.set_aside(handle, None).await {
+                Ok(()) => done.push(photo),
+                Err(error) => failure = Some(error),
+            }
         }
         if began.elapsed() >= ROUND_MAX {
             break;
@@ -182,23 +189,31 @@ pub(crate) fn tell_of(node: &Node, photos: &[KeptPhoto]) {
     }
 }
 
-/// Tells once for each purge, and only while it can be called back.
-fn tell_of_absent(node: &Node, mut photos: Vec<KeptPhoto>) {
-    let mut purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purged.purge).collect();
-    purges.retain(|purge| {
-        node.purging.purger.time_left(purge) > 0
-            && matches!(node.db().get(TOLD_OF_ABSENT, &purge.0), Ok(None))
-    });
+/// Tells of each purge once in a run, until somebody has watched or the run has lasted. Nobody hears the node of a single command.
+fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
+    let (now, is_watched) = (node.now(), node.handle.has_watchers());
+    let mut untold: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purged.purge).collect();
+    untold.retain(|purge| matches!(node.db().get(TOLD_OF_ABSENT, &purge.0), Ok(None)));
+
+    let mut purges = BTreeSet::new();
+    for purge in untold {
+        if is_watched || !node.purging.absence_told_at.contains_key(&purge) {
+            purges.insert(purge);
+        }
+
+        let told_at = *node.purging.absence_told_at.entry(purge).or_insert(now);
+        if is_watched || now.saturating_sub(told_at) >= LASTING_RUN_MS {
+            node.put(TOLD_OF_ABSENT, &purge.0, Vec::new());
+            node.purging.absence_told_at.remove(&purge);
+        }
+    }
     photos.retain(|photo| purges.contains(&photo.purged.purge));
 
     for what in who_purged(node, &photos) {
         let text = format!(
-            "{what}, and this computer lacks their originals; unless a vault has them, ask for the purge to be called back, or ask the member whose computer keeps them (/purges)"
+            "{what}, and this computer lacks their originals; unless a vault has them, ask the member whose computer keeps them, or have the purge called back while there is time (/purges)"
         );
         aside::tell(node, text);
-    }
-    for purge in purges {
-        node.put(TOLD_OF_ABSENT, &purge.0, Vec::new());
     }
 }
 

@@ -47,6 +47,9 @@ struct Reply {
     /// For each photo of the question: whether the device keeps it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     keeps: Vec<bool>,
+    /// For each of them: whether the device knows of its purge, and has no good copy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    lacks: Vec<bool>,
 }
 
 /// What a device has said about a purge.
@@ -135,6 +138,9 @@ impl Purging {
             }
             self.note_progress(peer, ops.into_iter().zip(reply.purged.into_iter().map(Some)));
 
+            let lacked = photos.iter().zip(reply.lacks).filter(|(_, is_lacked)| *is_lacked);
+            self.note_lacked(engine, peer, lacked.map(|(photo, _)| *photo));
+
             let kept = photos.into_iter().zip(reply.keeps).filter(|(_, is_kept)| *is_kept);
             self.note_confirmed(engine, peer, kept.map(|(photo, _)| photo));
         }
@@ -164,7 +170,8 @@ impl Purging {
             {
                 let purged = ops.iter().map(|op| self.progress(engine, &album, op)).collect();
                 let keeps = photos.iter().map(|photo| self.keeps(engine, photo)).collect();
-                serde_json::to_vec(&Reply { now: clock_ms(), purged, keeps })
+                let lacks = photos.iter().map(|photo| self.lacks(engine, photo)).collect();
+                serde_json::to_vec(&Reply { now: clock_ms(), purged, keeps, lacks })
                     .expect("plain data has a JSON text")
             }
             _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
