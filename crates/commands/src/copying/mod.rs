@@ -11,6 +11,7 @@ pub(crate) mod words;
 use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
+use messages::Progress;
 use node::blobs::discard_if_damaged;
 use node::stacks::Reach;
 
