@@ -1,9 +1,11 @@
 """Checks the built manual: check_book.py FOLDER
 
 Every page of docs/ must be in it, every link and picture must lead to a file and a heading in it, and table cells must be short.
+Each picture must be shown somewhere and have a description, and all together must stay small.
 Links to other sites are not followed.
 """
 
+import re
 import sys
 from collections.abc import Iterator
 from html.parser import HTMLParser
@@ -14,6 +16,9 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 
 # A longer text reads better as a paragraph or a list.
 CELL_WORDS_MAX = 60
+
+# Every package and every checkout carries the pictures.
+PICTURE_BYTES_MAX = 1_500_000
 
 
 class Page(HTMLParser):
@@ -75,6 +80,24 @@ def long_cells(book: Path, pages: dict[Path, Page]) -> Iterator[str]:
                 yield f"{file.relative_to(book)}: a table cell has more than {CELL_WORDS_MAX} words: {cell[:50]}…"
 
 
+def faults_of_pictures() -> Iterator[str]:
+    shown = set()
+    for source in [DOCS.parent / "README.md", *sorted(DOCS.rglob("*.md"))]:
+        for description, path in re.findall(r"!\[([^\]]*)\]\(([^)]+)\)", source.read_text(encoding="utf-8")):
+            shown.add((source.parent / path).resolve())
+            if not description.strip():
+                yield f"{source.relative_to(DOCS.parent)}: {path} has no description"
+
+    pictures = sorted((DOCS / "pictures").iterdir())
+    for picture in pictures:
+        if picture not in shown:
+            yield f"no page shows docs/pictures/{picture.name}"
+
+    size = sum(picture.stat().st_size for picture in pictures)
+    if size > PICTURE_BYTES_MAX:
+        yield f"docs/pictures has {size:,} bytes, and may have {PICTURE_BYTES_MAX:,}"
+
+
 def main() -> None:
     if len(sys.argv) != 2:
         sys.exit(__doc__)
@@ -82,7 +105,7 @@ def main() -> None:
     book = Path(sys.argv[1]).resolve()
     pages = {file: Page(file) for file in sorted(book.rglob("*.html"))}
 
-    complaints = [*missing_pages(book), *broken_links(book, pages), *long_cells(book, pages)]
+    complaints = [*missing_pages(book), *broken_links(book, pages), *long_cells(book, pages), *faults_of_pictures()]
     if complaints:
         sys.exit("\n".join(complaints))
 

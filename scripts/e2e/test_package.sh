@@ -35,6 +35,15 @@ main_job() {
   held "registered, an album, a picture and its sepia version; all there after a restart"
 }
 
+# has_manual FOLDER: the users' pages are there, with their pictures and the internals that they rely on.
+has_manual() {
+  local page
+  for page in README first-album reference how-to/invite internals/{glossary,defences,media} networks places map; do
+    [ -s "$1/$page.md" ] || fail "the manual lacks $page.md"
+  done
+  diff -r docs/pictures "$1/pictures" || fail "the manual has other pictures than docs/pictures"
+}
+
 say "packages of $CALOTYPE"
 HOME="$own_home" scripts/package.sh --quick --programs "$(dirname "$CALOTYPE")" --out "$WORLD/packages"
 deb=("$WORLD"/packages/*.deb) archive=("$WORLD"/packages/*.tar.gz)
@@ -64,9 +73,7 @@ for page in calotype calotype-central calotype-add-image; do
 done
 bash --norc -c 'source "$0" && complete -p calotype' "$share/bash-completion/completions/calotype" >/dev/null || fail "bash completes nothing"
 [ -s "$share/zsh/vendor-completions/_calotype" ] && [ -s "$share/fish/vendor_completions.d/calotype.fish" ] || fail "completions are missing"
-for page in README first-album reference how-to/invite internals/glossary networks places map; do
-  [ -s "$share/doc/calotype/$page.md" ] || fail "the manual lacks $page.md"
-done
+has_manual "$share/doc/calotype"
 unit="$root/usr/lib/systemd/user/calotype.service"
 if command -v systemd-analyze >/dev/null; then
   # It wants to find the program as well, and does not look into ExecSearchPath.
@@ -102,4 +109,5 @@ held "removed without a trace"
 say "the .tar.gz"
 mkdir "$WORLD/local"
 tar -C "$WORLD/local" --strip-components 1 -xzf "${archive[0]}"
+has_manual "$WORLD/local/share/doc/calotype"
 main_job "$WORLD/local/bin" tar
