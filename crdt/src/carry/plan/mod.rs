@@ -217,9 +217,20 @@ impl Planner<'_> {
         if self.has_right(entry, Role::Contributor) {
             self.facts.push(origin.author, way, from.said(entry));
             self.plan.photos += usize::from(!is_removed);
+            self.remove_replaced(origin);
         } else if !is_removed && from.graph.author(entry.op) == writer {
             self.plan.photos_left += 1;
         }
+    }
+
+    /// Only inherited entries hide each other. So one that was written in the successor has to make way for its carried restore.
+    fn remove_replaced(&mut self, origin: Origin) {
+        let Carrying { to, writer, .. } = *self.job;
+        let is_replaced = |entry: &FactPosition| to.is_live(*entry) && to.graph.label_of(*entry).is_none();
+        let may_remove = |id: &FactId| to.remove_need(id, &writer).is_some_and(|need| to.may(&writer, need));
+
+        let replaced = self.new.facts(origin).filter(is_replaced).map(|entry| to.fact_id(entry));
+        self.removes.extend(replaced.filter(may_remove));
     }
 
     /// Replaced notes go along too, in their order, since former names of people and tags that were taken off still matter.
@@ -315,7 +326,13 @@ impl Planner<'_> {
         let removed: Vec<FactPosition> =
             graph.numbers().filter(is_own_removal).flat_map(|op| from.taken_out_by(op)).collect();
 
-        for fact in removed {
+        // A contributor's purge cannot remove the entry that another member has restored, and only covers it.
+        let mut purges = from.purges();
+        purges.retain(|purge| graph.find(&purge.id.header).is_some_and(|op| is_own_removal(&op)));
+        let covered = from.purged_by(&purges).into_iter().filter(|entry| entry.is_live);
+        let covered = covered.filter_map(|entry| from.find_fact(&entry.id));
+
+        for fact in removed.into_iter().chain(covered) {
             // A link that moves is retracted in the old album, and has the very same notes in the successor.
             let packed = graph.packed(fact);
             if matches!(packed.class(), Class::Note) && packed.note_field() == Some(Field::Published) {
@@ -324,7 +341,8 @@ impl Planner<'_> {
 
             let origin = from.origin(fact);
             let is_last_word = self.old.facts(origin).all(|other| {
-                !from.is_live(other) && (graph.is_inherited(other) || graph.order(other) <= graph.order(fact))
+                let is_gone = !from.is_live(other) || from.purges.covers(other);
+                is_gone && (graph.is_inherited(other) || graph.order(other) <= graph.order(fact))
             });
 
             // A former owner has no say in the successor over what others wrote.

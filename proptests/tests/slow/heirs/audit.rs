@@ -72,8 +72,9 @@ impl Family {
             }
         }
 
-        // In any album, a restored photo is the restorer's while its first entry is on hold.
-        let may_be_held = thing.author == 'D' && !self.content.spoiled.is_empty();
+        // In any album, a restored photo is the restorer's while its first entry, or the removal of that, is on hold.
+        let may_be_held =
+            self.content.may_be_held(thing) || (thing.author == 'D' && !self.content.spoiled.is_empty());
         let has_other_author = seen.iter().any(|it| it.author != user(thing.author));
 
         let details = format!("device {device}, {thing:?}");

@@ -227,10 +227,13 @@ impl Content {
     pub fn entries_max(&self, thing: Thing) -> usize {
         let restores = self.restores(thing);
         let is_apart = restores.windows(2).any(|pair| !self.changes[pair[1]].replaces.contains(&pair[0]));
-        let may_be_held = |it: &Change| it.trust != Writer::Honest || self.spoiled.contains(&it.album);
+        if is_apart || self.may_be_held(thing) { 1 + restores.len() } else { 1 }
+    }
 
-        let is_in_doubt = is_apart || self.changes.iter().any(|it| it.thing == thing && may_be_held(it));
-        if is_in_doubt { 1 + restores.len() } else { 1 }
+    /// Whether a change of the thing may have been put on hold.
+    pub fn may_be_held(&self, thing: Thing) -> bool {
+        let mut changes = self.changes.iter().filter(|change| change.thing == thing);
+        changes.any(|change| change.trust != Writer::Honest || self.spoiled.contains(&change.album))
     }
 
     /// Whether a photo was purged in any album. Its stars and comments there are gone with it.
