@@ -156,8 +156,16 @@ impl Plan {
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
     fn missing_files(&self, node: &Snapshot) -> Result<Vec<BlobHash>> {
         let to = album_here(node, self.to)?;
-        let images =
-            self.views.iter().map(|view| &view.image).filter(|it| to.images_of_blob(&it.hash).is_empty());
+        let custody_here = node::custody::Custody::of(node, album_here(node, self.from)?);
+        let custody_there = node::custody::Custody::of(node, to);
+
+        // The other album may list a photo of which only this one's members have a copy. After a move theirs would be trash.
+        let depends_on_this_album = |file: &BlobHash| {
+            self.is_move && custody_here.verdict(file).exists() && !custody_there.verdict(file).exists()
+        };
+        let is_needed = |file: &BlobHash| to.images_of_blob(file).is_empty() || depends_on_this_album(file);
+
+        let images = self.views.iter().map(|view| &view.image).filter(|image| is_needed(&image.hash));
         let files = images
             .flat_map(|image| image.preview.map(|preview| preview.hash).into_iter().chain([image.hash]));
         Ok(files.filter(|file| !node.engine.is_here(file)).collect())
