@@ -27,6 +27,8 @@ use rand_chacha::ChaCha8Rng;
 
 /// The gate's number of histories. `HEIRS_SEEDS` sets another, and `HEIRS_FIRST` the first seed.
 const SEEDS: u64 = 32;
+/// Further seeds of the gate. They have the purge of a photo that another member restored, and a restore after going back.
+const RARE_SEEDS: [u64; 5] = [34, 47, 168, 172, 218];
 const STEPS_PER_SEED: u64 = 150;
 
 /// It is given a device, and returns `None` if that cannot take the step now.
@@ -139,7 +141,8 @@ fn random_successions_move_nobody_unasked_and_lose_nothing() {
     let mut events: BTreeMap<&str, usize> = BTreeMap::new();
     let mut faults: BTreeMap<String, Vec<u64>> = BTreeMap::new();
     let (mut looks, mut strict_looks) = (0, 0);
-    for seed in first..first + count {
+    let rare_seeds = RARE_SEEDS.into_iter().filter(|_| count == SEEDS);
+    for seed in (first..first + count).chain(rare_seeds) {
         let family = play(seed, &steps);
         looks += family.looks;
         strict_looks += family.strict_looks;
