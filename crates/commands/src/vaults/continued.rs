@@ -174,7 +174,7 @@ pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<V
             continue;
         };
         let statuses = super::statuses(node, vault.album()).await?;
-        let Some((_, status)) = statuses.into_iter().find(|(id, status)| *id == vault.id) else {
+        let Some((_, status)) = statuses.into_iter().find(|(id, _)| *id == vault.id) else {
             continue;
         };
 

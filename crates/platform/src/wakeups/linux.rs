@@ -18,7 +18,9 @@ pub(super) struct Events(AsyncFd<OwnedFd>);
 
 impl Events {
     fn new(descriptor: OwnedFd) -> io::Result<Self> {
-        AsyncFd::with_interest(descriptor, Interest::READABLE).map(Events)
+        // SAFETY: an `OwnedFd` stays open and the same until it is dropped, and nothing here replaces it.
+        let registered = unsafe { AsyncFd::register_with_interest(descriptor, Interest::READABLE) }?;
+        Ok(Events(registered))
     }
 
     /// Waits for an event, and discards its content.

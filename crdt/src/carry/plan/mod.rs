@@ -448,7 +448,7 @@ impl Planner<'_> {
 
     /// Whether an op is of a device whose revocation only the successor has. A thief may go on writing into the old album.
     fn is_of_revoked_device(&self, op: OpNumber) -> bool {
-        let Carrying { from, to, .. } = *self.job;
+        let Carrying { from, .. } = *self.job;
         let user = from.graph.author(op);
         let device = &from.graph.actors[from.graph.node(op).actor as usize].intro.device;
 
