@@ -87,6 +87,12 @@ impl Engine {
         self.all_albums().filter(|album| !matches!(self.shelf(&album.id()), Some(Shelf::Offered { .. })))
     }
 
+    /// The album that this one continues, the one before that, and so on, as far as they are known here.
+    #[doc(hidden)]
+    pub fn forerunners(&self, album: AlbumId) -> impl Iterator<Item = AlbumId> {
+        std::iter::successors(Some(album), |id| self.album(id)?.continues()).skip(1)
+    }
+
     /// The albums whose purges a hidden one gives way to: the one in use, and the archives that came between the two.
     pub(crate) fn albums_after(&self, hidden: AlbumId) -> Vec<AlbumId> {
         let Some(followed) = self.shelf(&hidden).map(Shelf::in_use) else { return Vec::new() };

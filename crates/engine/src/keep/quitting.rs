@@ -89,7 +89,26 @@ impl Quitting {
             plan.originals.retain(|blob, _| !purged.contains(blob));
         }
         plan.read_other_albums(engine, purger);
+        plan.leave_to_later_archives(engine);
         plan
+    }
+
+    /// An archive still shows a photo that was purged in a later one. That one is quit afterwards, and decides about the file.
+    fn leave_to_later_archives(&mut self, engine: &Engine) {
+        let Some(shelf) = engine.shelf(&self.album) else { return };
+        let is_later = |id: AlbumId| {
+            engine.shelf(&id) == Some(shelf)
+                && !engine.is_quitting(&id)
+                && engine.forerunners(id).any(|earlier| earlier == self.album)
+        };
+
+        for later in engine.all_albums().filter(|album| is_later(album.id())) {
+            let purges = later.purges();
+            let mut purged = later.blobs_purged_by(&purges);
+            later.keep_named(&mut purged, &purges);
+
+            self.originals.retain(|blob, _| !purged.contains(blob) || self.unshared.contains(blob));
+        }
     }
 
     /// Treats a purged photo like one in the trash, so that it is not deleted without a proof.

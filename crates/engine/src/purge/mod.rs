@@ -429,8 +429,7 @@ impl Purger {
             known.with_work.extend(edits::inherited_trash(album));
 
             // A removal that was carried here late comes after the work that it had not seen. Only the archive still tells that.
-            let archives =
-                engine.shelves().filter(|(_, shelf)| *shelf == crate::Shelf::Archive { followed: *id });
+            let archives = engine.shelves().filter(|(_, shelf)| *shelf == Shelf::Archive { followed: *id });
             for archive in archives.filter_map(|(archive, _)| engine.album(&archive)) {
                 known.with_work.extend(edits::files_with_overruled_work(archive));
             }

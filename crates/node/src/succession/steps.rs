@@ -186,7 +186,11 @@ pub async fn quit_archives(handle: &Handle) -> Result<Vec<Quit>, Failure> {
         let is_due = |id: &AlbumId| {
             node.entered_albums.contains(id) && albums::has_given_up_files(node, &node.followed(*id))
         };
-        node.engine.shelves().map(|(id, _)| id).filter(is_due).collect()
+        let mut archives: Vec<AlbumId> = node.engine.shelves().map(|(id, _)| id).filter(is_due).collect();
+
+        // The oldest goes first, while the later ones still tell which of its photos were purged.
+        archives.sort_by_key(|id| node.engine.forerunners(*id).count());
+        archives
     };
 
     let mut quits = Vec::new();
