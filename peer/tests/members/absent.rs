@@ -175,7 +175,7 @@ fn members_go_on_without_the_owner_and_her_central() {
 
     let refused = bob.run(&["invite", "trip"], "");
     assert!(
-        refused.code == 5 && refused.err.contains("gone for good") && refused.err.contains("copy-image"),
+        refused.code == 5 && refused.err.contains("gone for good") && refused.err.contains("continue-album"),
         "{refused:?}"
     );
     bob.ok(&["create-album", "ours"]);

@@ -86,6 +86,7 @@ fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     bob.ok(&["create-album", "solo"]);
     bob.ok(&["move-image", "moved.bmp", "--album", "trip", "--to", "solo"]);
     assert_eq!(fs::read(stored_file(&world, "bob", &moved)).unwrap(), moved);
+    bob.ok(&["enter-album", "trip"]);
 
     alice.ok(&["purge", "cut.bmp", "--yes"]);
     wait_for("bob's check", || (!stored_file(&world, "bob", &cut).exists()).then_some(()));
