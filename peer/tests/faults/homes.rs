@@ -103,6 +103,10 @@ fn a_ready_file_speaks_of_the_living() {
     let waiting = Up::not_ready(waiting.capture_output().spawn().unwrap());
     wait_for("the old file to go", || (!file.exists()).then_some(()));
     assert_eq!(home.json(&["status"])["pid"], waiting.pid(), "before anything else");
+
+    // That process gives up after some seconds. The home must stay taken, or the last command would run for ever.
+    drop(waiting);
+    let _up = world.up("alice", &["--register"]);
     std::fs::write(&file, "{}").unwrap();
     assert_eq!(home.run(&words, "").code, 1);
     assert!(file.exists(), "not his to take");
