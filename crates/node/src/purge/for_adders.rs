@@ -1,5 +1,5 @@
 //! A purge does not take a photo away from the member who first added it. If they have freed it, their computers have nothing to
-//! set aside, so a computer that may have the last copy does that for them. [`Evidence::is_owed`] is the rule. Whatever deletes a
+//! set aside, so a computer that may have the last copy does that for them. `Evidence::is_owed` is the rule. Whatever deletes a
 //! purged file asks it first: the purger, a quit and a vault.
 //!
 //! A copy is freed only on a proof. So however often a photo was passed on, the last place that gave a proof still has it. A

@@ -1,4 +1,4 @@
-//! Lets an idle process sleep. It *rests* when no command runs and nothing has happened for [`QUIET`]. Then the tasks that look
+//! Lets an idle process sleep. It *rests* when no command runs and nothing has happened for `QUIET`. Then the tasks that look
 //! for work every second or so wait until something calls [`wake`].
 //!
 //! | the task's work comes from | it pauses with |
