@@ -1,7 +1,6 @@
 //! What replies say about albums that go on under another owner.
 
 use serde::{Deserialize, Serialize};
-use terminal::clean::clean_uncut;
 use terminal::{clean, human};
 
 /// The id of `--all-albums` of `set-role` and `enter-album`.
@@ -57,7 +56,7 @@ pub enum SuccessionKind {
 
 impl SuccessionNote {
     pub(crate) fn line(&self) -> String {
-        format!("{}; {}\n", clean_uncut(&self.text), clean_uncut(&self.fix))
+        format!("{}; {}\n", clean(&self.text), clean(&self.fix))
     }
 }
 

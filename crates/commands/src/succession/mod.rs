@@ -50,5 +50,5 @@ fn failure_text(album: &str, failure: &Failure) -> String {
 }
 
 fn failure_lines(failed: &[String]) -> String {
-    failed.iter().map(|text| format!("{}\n", terminal::clean::clean_uncut(text))).collect()
+    failed.iter().map(|text| format!("{}\n", clean(text))).collect()
 }
