@@ -326,11 +326,14 @@ impl Planner<'_> {
         let removed: Vec<FactPosition> =
             graph.numbers().filter(is_own_removal).flat_map(|op| from.taken_out_by(op)).collect();
 
-        // A contributor's purge cannot remove the entry that another member has restored, and only covers it.
+        // A contributor's purge cannot remove the entry that another member has restored, and only covers it. Nor does a purge
+        // remove the writer's photo if somebody else has put it into the trash.
         let mut purges = from.purges();
         purges.retain(|purge| graph.find(&purge.id.header).is_some_and(|op| is_own_removal(&op)));
-        let covered = from.purged_by(&purges).into_iter().filter(|entry| entry.is_live);
-        let covered = covered.filter_map(|entry| from.find_fact(&entry.id));
+        let covered = from.purged_by(&purges).into_iter().filter_map(|entry| {
+            let fact = from.find_fact(&entry.id)?;
+            (entry.is_live || from.origin(fact).author == writer).then_some(fact)
+        });
 
         for fact in removed.into_iter().chain(covered) {
             // A link that moves is retracted in the old album, and has the very same notes in the successor.
