@@ -56,13 +56,16 @@ pub struct Quitting {
     unshared: BTreeSet<BlobHash>,
     /// The other albums, with their numbers of ops when `unshared` was worked out.
     others: Option<Vec<(AlbumId, usize)>>,
+    /// For an archive: the files that were purged in a later one. That one is quit afterwards, and decides about them.
+    purged_later: BTreeSet<BlobHash>,
 }
 
 impl Quitting {
     /// Lists the files of an album, and changes nothing.
     pub fn plan(engine: &Engine, purger: &Purger, album: &Album) -> Self {
         let (originals, sizes, unshared) = Default::default();
-        let mut plan = Quitting { album: album.id(), originals, sizes, unshared, others: None };
+        let purged_later = engine.purged_in_later_archives(album.id());
+        let mut plan = Quitting { album: album.id(), originals, sizes, unshared, others: None, purged_later };
         album.images().for_each(|view| plan.add(&view.image, false));
         album.gone().iter().for_each(|view| plan.add(&view.image, true));
         // Entries that are on hold or purged are only in the ops, which take long to read.
@@ -89,26 +92,7 @@ impl Quitting {
             plan.originals.retain(|blob, _| !purged.contains(blob));
         }
         plan.read_other_albums(engine, purger);
-        plan.leave_to_later_archives(engine);
         plan
-    }
-
-    /// An archive still shows a photo that was purged in a later one. That one is quit afterwards, and decides about the file.
-    fn leave_to_later_archives(&mut self, engine: &Engine) {
-        let Some(shelf) = engine.shelf(&self.album) else { return };
-        let is_later = |id: AlbumId| {
-            engine.shelf(&id) == Some(shelf)
-                && !engine.is_quitting(&id)
-                && engine.forerunners(id).any(|earlier| earlier == self.album)
-        };
-
-        for later in engine.all_albums().filter(|album| is_later(album.id())) {
-            let purges = later.purges();
-            let mut purged = later.blobs_purged_by(&purges);
-            later.keep_named(&mut purged, &purges);
-
-            self.originals.retain(|blob, _| !purged.contains(blob) || self.unshared.contains(blob));
-        }
     }
 
     /// Treats a purged photo like one in the trash, so that it is not deleted without a proof.
@@ -187,6 +171,7 @@ impl Quitting {
             }
             let other_use = self.other_use(engine, blob);
             match self.originals.get(blob) {
+                _ if other_use == OtherUse::Hidden && self.purged_later.contains(blob) => {}
                 Some(original) if engine.is_here(blob) && !freeing.has_proofs(&self.album, blob) => {
                     unproven.push(Unproven { original: original.clone(), other_use });
                 }
@@ -223,6 +208,24 @@ impl Engine {
     #[doc(hidden)]
     pub fn album_showing(&self, blob: &BlobHash) -> Option<&Album> {
         self.albums().find(|album| !album.images_of_blob(blob).is_empty() && !self.is_quitting(&album.id()))
+    }
+
+    fn purged_in_later_archives(&self, archive: AlbumId) -> BTreeSet<BlobHash> {
+        let mut files = BTreeSet::new();
+        let Some(shelf) = self.shelf(&archive) else { return files };
+        let is_later = |id: AlbumId| {
+            self.shelf(&id) == Some(shelf)
+                && !self.is_quitting(&id)
+                && self.forerunners(id).any(|earlier| earlier == archive)
+        };
+
+        for later in self.all_albums().filter(|album| is_later(album.id())) {
+            let purges = later.purges();
+            let mut purged = later.blobs_purged_by(&purges);
+            later.keep_named(&mut purged, &purges);
+            files.extend(purged);
+        }
+        files
     }
 
     pub(super) fn is_quitting(&self, album: &AlbumId) -> bool {
