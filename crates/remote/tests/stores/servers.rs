@@ -49,7 +49,8 @@ impl Server {
         Server::start("rclone", |command, _, address| {
             command.arg("serve").args(arguments).args([
                 "data",
-                "--dir-cache-time=0",
+                // With 0, rclone 1.73 clears its cache in an endless stream of timers, which starves the requests.
+                "--dir-cache-time=1ms",
                 &format!("--addr={address}"),
             ]);
         })
