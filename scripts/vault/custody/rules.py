@@ -121,8 +121,13 @@ def check_status(world: World, computer: Computer) -> set[Photo]:
     """Asks the first home, which speaks for all homes of its computer. Returns the photos that must survive a fire."""
     shown = {home: shown_in(world, home) for home in computer.homes}
     status = world.ask(computer.homes[0], "status")
-    of_people = {person["name"]: person["safety"] for person in status.get("household", [])}
     world.places()
+
+    # A home that cannot be asked is named as a problem, and none of its photos is called safe.
+    of_people = {person["name"]: person.get("safety") for person in status.get("household", [])}
+    for person in status.get("household", []):
+        if "safety" not in person:
+            world.tell(f"    for {person['name']}: {person['error']}")
 
     called_safe: set[Photo] = set()
     for home in computer.homes:
