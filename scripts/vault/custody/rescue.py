@@ -81,6 +81,14 @@ def get_back_from_computers(world: World, wanted: set[Photo]) -> set[Photo]:
     return got
 
 
+def bring_late_photos(world: World, home: Home) -> None:
+    """A photo may have reached only the old album's vault. The heir fetches it from there, but only if `status` says so."""
+    for note in world.ask(home, "status").get("successions", []):
+        world.tell(f"    {note['text']}; {note['fix']}")
+        if note["kind"] == "stayed-behind" and "continue" in note["fix"]:
+            world.run(home, "continue-album", "--album", note["album_id"])
+
+
 def recover_everything(world: World, home: Home, wanted: set[Photo]) -> set[Photo]:
     got: set[Photo] = set()
     # One vault may say that another was removed, so a person who still lacks photos names each place once more.
@@ -92,6 +100,7 @@ def recover_everything(world: World, home: Home, wanted: set[Photo]) -> set[Phot
         got |= export(world, home.computer, wanted - got)
         if got == wanted:
             break
+        bring_late_photos(world, home)
     return got
 
 
