@@ -180,6 +180,13 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
         missing.filter(|entry| concerns_me(entry.user())).map(|entry| entry.file()).collect();
     // What was removed or purged in the successor has not stayed behind.
     album.keep_named(&mut files, &[]);
+
+    // Nor has what came as far as a later archive. If that one still shows it, it gets a note of its own.
+    let mut later_archives = node.archives_of(album.id());
+    later_archives.retain(|id| node.engine.forerunners(*id).any(|earlier| earlier == archive.id()));
+    for later in later_archives.iter().filter_map(|id| node.engine.album(id)) {
+        later.keep_named(&mut files, &[]);
+    }
     if files.is_empty() {
         return None;
     }
