@@ -18,6 +18,9 @@ const REMEMBERED_MS: u64 = 7 * DAY_MS;
 const TESTED_AHEAD_ENTRIES_MIN: usize = 30_000;
 /// How long such a node runs before it tests unasked.
 const TESTED_AHEAD_AFTER: Duration = Duration::from_secs(10);
+/// It renews a result of this age, so that none runs out while it is running.
+const RENEWED_AFTER_MS: u64 = REMEMBERED_MS - DAY_MS;
+const RENEWAL_CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 #[derive(Serialize, Deserialize)]
 struct Passed {
@@ -36,12 +39,16 @@ fn subject() -> Option<String> {
 
 /// What this computer computes differently from others, in words. A failed test is never remembered.
 pub async fn failures(handle: &Handle) -> Vec<String> {
+    test_unless_passed_within(handle, REMEMBERED_MS).await
+}
+
+async fn test_unless_passed_within(handle: &Handle, age_max_ms: u64) -> Vec<String> {
     let subject = blocking(subject).await;
     let stored = handle.with(|node| serde_json::from_slice::<Passed>(&node.db().get(SPACE, KEY).ok()??).ok());
 
     if let Ok(Some(passed)) = stored.await
         && Some(&passed.subject) == subject.as_ref()
-        && clock_ms().abs_diff(passed.at_ms) < REMEMBERED_MS
+        && clock_ms().abs_diff(passed.at_ms) < age_max_ms
     {
         return Vec::new();
     }
@@ -58,8 +65,12 @@ pub async fn failures(handle: &Handle) -> Vec<String> {
 pub(crate) async fn run_ahead(handle: Handle) {
     tokio::time::sleep(TESTED_AHEAD_AFTER).await;
 
-    let entries = handle.with(|node| node.engine.albums().map(Album::image_count).sum::<usize>()).await;
-    if entries.is_ok_and(|count| count >= TESTED_AHEAD_ENTRIES_MIN) {
-        failures(&handle).await;
+    while let Ok(entries) =
+        handle.with(|node| node.engine.albums().map(Album::image_count).sum::<usize>()).await
+    {
+        if entries >= TESTED_AHEAD_ENTRIES_MIN {
+            test_unless_passed_within(&handle, RENEWED_AFTER_MS).await;
+        }
+        tokio::time::sleep(RENEWAL_CHECK_INTERVAL).await;
     }
 }
