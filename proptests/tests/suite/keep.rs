@@ -211,3 +211,42 @@ fn who_has_quit_or_purged_does_not_count_though_it_went_off_without_another_word
         );
     }
 }
+
+#[test]
+fn a_purge_spares_the_receipt_and_its_date_for_an_album_that_is_left_out() {
+    let (mut world, left_out, blobs) = world_with_photos(5, 2, 1);
+    let loaded = world.shared_album(Role::Contributor);
+    world.add_image(0, loaded, "0.jpg");
+    world.add_image(0, loaded, "only here.jpg");
+    world.settle(loaded);
+    world.run(2_000);
+
+    let mut stored = world.with_engine(1, |engine, now| {
+        let stored = engine.take_receipts(people::AT, true);
+        engine.close(now, left_out);
+        engine.note_albums_left_out(vec![left_out]);
+        stored
+    });
+    for image in [blobs[0], people::blob("only here.jpg")] {
+        let entries = world.album(0, loaded).images_of_blob(&image).iter().map(|view| view.id).collect();
+        let purge = crdt::fact::Fact::Purge { image, at: people::AT, expired: false };
+        world.edit(0, loaded, vec![purge], entries).unwrap();
+    }
+    world.run(2_000);
+    stored.extend(world.with_engine(1, |engine, _| engine.take_receipts(people::AT + 1, true)));
+
+    (0..2).for_each(|at| world.crash(at));
+    world.start(1);
+    world.with_engine(1, |engine, _| stored.iter().for_each(|(key, value)| engine.load_receipts(key, value)));
+    let dates = |world: &World, blob: BlobHash| -> Vec<u64> {
+        let copies = world.engine(1).copies_in(world.album(1, left_out));
+        copies.elsewhere(&blob).map(|holder| holder.confirmed_ms).collect()
+    };
+    assert!(world.engine(1).has_suspended_receipts());
+    assert!(dates(&world, blobs[0]).is_empty());
+
+    world.with_engine(1, |engine, _| engine.note_all_albums_loaded());
+    assert!(!world.engine(1).has_suspended_receipts());
+    assert_eq!(dates(&world, blobs[0]), [people::AT]);
+    assert!(dates(&world, people::blob("only here.jpg")).is_empty());
+}

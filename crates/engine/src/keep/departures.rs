@@ -122,7 +122,7 @@ impl Engine {
             });
         }
         for file in files {
-            self.transfer.forget_copy(&device, &file);
+            self.transfer.forget_copy_in(&device, id, &file);
             for (id, _) in self.albums.iter().filter(|(_, replica)| replica.album.names_blob(&file)) {
                 self.transfer.check_copy(&device, *id, file);
             }

@@ -3,6 +3,9 @@
 //!
 //! Each device has a place in a table, and each blob a bit for each place. A linked device tells when it loses a blob, so all its
 //! receipts have one date: when it was last linked.
+//!
+//! The shell may leave albums out. A receipt that ends in a loaded album is then *suspended*, since the device may still hold the blob
+//! for another. It does not count until all albums are loaded and one of them justifies it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,6 +43,9 @@ pub struct KnownHolder {
     /// False if an older program stored it, which did not note the albums: then it counts in each until it is heard of.
     #[serde(default)]
     lists_all_albums: bool,
+    /// Its suspended receipts, each with the album in which it ended.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    suspended: BTreeMap<BlobHash, AlbumId>,
     /// It has said something since it was last given a date.
     #[serde(skip)]
     has_spoken: bool,
@@ -48,6 +54,10 @@ pub struct KnownHolder {
 impl KnownHolder {
     fn has_album(&self, album: &AlbumId) -> bool {
         self.albums.get(album).copied().unwrap_or(!self.lists_all_albums)
+    }
+
+    fn has_any_album(&self, albums: &[AlbumId]) -> bool {
+        albums.iter().any(|album| self.has_album(album))
     }
 }
 
@@ -59,6 +69,8 @@ pub(crate) struct Receipts {
     changed_pages: BTreeSet<u16>,
     /// When `holders` was last stored; `None` if it must be stored.
     dates_stored_ms: Option<u64>,
+    /// The albums of the home that the shell has not loaded.
+    albums_left_out: Vec<AlbumId>,
 }
 
 fn short(blob: &BlobHash) -> u64 {
@@ -85,6 +97,7 @@ impl Receipts {
             confirmed_ms: 0,
             albums: BTreeMap::new(),
             lists_all_albums: true,
+            suspended: BTreeMap::new(),
             has_spoken: true,
         };
         if self.holders.len() < HOLDERS_MAX {
@@ -97,6 +110,7 @@ impl Receipts {
     }
 
     fn clear_place(&mut self, place: usize) {
+        self.holders[place].suspended.clear();
         for (short, bits) in self.bits.clone().iter().filter(|(_, bits)| **bits & (1 << place) != 0) {
             self.bits.insert(*short, bits & !(1 << place));
             self.changed_pages.insert(page_of(*short));
@@ -112,9 +126,36 @@ impl Receipts {
 
     /// As [`Receipts::note`], for what was not heard from the device itself.
     pub(crate) fn set(&mut self, device: &PublicKey, blob: &BlobHash, is_held: bool) {
-        if let Some(place) = self.place_of(device).filter(|_| self.has(device, blob) != is_held) {
+        let Some(place) = self.place_of(device) else { return };
+        if self.holders[place].suspended.remove(blob).is_some() {
+            self.dates_stored_ms = None;
+        }
+
+        if self.has(device, blob) != is_held {
             *self.bits.get_or_default(short(blob)) ^= 1 << place;
             self.changed_pages.insert(page_of(short(blob)));
+        }
+    }
+
+    /// As [`Receipts::note`], for an answer to `have?`. A no may only mean that the album does not name the blob there.
+    pub(crate) fn note_answer(&mut self, device: &PublicKey, album: AlbumId, blob: &BlobHash, is_held: bool) {
+        let Some(place) = self.place_of(device) else { return };
+        self.holders[place].has_spoken = true;
+
+        if is_held {
+            self.set(device, blob, true);
+        } else {
+            self.end_in(device, album, blob);
+        }
+    }
+
+    /// Ends a receipt for a reason that concerns one album. It is suspended if the device has an album that is left out.
+    pub(crate) fn end_in(&mut self, device: &PublicKey, album: AlbumId, blob: &BlobHash) {
+        let Some(place) = self.place_of(device).filter(|_| self.has(device, blob)) else { return };
+        self.set(device, blob, false);
+
+        if self.holders[place].has_any_album(&self.albums_left_out) {
+            self.holders[place].suspended.insert(*blob, album);
         }
     }
 
@@ -224,6 +265,46 @@ impl Engine {
         }
     }
 
+    /// Says which albums of the home are not loaded, until [`Engine::note_all_albums_loaded`].
+    #[doc(hidden)]
+    pub fn note_albums_left_out(&mut self, albums: Vec<AlbumId>) {
+        self.transfer.receipts.albums_left_out = albums;
+    }
+
+    /// Whether receipts wait for [`Engine::note_all_albums_loaded`]. The albums that were left out must not change before that.
+    #[doc(hidden)]
+    pub fn has_suspended_receipts(&self) -> bool {
+        self.transfer.receipts.holders.iter().any(|holder| !holder.suspended.is_empty())
+    }
+
+    /// Lets the suspended receipts count again whose blobs the device has in another album, and drops the others.
+    #[doc(hidden)]
+    pub fn note_all_albums_loaded(&mut self) {
+        let receipts = &mut self.transfer.receipts;
+        receipts.albums_left_out.clear();
+        receipts.dates_stored_ms = None;
+
+        for place in 0..self.transfer.receipts.holders.len() {
+            let suspended = std::mem::take(&mut self.transfer.receipts.holders[place].suspended);
+            let device = self.transfer.receipts.holders[place].device;
+
+            for (blob, ended_in) in suspended {
+                if self.is_kept_for_other_album(&self.transfer.receipts.holders[place], &ended_in, &blob) {
+                    self.transfer.receipts.set(&device, &blob, true);
+                }
+            }
+        }
+    }
+
+    fn is_kept_for_other_album(&self, holder: &KnownHolder, ended_in: &AlbumId, blob: &BlobHash) -> bool {
+        // If the album still names the blob, the device's no was about the file itself.
+        let has_left_album = self.album(ended_in).is_some_and(|album| !album.names_blob(blob));
+        let mut others =
+            self.albums().filter(|album| album.names_blob(blob) && holder.has_album(&album.id()));
+
+        has_left_album && others.any(|album| self.stays_in(album, &holder.user, &holder.device))
+    }
+
     /// Takes in one of the values that [`Engine::take_receipts`] gave in an earlier run.
     pub fn load_receipts(&mut self, key: &[u8], value: &[u8]) {
         let receipts = &mut self.transfer.receipts;
@@ -245,7 +326,10 @@ impl Engine {
         let receipts = &mut transfer.receipts;
         let mut is_any_dated = false;
         for holder in &mut receipts.holders {
-            if std::mem::take(&mut holder.has_spoken) || links.user(&holder.device).is_some() {
+            let was_heard = std::mem::take(&mut holder.has_spoken) || links.user(&holder.device).is_some();
+
+            // The date stands for all its receipts, and it was not asked about the albums that are left out.
+            if was_heard && !holder.has_any_album(&receipts.albums_left_out) {
                 (holder.confirmed_ms, is_any_dated) = (clock_ms, true);
             }
         }

@@ -306,6 +306,12 @@ impl Transfer {
         self.remove_copy(blob, device);
     }
 
+    /// As [`Transfer::forget_copy`], for a reason that concerns only this album.
+    pub(crate) fn forget_copy_in(&mut self, device: &PublicKey, album: AlbumId, blob: &BlobHash) {
+        self.receipts.end_in(device, album, blob);
+        self.remove_copy(blob, device);
+    }
+
     fn remove_copy(&mut self, blob: &BlobHash, peer: &PublicKey) {
         if let Some(copies) = self.copies.get_mut(blob) {
             copies.remove(peer);

@@ -179,7 +179,7 @@ impl Engine {
                     holder.to_check.entry(*id).or_default().insert(blob);
                 }
             }
-            self.transfer.receipts.note(&peer, &blob, is_held);
+            self.transfer.receipts.note_answer(&peer, album, &blob, is_held);
             let want = self.transfer.wants.get(&blob).filter(|_| holder.is_asked(&blob));
             let Some(want) = want else {
                 // The question was about a blob that is here, or that came meanwhile.

@@ -122,6 +122,9 @@ impl Node {
             return Ok(false);
         }
 
+        let left_out = self.left_out.iter().map(|(other, _)| other).collect();
+        self.engine.note_albums_left_out(left_out);
+
         tracing::debug!(album = id.hex(), "only one album is loaded");
         self.handle.loading.stage.send_replace(Stage::Partial);
         Ok(true)
@@ -132,6 +135,7 @@ impl Node {
         let mut stubs = Stubs::read(self)?;
         let has_unfinished_work = self.entered_albums.iter().any(|id| !stubs.contains(id))
             || crate::albums::is_any_quit_unfinished(self.db())
+            || self.engine.has_suspended_receipts()
             || crate::returning::is_searching(self)
             || own_codes::all(self).iter().any(OwnCode::is_open);
         if has_unfinished_work {

@@ -53,6 +53,7 @@ async fn load_rest(handle: &Handle) -> Result<JoinSet<()>, Failure> {
             node.adopt_album(album);
         }
         node.left_out = Stubs::default();
+        node.engine.note_all_albums_loaded();
         crate::albums::note_loaded(node);
         node.drop_other_checkpoints()
     };

@@ -103,6 +103,7 @@ impl Node {
                 self.load_album(id)?;
             }
         }
+        self.engine.note_all_albums_loaded();
 
         // Of some entered albums nothing has arrived yet.
         let now = self.now();
