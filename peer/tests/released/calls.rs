@@ -1,5 +1,7 @@
 //! What people typed into each release is typed into today's program.
 
+use std::collections::BTreeSet;
+
 use crate::released::play::play;
 use crate::released::stage::{Stage, run};
 use crate::released::stored::{QUICK_RELEASE, check_homes};
@@ -8,13 +10,16 @@ use crate::released::{read, recorded, releases, settle};
 /// Every spelling, flag and named value is understood. `--help` stands last in each line, so nothing is done.
 #[test]
 fn every_command_takes_the_words_it_took() {
+    // Most lines are the same in several releases, and each costs a start of the program.
+    let mut tried = BTreeSet::new();
+
     for release in releases() {
         let stage = Stage::new(&release);
         let flags = read(&release.join("flags.txt"));
         let (at_prompt, of_shell): (Vec<&str>, Vec<&str>) =
             flags.lines().partition(|line| line.starts_with('/'));
         let mut refused = Vec::new();
-        for line in of_shell {
+        for line in of_shell.into_iter().filter(|line| tried.insert(line.to_string())) {
             let mut command = stage.command("alice");
             command.args(line.split(' '));
             let run = run(command, "");
