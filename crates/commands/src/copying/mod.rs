@@ -287,7 +287,7 @@ fn new_entry(node: &Snapshot, from: &Album, view: &ImageView, now: u64) -> Resul
     Ok(Image { at: now, taken, preview, ..view.image.clone() })
 }
 
-/// Reads the originals that count as here, and fetches the damaged and vanished ones again. After a move they may be the last copies.
+/// Reads the originals that count as here, and fetches the damaged and vanished ones again. The other album has no other copy.
 /// Errors: `not_found` if one does not come.
 async fn replace_bad_originals(
     node: &Handle,
@@ -321,9 +321,7 @@ async fn copy(
     if !missing_files.is_empty() {
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }
-    if is_move {
-        Box::pin(replace_bad_originals(node, &plan.views, progress_sender)).await?;
-    }
+    Box::pin(replace_bad_originals(node, &plan.views, progress_sender)).await?;
 
     let make_copies =
         move |node: &Snapshot| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
