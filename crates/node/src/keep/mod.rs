@@ -43,7 +43,7 @@ const CHOICES: &str = "keep";
 const RECEIPTS: &str = "receipts";
 const LIMITS_KEY: &[u8] = b"limits";
 /// Choices that are stored in one transaction. Edits wait for it.
-const WRITES_AT_ONCE: usize = 8192;
+pub(crate) const WRITES_AT_ONCE: usize = 8192;
 /// For how many milliseconds after the start a command waits for the link with a holder.
 const FIRST_LINKS_MS: u64 = 5_000;
 
@@ -103,6 +103,7 @@ impl Keep {
         let (policy, limits) = read_choices(db)?;
         self.limits = limits.unwrap_or(self.limits);
         engine.set_policy(now, policy);
+        crate::missing::forget_arrived(db, blobs);
         self.measure_at_start(blobs, engine, now);
         Ok(())
     }
@@ -205,11 +206,16 @@ pub async fn change_limits(
     change: impl FnOnce(&mut Limits) + Send + 'static,
 ) -> Result<(), Failure> {
     let apply = move |node: &mut Node| {
+        let had_limit = node.keep.limits.bytes.is_some();
         change(&mut node.keep.limits);
-        node.keep.limits
+        (had_limit, node.keep.limits)
     };
-    let limits = handle.with(apply).await?;
+    let (had_limit, limits) = handle.with(apply).await?;
     tending::measure_now(handle).await?;
+
+    if had_limit && limits.bytes.is_none() {
+        crate::missing::note_awaited(handle).await?;
+    }
     handle.keep_json(CHOICES, LIMITS_KEY, &limits).await
 }
 

@@ -11,12 +11,15 @@ use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
-use store::{Blobs, Db, Home};
+use store::{Blobs, Db, Home, Write};
 
 use crate::account::device_of_home;
 use crate::blobs::blocking;
-use crate::run::Handle;
+use crate::run::{Handle, Snapshot};
 use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
+
+/// The database's space with a key for each of the user's originals that a limit has freed, and that is to come back.
+const AWAITED: &str = "awaited";
 
 /// An original that an album shows, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -45,6 +48,44 @@ pub async fn in_running_home(handle: &Handle) -> Result<Vec<MissingOriginal>, Fa
     blocking(move || find(&path, &db, &blobs, &vanished)).await
 }
 
+/// Remembers which of the user's originals are absent when a limit is lifted, so that they are not taken to have vanished.
+pub(crate) async fn note_awaited(handle: &Handle) -> Result<(), Failure> {
+    let list = |node: &Snapshot| {
+        let (policy, me) = (node.engine.policy(), node.user());
+        let mut writes = Vec::new();
+
+        for album in node.engine.albums().filter(|album| !policy.previews_only.contains(&album.id())) {
+            for view in album.images().filter(|view| Some(view.user) == me && view.image.shape.is_some()) {
+                let file = view.image.hash;
+                if !node.engine.is_here(&file) && !policy.freed.contains(&(album.id(), file)) {
+                    writes.push(Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() });
+                }
+            }
+        }
+        (writes, node.db().clone())
+    };
+    let (writes, db) = handle.read_snapshot(list).await?;
+
+    let commit =
+        move || writes.chunks(keep::WRITES_AT_ONCE).try_for_each(|batch| db.commit_wait(batch.to_vec()));
+    blocking(commit).await.map_err(|error| error.failure())
+}
+
+/// Forgets those of them that have come back. Blocks.
+pub(crate) fn forget_arrived(db: &Db, blobs: &Blobs) {
+    let mut writes = Vec::new();
+    for (key, _) in db.scan(AWAITED, b"").unwrap_or_default() {
+        if key.first_chunk::<32>().is_some_and(|file| blobs.has(file)) {
+            writes.push(Write::Delete { space: AWAITED, key });
+        }
+    }
+
+    for batch in writes.chunks(keep::WRITES_AT_ONCE) {
+        // If this cannot be stored, it is done again at the next start.
+        let _ = db.commit_wait(batch.to_vec());
+    }
+}
+
 /// Reads an album from the database, without a node.
 pub(crate) fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
     let mut album = Album::empty(id);
@@ -69,6 +110,8 @@ fn find(
     let (policy, limits) = keep::read_choices(db)?;
     let has_limit = limits.is_some_and(|limits| limits.bytes.is_some());
     let device = device_of_home(home);
+
+    forget_arrived(db, blobs);
 
     let mut given_up: BTreeSet<BlobHash> = policy.freed.iter().map(|(_, file)| *file).collect();
     let mut missing = Vec::new();
@@ -101,10 +144,11 @@ fn find(
             }
 
             let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
+            let is_awaited = db.get(AWAITED, &file.0).map_err(explain_read_error)?.is_some();
             let original = MissingOriginal {
                 album: album.name().to_owned(),
                 name: view.name,
-                vanished: was_added_here || vanished.contains(&file),
+                vanished: (was_added_here && !is_awaited) || vanished.contains(&file),
             };
             missing.push((file, original));
         }
