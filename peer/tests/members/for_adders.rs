@@ -23,7 +23,7 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
     let purged = write_photo(&world, "purged.bmp", bitmap(64, 48));
     let expired = write_photo(&world, "expired.bmp", bitmap(64, 49));
     let his = write_photo(&world, "his.bmp", bitmap(64, 50));
-    write_photo(&world, "plain.bmp", bitmap(64, 51));
+    let plain = write_photo(&world, "plain.bmp", bitmap(64, 51));
     bob.ok(&["add-image", "purged.bmp", "expired.bmp", "his.bmp", "plain.bmp"]);
     world.sync(&users);
     let has_three_copies = |image: &serde_json::Value| image["copies"] == 3;
@@ -40,6 +40,10 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
     let free = ["free-space", "purged.bmp", "expired.bmp", "his.bmp"];
     wait_for("carol's proofs", || (alice.run(&free, "").code == 0).then_some(()));
 
+    // Nobody has freed this one, and nobody knows that Bob's copy is damaged.
+    fs::remove_file(stored_file(&world, "bob", &plain)).unwrap();
+    fs::write(stored_file(&world, "bob", &plain), vec![0; plain.len()]).unwrap();
+
     alice.ok(&["purge", "purged.bmp", "his.bmp", "plain.bmp", "--yes"]);
     alice.ok(&["remove-image", "expired.bmp"]);
     alice.ok(&["trash", "--expire", "1s"]);
@@ -50,8 +54,7 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
 
     let kept =
         |home: &str, name: &str| fs::read(world.path(&format!("{home}/set-aside/trip-purged/{name}"))).ok();
-    assert!(kept("carol", "his.bmp").is_some() && kept("carol", "plain.bmp").is_none());
-    assert!(!world.path("alice/set-aside").exists());
+    assert!(kept("carol", "his.bmp").is_some() && kept("alice", "his.bmp").is_none());
 
     // What Bob turns out to have goes after all.
     let _bob_up = bob.up(&[]);
@@ -59,6 +62,18 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
     assert_eq!(kept("bob", "his.bmp"), Some(his));
     assert_eq!(kept("carol", "purged.bmp"), Some(purged));
     assert_eq!(kept("carol", "expired.bmp"), Some(expired));
+    assert_eq!(kept("carol", "plain.bmp").as_ref(), Some(&plain));
+    assert_eq!(kept("alice", "plain.bmp"), Some(plain));
+
+    // Both sides are told who keeps what for whom.
+    let names = json!(["expired.bmp", "plain.bmp", "purged.bmp"]);
+    let kept_for = json!([{"folder": "trip-purged", "user": "bob", "files": names}]);
+    assert_eq!(carol.json(&["storage"])["kept_for"], kept_for);
+    assert!(carol.run(&["delete-set-aside"], "").err.contains("kept for bob"));
+
+    let told =
+        json!([{"album": "trip", "images": names, "purged_by": ["alice"], "kept_by": ["alice", "carol"]}]);
+    wait_for("the keepers' names", || (bob.json(&["status"])["purged_by_others"] == told).then_some(()));
 }
 
 #[test]
@@ -70,9 +85,10 @@ fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     let cut = write_photo(&world, "cut.bmp", bitmap(64, 48));
     let saved = write_photo(&world, "saved.bmp", bitmap(64, 49));
     let moved = write_photo(&world, "moved.bmp", bitmap(64, 50));
-    bob.ok(&["add-image", "cut.bmp", "saved.bmp", "moved.bmp"]);
+    let copied = write_photo(&world, "copied.bmp", bitmap(64, 51));
+    bob.ok(&["add-image", "cut.bmp", "saved.bmp", "moved.bmp", "copied.bmp"]);
     world.sync(&users);
-    for photo in [&cut, &saved, &moved] {
+    for photo in [&cut, &saved, &moved, &copied] {
         wait_for("all copies", || {
             users.iter().all(|user| stored_file(&world, user, photo).exists()).then_some(())
         });
@@ -86,7 +102,20 @@ fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     bob.ok(&["create-album", "solo"]);
     bob.ok(&["move-image", "moved.bmp", "--album", "trip", "--to", "solo"]);
     assert_eq!(fs::read(stored_file(&world, "bob", &moved)).unwrap(), moved);
+    bob.ok(&["copy-image", "copied.bmp", "saved.bmp", "--album", "trip", "--to", "solo"]);
+    assert_eq!(fs::read(stored_file(&world, "bob", &copied)).unwrap(), copied);
     bob.ok(&["enter-album", "trip"]);
+
+    // Of two photos that his other album shows, only the sound one is confirmed.
+    fs::remove_file(stored_file(&world, "bob", &copied)).unwrap();
+    fs::write(stored_file(&world, "bob", &copied), "").unwrap();
+    alice.ok(&["purge", "copied.bmp", "saved.bmp", "--yes"]);
+    wait_for("bob's word", || {
+        alice.ok(&["purges"]);
+        let is_purged = [&copied, &saved].iter().all(|photo| !stored_file(&world, "alice", photo).exists());
+        (is_purged && !world.path("alice/set-aside/trip-purged/saved.bmp").exists()).then_some(())
+    });
+    assert_eq!(fs::read(world.path("alice/set-aside/trip-purged/copied.bmp")).unwrap(), copied);
 
     alice.ok(&["purge", "cut.bmp", "--yes"]);
     wait_for("bob's check", || (!stored_file(&world, "bob", &cut).exists()).then_some(()));
@@ -97,6 +126,25 @@ fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     carol.ok(&["purges"]);
     carol.ok(&["quit-album", "trip", "--yes"]);
     assert_eq!(fs::read(world.path("carol/set-aside/trip-trash/cut.bmp")).unwrap(), cut);
+}
+
+#[test]
+fn what_was_absent_under_a_limit_has_not_vanished_until_it_was_back() {
+    let world = World::new();
+    let alice = begin(&world);
+    let photo = write_photo(&world, "lake.bmp", bitmap(64, 48));
+    let stored = stored_file(&world, "alice", &photo);
+    alice.ok(&["add-image", "lake.bmp"]);
+
+    alice.ok(&["storage", "limit", "1GB"]);
+    fs::remove_file(&stored).unwrap();
+    alice.ok(&["storage", "limit", "none"]);
+    assert_eq!(alice.json(&["fsck"])["missing_originals"][0]["vanished"], false);
+
+    fs::write(&stored, &photo).unwrap();
+    alice.ok(&["status"]);
+    fs::remove_file(&stored).unwrap();
+    assert_eq!(alice.run(&["fsck"], "").code, 1);
 }
 
 #[test]

@@ -61,9 +61,13 @@ fn a_purge_by_somebody_else_takes_only_what_its_adder_has_given_up() {
     wait_for("the copy", || aside.exists().then_some(()));
     alice.ok(&["undo"]);
     wait_for("the copy to go", || (!aside.exists()).then_some(()));
+    alice.ok(&["save", "kept.bmp", "back.bmp"]);
 
     let purged = alice.json(&["purge", "*", "--yes"]);
-    assert_eq!(purged["set_aside_by"], json!([{"user": "bob", "images": ["kept.bmp"]}]));
+    assert_eq!(
+        purged["set_aside_by"],
+        json!([{"user": "bob", "images": ["kept.bmp"], "here": ["kept.bmp"]}])
+    );
     world.sync(&users);
     end_purge_delay(&world);
     peers.pop().unwrap().kill();
@@ -73,7 +77,10 @@ fn a_purge_by_somebody_else_takes_only_what_its_adder_has_given_up() {
     assert_eq!(bob.json(&["purges"])["purges"][0]["devices"][0]["state"], "kept");
     assert_eq!(fs::read(&aside).unwrap(), bmp(1));
     assert!(fs::read_to_string(aside.with_added_extension("xmp")).unwrap().contains("At the lake"));
-    assert!(!world.path("alice/set-aside").exists());
+    wait_for("bob's word", || {
+        alice.ok(&["purges"]);
+        (alice.json(&["storage"])["set_aside"] == json!([])).then_some(())
+    });
 
     assert_eq!(bob.json(&["delete-set-aside", "--yes"])["deleted"], json!(["kept.bmp"]));
     assert_eq!(up.end(), 0);

@@ -1,11 +1,47 @@
 //! The values of the added keys that tell of files which are kept outside an album.
 
 use answers::Outcome;
+use node::purge::keepers::{KeptFor, PurgedByOthers};
 use serde::{Deserialize, Serialize};
-use terminal::{human, shorten};
+use terminal::{as_argument, human, shorten};
 
 /// Most columns of a name that a visitor or a member has chosen.
 const NAME_COLUMNS: usize = 40;
+
+/// The added keys that say who keeps a purged photo for whom.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct KeeperKeys {
+    /// Of `status`: the user's photos that others have purged, and that this computer lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub purged_by_others: Vec<PurgedByOthers>,
+    /// Of `storage`: the files that are set aside for other members.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kept_for: Vec<KeptFor>,
+}
+
+/// The rows of `status` for one album.
+pub(crate) fn purged_rows(photos: &PurgedByOthers) -> [(&'static str, String); 2] {
+    let what = format!(
+        "{} purged {}, which you added to {}; this computer has no copy",
+        human::list_names(&photos.purged_by, 3),
+        human::list_names(&photos.images, 5),
+        shorten(&photos.album, NAME_COLUMNS)
+    );
+    let keepers = if photos.kept_by.is_empty() {
+        String::from("no computer has said that it keeps one")
+    } else {
+        format!("{} may still have one to pass on", human::list_names(&photos.kept_by, 5))
+    };
+
+    [("purged", what), ("", format!("{keepers}; see /purges --album {}", as_argument(&photos.album)))]
+}
+
+/// What people read before they delete these files.
+pub(crate) fn kept_for_text(kept: &KeptFor) -> String {
+    let user = shorten(&kept.user, NAME_COLUMNS);
+    format!("kept for {user}, who first added {} and may have no copy", human::list_names(&kept.files, 10))
+}
 
 /// Purged images that the member who first added them keeps.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

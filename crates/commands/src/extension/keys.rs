@@ -117,6 +117,8 @@ pub struct AddedKeys {
     pub(crate) of_edits: Box<super::editing::EditKeys>,
     #[serde(flatten)]
     pub(crate) of_carrying: Box<super::carried::CarryKeys>,
+    #[serde(flatten)]
+    pub(crate) of_keepers: Box<super::kept::KeeperKeys>,
 }
 
 /// What people read for [`AddedKeys::nobody_found`].

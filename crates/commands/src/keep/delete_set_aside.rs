@@ -1,7 +1,9 @@
 //! `delete-set-aside`: deletes the files that are set aside. Also how `storage` and `status` show them.
 
+use node::purge::keepers::{KeptFor, kept_for_others};
 use platform::deleting::{Permit, Reason};
 
+use crate::extension::kept::kept_for_text;
 use crate::prelude::*;
 
 /// Most names of a folder that people are shown. `--json` has all.
@@ -62,9 +64,14 @@ impl SetAsideFolder {
         blocking(move || aside.folders().into_iter().map(Self::from).collect()).await
     }
 
-    pub(crate) fn advice(&self) -> String {
+    pub(crate) fn advice(&self, kept_for: &[KeptFor]) -> String {
+        let mut owners = String::new();
+        for kept in kept_for.iter().filter(|kept| kept.folder == self.name) {
+            owners += &format!("  {}: ask them before you delete it\n", kept_for_text(kept));
+        }
+
         format!(
-            "set aside from {} ({}), kept until you delete it: {}\n  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
+            "set aside from {} ({}), kept until you delete it: {}\n{owners}  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
             clean(&self.name),
             human::bytes(self.bytes),
             human::list_names(&self.files, NAMES_SHOWN),
@@ -82,7 +89,7 @@ pub struct DeletedSetAside {
 }
 
 impl DeleteSetAside {
-    fn delete_in(self, aside: &store::Aside) -> Result<DeletedSetAside> {
+    fn delete_in(self, aside: &store::Aside, kept_for: &[KeptFor]) -> Result<DeletedSetAside> {
         let mut folders = aside.folders();
         if let Some(name) = &self.folder {
             folders.retain(|folder| !name.is_empty() && folder.path.ends_with(name));
@@ -94,7 +101,12 @@ impl DeleteSetAside {
         let deleted: Vec<String> = folders.iter().flat_map(|folder| folder.names.clone()).collect();
         if !self.is_confirmed && !deleted.is_empty() {
             let names = human::list_names(&deleted, NAMES_SHOWN);
-            let message = format!("this deletes what may be the last copies of {names}");
+            let mut message = format!("this deletes what may be the last copies of {names}");
+            for kept in kept_for {
+                if folders.iter().any(|folder| folder.path.ends_with(&kept.folder)) {
+                    message += &format!("; {}", kept_for_text(kept));
+                }
+            }
             return Err(Failure::new(Code::Usage, message, "if you are sure, add --yes"));
         }
         for folder in &folders {
@@ -118,8 +130,9 @@ impl Command for DeleteSetAside {
         // What an album shows must not go with the rest.
         Box::pin(node::keep::aside::take_back(node)).await?;
 
+        let kept_for = kept_for_others(node).await?;
         let aside = node.blobs.aside();
-        blocking(move || self.delete_in(&aside)).await.map(Reply::SetAsideDeleted)
+        blocking(move || self.delete_in(&aside, &kept_for)).await.map(Reply::SetAsideDeleted)
     }
 }
 

@@ -206,7 +206,9 @@ impl Command for Storage {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let reply = self.run_for_this_home(node).await?;
         let household = super::household_room::measure(node).await?;
+        let kept_for = node::purge::keepers::kept_for_others(node).await?;
 
+        let reply = reply.change_keys(|keys| keys.of_keepers.kept_for = kept_for);
         Ok(reply.change_keys(|keys| keys.household = household))
     }
 }
@@ -360,7 +362,8 @@ impl Show for StorageUse {
             rows.push(row("all".to_owned(), together, remark.to_owned()));
         }
 
-        let mut notes: String = self.set_aside.iter().map(SetAsideFolder::advice).collect();
+        let mut notes: String =
+            self.set_aside.iter().map(|folder| folder.advice(&keys.of_keepers.kept_for)).collect();
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);
         }

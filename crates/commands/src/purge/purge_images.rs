@@ -232,6 +232,10 @@ async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Re
     loop {
         node::purge::sweep(node).await;
         node::purge::ask_members(node, album, CONFIRM_WAIT).await;
+
+        let time_left = deadline.saturating_duration_since(tokio::time::Instant::now());
+        Box::pin(for_adders::wait_for_word(node, album, time_left)).await;
+
         let ops = ops.clone();
         let read_states = move |node: &Snapshot| {
             let is_done_here =

@@ -12,6 +12,7 @@ use node::view::Losses;
 use crate::common::holders::lost_hint_in;
 use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
+use crate::extension::kept::purged_rows;
 use crate::extension::{AddedKeys, SafetyCautionKind};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
@@ -342,6 +343,8 @@ impl Status {
         let reply = with_waiting_photos(Reply::Status(state), node).await?;
         let reply = reply.change_keys(|keys| keys.cautions = cautions);
         let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
+        let purged = node.read_snapshot(node::purge::keepers::purged_by_others).await?;
+        let reply = reply.change_keys(|keys| keys.of_keepers.purged_by_others = purged);
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let reply = reply.change_keys(|keys| keys.successions = successions);
         let reply = reply.change_keys(|keys| keys.not_shown = not_shown);
@@ -464,6 +467,7 @@ impl Show for NodeState {
                 self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
             lines = lost.chain(lines).collect();
         }
+        lines.extend(keys.of_keepers.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));

@@ -22,13 +22,18 @@ impl Purger {
         &'a self,
         engine: &'a Engine,
     ) -> impl Iterator<Item = (AlbumId, &'a PurgedUnasked)> {
+        self.own_photos_without_copy()
+            .filter(move |(_, photo)| engine.album_showing(&photo.image.hash).is_none())
+    }
+
+    /// The same, with those that another album shows.
+    #[doc(hidden)]
+    pub fn own_photos_without_copy(&self) -> impl Iterator<Item = (AlbumId, &PurgedUnasked)> {
         let photos = self
             .albums
             .iter()
             .flat_map(|(id, album)| album.own_photos.values().map(move |photo| (*id, photo)));
-        photos.filter(move |(_, photo)| {
-            !self.has_set_aside(photo) && engine.album_showing(&photo.image.hash).is_none()
-        })
+        photos.filter(move |(_, photo)| !self.has_set_aside(photo))
     }
 
     /// Notes that a copy of a file was set aside for a purge, durably. The shell says so again at each start.

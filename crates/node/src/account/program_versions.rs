@@ -40,6 +40,11 @@ pub fn of_devices(node: &Snapshot) -> BTreeMap<PublicKey, String> {
     // An empty batch waits for the queue, which may have the version of a device that has just been linked.
     let _ = node.db().commit_wait(Vec::new());
 
+    stored(node)
+}
+
+/// The same without waiting for the database's queue, which the node's loop must not do.
+pub(crate) fn stored(node: &Snapshot) -> BTreeMap<PublicKey, String> {
     let read = |device: &PublicKey| {
         let bytes = node.db().get(SPACE, &device.0).ok()??;
         Some((*device, String::from_utf8(bytes).ok()?))

@@ -3,6 +3,7 @@
 //! The same answer names the photos that it lacks, since the engine tells nobody of the loss of a purged file during the delay.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
 
 use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::purge::PurgedUnasked;
@@ -19,6 +20,8 @@ use crate::run::{Handle, Snapshot};
 const SPACE: &str = "purged-confirmed";
 /// The space with such a key for each photo that a computer of its adder lacks.
 const LACKED: &str = "purged-lacked";
+/// The space with such a key for each of the user's own photos that another album shows, and that was read and found sound.
+const READ: &str = "purged-read";
 /// Most photos in a request. With the most ops it stays below the limit of a request's size.
 pub(super) const PHOTOS_MAX: usize = 128;
 
@@ -29,6 +32,7 @@ pub(super) type PurgedFile = (BlobHash, HeaderHash);
 pub(super) struct Confirmations {
     given: Shared<BTreeSet<(PurgedFile, UserId)>>,
     lacked: Shared<BTreeSet<(PurgedFile, UserId)>>,
+    read: Shared<BTreeSet<(PurgedFile, UserId)>>,
     /// The file at which the next question to a device begins, so that photos which it lacks do not crowd out the others.
     next_files: BTreeMap<(PublicKey, AlbumId), BlobHash>,
     /// Whether the copies that are set aside have been compared with `given`, since the start and since either has changed.
@@ -38,7 +42,17 @@ pub(super) struct Confirmations {
 impl Confirmations {
     pub(super) fn load(db: &Db) -> Self {
         let (given, lacked) = (read_space(db, SPACE), read_space(db, LACKED));
-        Confirmations { given: given.into(), lacked: lacked.into(), ..Confirmations::default() }
+        let read = read_space(db, READ);
+        Confirmations {
+            given: given.into(),
+            lacked: lacked.into(),
+            read: read.into(),
+            ..Confirmations::default()
+        }
+    }
+
+    fn was_read(&self, photo: &PurgedUnasked) -> bool {
+        self.read.contains(&((photo.image.hash, photo.purge), photo.adder))
     }
 
     pub(super) fn is_lacked(&self, photo: &PurgedUnasked) -> bool {
@@ -62,6 +76,10 @@ fn read_space(db: &Db, space: &'static str) -> BTreeSet<(PurgedFile, UserId)> {
 
 fn user_of(engine: &Engine, peer: PublicKey) -> Option<UserId> {
     engine.linked().find(|(device, _)| *device == peer).map(|(_, user)| user)
+}
+
+fn is_in_other_album(engine: &Engine, file: &BlobHash) -> bool {
+    engine.is_here(file) && engine.album_showing(file).is_some()
 }
 
 impl Purging {
@@ -91,10 +109,12 @@ impl Purging {
 
     /// Whether this computer can confirm one of the user's own photos.
     pub(super) fn keeps(&self, engine: &Engine, (file, purge): &PurgedFile) -> bool {
-        let is_in_other_album = || engine.is_here(file) && engine.album_showing(file).is_some();
         let mut photos = self.purger.own_photo(file).filter(|photo| photo.purge == *purge);
 
-        photos.any(|photo| self.purger.has_set_aside(photo) || is_in_other_album())
+        photos.any(|photo| {
+            self.purger.has_set_aside(photo)
+                || (self.confirmations.was_read(photo) && is_in_other_album(engine, file))
+        })
     }
 
     /// Whether one of the user's own photos is neither in the store nor was set aside.
@@ -137,6 +157,39 @@ impl Purging {
             }
         }
     }
+}
+
+/// Works for one round on the user's purged photos that stay in the store because another album shows them. Each is read before it
+/// is confirmed, since the others then delete their copies.
+pub(super) async fn read_shown_photos(handle: &Handle) -> Result<(), Failure> {
+    let list = |purging: &mut Purging, engine: &mut Engine, _| {
+        let photos = purging.purger.own_photos_without_copy().map(|(_, photo)| photo);
+        let unread = photos.filter(|photo| {
+            !purging.confirmations.was_read(photo) && is_in_other_album(engine, &photo.image.hash)
+        });
+        unread.map(|photo| (photo.image.hash, photo.purge, photo.adder)).collect::<Vec<_>>()
+    };
+    let unread = super::with(handle, list).await?;
+
+    let began = Instant::now();
+    let mut result = Ok(());
+    for (file, purge, adder) in unread {
+        let note = move |purging: &mut Purging, _: &mut Engine, _| {
+            purging.confirmations.read.insert(((file, purge), adder));
+            purging.effects.store(READ, &[file.0, purge.0, adder.0].concat(), &true);
+            purging.wake.notify_one();
+        };
+
+        match own_photos::is_sound(handle, file).await {
+            Ok(true) => super::with(handle, note).await?,
+            Ok(false) => {}
+            Err(failure) => result = Err(failure),
+        }
+        if began.elapsed() >= own_photos::ROUND_MAX {
+            break;
+        }
+    }
+    result
 }
 
 /// The files that are set aside only for adders who have confirmed them, each with the folders in which they lie.

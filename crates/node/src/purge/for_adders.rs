@@ -4,11 +4,15 @@
 //!
 //! A copy is freed only on a proof. So however often a photo was passed on, the last place that gave a proof still has it. A
 //! computer remembers its proofs, and a vault, which cannot, is taken to have given one.
+//!
+//! The adder's copy may also have gone bad unnoticed. So a computer that can expect their word keeps its own copy until it has it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crdt::Album;
-use crdt::id::{BlobHash, UserId};
+use crdt::fact::Role;
+use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::keys::user_id;
 use crdt::purge::PurgedUnasked;
 use decoder::explain::ExplainedError as _;
@@ -23,6 +27,8 @@ use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each file that this computer has proved to another.
 const PROVED: &str = "proved";
+/// The pause between two questions to an adder's computer while a command waits for its word.
+const QUESTION_PAUSE: Duration = Duration::from_millis(100);
 
 /// What is known about a copy that a purge is about to delete.
 struct Evidence {
@@ -32,20 +38,70 @@ struct Evidence {
     was_proof: bool,
     /// This computer knows some of the adder's, and none of them has the photo. Or one has said that it lacks it.
     adder_lacks_it: bool,
+    /// The adder is a member, and has a computer that will say whether its copy is sound.
+    can_be_confirmed: bool,
 }
 
 impl Evidence {
     /// Whether the copy has to be set aside.
     fn is_owed(&self) -> bool {
-        !self.is_confirmed && (self.was_proof || self.adder_lacks_it)
+        !self.is_confirmed && (self.may_be_last_copy() || self.can_be_confirmed)
     }
 
-    /// For a copy in this home, before anything is confirmed.
-    fn in_home(node: &Snapshot, custody: &Custody<'_>, adder: UserId, file: &BlobHash) -> Self {
-        // A record that cannot be read counts as a proof.
-        let was_proof = !matches!(node.db().get(PROVED, &file.0), Ok(None));
+    /// Whether anything speaks against a copy at the adder's.
+    fn may_be_last_copy(&self) -> bool {
+        self.was_proof || self.adder_lacks_it
+    }
+}
 
-        Evidence { is_confirmed: false, was_proof, adder_lacks_it: custody.is_lacked_by(adder, file) }
+/// Gathers the evidence for this home's copies of one album's photos.
+struct HomeCopies<'a> {
+    node: &'a Snapshot,
+    custody: Custody<'a>,
+    /// The members who have a computer that was linked with this one, and that answers questions about purged photos.
+    confirming: BTreeSet<UserId>,
+}
+
+impl<'a> HomeCopies<'a> {
+    fn of(node: &'a Snapshot, album: &'a Album) -> Self {
+        let versions = program_versions::stored(node);
+        let mut confirming = BTreeSet::new();
+
+        for (device, known) in &node.known_devices {
+            let user = known.certificate.user();
+            let is_current = versions.get(device).is_some_and(|version| version != program_versions::UNTOLD);
+
+            if is_current && album.may(&user, Role::Viewer) && !album.device_revoked(&user, device) {
+                confirming.insert(user);
+            }
+        }
+        HomeCopies { node, custody: Custody::of(node, album), confirming }
+    }
+
+    /// What is known before the adder has said anything.
+    fn before_purge(&self, adder: UserId, file: &BlobHash) -> Evidence {
+        Evidence {
+            is_confirmed: false,
+            // A record that cannot be read counts as a proof.
+            was_proof: !matches!(self.node.db().get(PROVED, &file.0), Ok(None)),
+            adder_lacks_it: self.custody.is_lacked_by(adder, file),
+            can_be_confirmed: self.confirming.contains(&adder),
+        }
+    }
+
+    /// Why a purged photo has yet to be set aside, if it has.
+    fn reason_to_keep(&self, photo: &PurgedUnasked) -> Option<Evidence> {
+        let (purging, file) = (&self.node.purging, &photo.image.hash);
+
+        // A file that has vanished from the disk must not hold up its purge.
+        if purging.purger.has_set_aside(photo) || !self.node.handle.blobs.has(&file.0) {
+            return None;
+        }
+
+        let mut evidence = self.before_purge(photo.adder, file);
+        evidence.is_confirmed = purging.confirmations.has(photo);
+        evidence.adder_lacks_it |= purging.confirmations.is_lacked(photo);
+        evidence.is_owed().then_some(evidence)
     }
 }
 
@@ -64,31 +120,54 @@ pub(crate) async fn note_proofs(handle: &Handle, files: Vec<BlobHash>) -> Result
     handle.with(|_| ()).await
 }
 
-fn is_owed_by_home(node: &Snapshot, custody: &Custody<'_>, photo: &PurgedUnasked) -> bool {
-    let file = &photo.image.hash;
+/// Whether a copy is set aside for a member who is linked, and who has not said yet whether they have that photo.
+fn is_word_due(node: &Snapshot, album: AlbumId) -> bool {
+    let (purger, confirmations) = (&node.purging.purger, &node.purging.confirmations);
+    let linked: BTreeSet<UserId> = node.engine.linked().map(|(_, user)| user).collect();
 
-    // A file that has vanished from the disk must not hold up its purge.
-    if node.purging.purger.has_set_aside(photo) || !node.handle.blobs.has(&file.0) {
-        return false;
+    purger.others_photos_in(&album).iter().any(|photo| {
+        let has_answered = confirmations.has(photo) || confirmations.is_lacked(photo);
+        linked.contains(&photo.adder) && purger.has_set_aside(photo) && !has_answered
+    })
+}
+
+/// Asks the linked first adders for at most `wait`, and deletes the copies that they confirm. So a purge usually leaves none here.
+pub async fn wait_for_word(handle: &Handle, album: AlbumId, wait: Duration) {
+    let has_others_photos = handle.with(move |node| !node.purging.purger.others_photos_in(&album).is_empty());
+    if !has_others_photos.await.unwrap_or(false) {
+        return;
     }
 
-    let mut evidence = Evidence::in_home(node, custody, photo.adder, file);
-    evidence.is_confirmed = node.purging.confirmations.has(photo);
-    evidence.adder_lacks_it |= node.purging.confirmations.is_lacked(photo);
-    evidence.is_owed()
+    let is_due = move |node: &Snapshot| is_word_due(node, album);
+    let ask_until_answered = async {
+        while handle.read_snapshot(is_due).await.unwrap_or(false) {
+            tokio::time::sleep(QUESTION_PAUSE).await;
+            super::ask_members(handle, album, wait).await;
+        }
+    };
+    let _ = tokio::time::timeout(wait, ask_until_answered).await;
+
+    super::sweep(handle).await;
+
+    // The node's own sweep may have been first, and still be deleting.
+    if let Ok(pause) = handle.with(|node| node.purging.pause_setting_aside()).await {
+        let _turn = pause.await;
+    }
 }
 
 /// What has to be set aside before these files leave the store.
 pub(super) fn owed_among(node: &Snapshot, files: &[BlobHash]) -> Vec<KeptPhoto> {
-    let mut custodies = BTreeMap::new();
+    let mut by_album = BTreeMap::new();
     let mut owed = Vec::new();
 
     for (id, photo) in files.iter().flat_map(|file| node.purging.purger.others_photos_with(*file)) {
         let Some(album) = node.engine.album(&id) else { continue };
-        let custody = custodies.entry(id).or_insert_with(|| Custody::of(node, album));
+        let copies = by_album.entry(id).or_insert_with(|| HomeCopies::of(node, album));
 
-        if is_owed_by_home(node, custody, photo) {
-            owed.push(KeptPhoto::new(id, photo));
+        if let Some(evidence) = copies.reason_to_keep(photo) {
+            let mut kept = KeptPhoto::new(id, photo);
+            kept.is_precaution = !evidence.may_be_last_copy();
+            owed.push(kept);
         }
     }
     owed
@@ -96,11 +175,11 @@ pub(super) fn owed_among(node: &Snapshot, files: &[BlobHash]) -> Vec<KeptPhoto> 
 
 /// What a quit of an album has to set aside.
 pub(crate) fn owed_at_quit(node: &Snapshot, album: &Album) -> Vec<PurgedUnasked> {
-    let custody = Custody::of(node, album);
+    let copies = HomeCopies::of(node, album);
     let me = node.user();
 
     let mut photos = album.purged_unasked_among(|adder| Some(*adder) != me);
-    photos.retain(|photo| is_owed_by_home(node, &custody, photo));
+    photos.retain(|photo| copies.reason_to_keep(photo).is_some());
     photos
 }
 
@@ -110,7 +189,8 @@ pub(crate) fn owed_by_vault(node: &Snapshot, files: impl Iterator<Item = BlobHas
     let is_owed = |photo: &PurgedUnasked| {
         let is_confirmed = node.purging.confirmations.has(photo);
         !purger.has_set_aside(photo)
-            && Evidence { is_confirmed, was_proof: true, adder_lacks_it: false }.is_owed()
+            && Evidence { is_confirmed, was_proof: true, adder_lacks_it: false, can_be_confirmed: false }
+                .is_owed()
     };
 
     let photos = files.flat_map(|file| purger.others_photos_with(file));
@@ -124,10 +204,10 @@ pub fn owed_if_purged(
     adder: UserId,
     files: &BTreeSet<BlobHash>,
 ) -> BTreeSet<BlobHash> {
-    let custody = Custody::of(node, album);
+    let copies = HomeCopies::of(node, album);
     let stored = files.iter().copied().filter(|file| node.engine.is_here(file));
 
-    stored.filter(|file| Evidence::in_home(node, &custody, adder, file).is_owed()).collect()
+    stored.filter(|file| copies.before_purge(adder, file).is_owed()).collect()
 }
 
 /// Whether all computers from which a member has written to the album are known to set purged photos aside. Blocks.

@@ -1,7 +1,7 @@
 //! Deletes the files of purged images. `engine::purge` decides which, and when; this file gives it its turns, stores its timers
 //! and deletes. `index_rows` takes them out of the index, and `reports` asks other devices how far they are.
 //! `own_photos` keeps what others have purged of the user's photos, and `for_adders` the last copies of other members' photos, until
-//! `confirmations` has their word.
+//! `confirmations` has their word. `keepers` says who keeps what for whom.
 //!
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
@@ -9,6 +9,8 @@ mod confirmations;
 #[doc(hidden)]
 pub mod for_adders;
 mod index_rows;
+#[doc(hidden)]
+pub mod keepers;
 pub(crate) mod own_photos;
 mod removed_files;
 mod reports;
@@ -379,8 +381,9 @@ pub async fn sweep(handle: &Handle) {
         handle.enqueue(|node| node.purging.wake.notify_one());
     }
 
+    let read = Box::pin(confirmations::read_shown_photos(handle)).await;
     let applied = Box::pin(confirmations::apply(handle)).await;
-    if let Err(failure) = set_aside.and(applied) {
+    if let Err(failure) = set_aside.and(read).and(applied) {
         let _ = with(handle, move |purging, _, _| purging.warn_once(&failure.message)).await;
     }
 }

@@ -12,7 +12,7 @@ use crdt::id::{AlbumId, BlobHash, HeaderHash};
 use crdt::purge::PurgedUnasked;
 use decoder::explain::ExplainedError as _;
 use engine::purge::Purger;
-use messages::Failure;
+use messages::{Code, Failure};
 use store::{Db, Write};
 use terminal::human;
 
@@ -28,13 +28,15 @@ const TOLD_OF_ABSENT: &str = "purged-absent";
 /// A node that runs for so many milliseconds has had the time to deliver a notice.
 const LASTING_RUN_MS: u64 = 10 * 60 * 1000;
 /// After this time a round begins no further file, since the start of the node waits for one.
-const ROUND_MAX: Duration = Duration::from_secs(2);
+pub(super) const ROUND_MAX: Duration = Duration::from_secs(2);
 
 /// A photo that has yet to be set aside.
 #[derive(Clone, PartialEq)]
 pub(crate) struct KeptPhoto {
     album: AlbumId,
     purged: PurgedUnasked,
+    /// Whether its adder seems to have it, and only has not confirmed that yet. That is worth no notice.
+    pub(super) is_precaution: bool,
 }
 
 fn key_of(file: BlobHash, purge: HeaderHash) -> Vec<u8> {
@@ -63,7 +65,7 @@ pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failur
 
 impl KeptPhoto {
     pub(super) fn new(album: AlbumId, purged: &PurgedUnasked) -> Self {
-        KeptPhoto { album, purged: purged.clone() }
+        KeptPhoto { album, purged: purged.clone(), is_precaution: false }
     }
 
     /// All of the user's own, whether their files are here or not.
@@ -121,6 +123,20 @@ async fn copy_aside(
     Ok(true)
 }
 
+/// Reads a stored file, and gives it up if it is damaged or has vanished. Fails if the disk does not let it be read.
+pub(super) async fn is_sound(handle: &Handle, file: BlobHash) -> Result<bool, Failure> {
+    let blobs = handle.blobs.clone();
+    let was_damaged = blocking(move || blobs.set_aside(&file.0)).await;
+    if matches!(was_damaged, Ok(false)) {
+        return Ok(true);
+    }
+
+    if discard_if_damaged(handle, file).await {
+        return Ok(false);
+    }
+    Err(Failure::new(Code::Damaged, "it cannot be read, so no copy can be kept", "check the disk"))
+}
+
 /// Works for one round on the user's photos that are in the store, and on those `owed` to others. Returns whether it has set any aside.
 pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> Result<bool, Failure> {
     let is_any_owed = !owed.is_empty();
@@ -148,13 +164,15 @@ pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> R
     let mut failure = None;
     for photo in stored {
         // Others delete their copies once this one is called kept. A bad one is among the absent in the next round.
-        if discard_if_damaged(handle, photo.file()).await {
-            handle.enqueue(|node| node.purging.wake.notify_one());
-        } else {
-            match photo.set_aside(handle, None).await {
+        match is_sound(handle, photo.file()).await {
+            Ok(true) => match photo.set_aside(handle, None).await {
                 Ok(()) => done.push(photo),
                 Err(error) => failure = Some(error),
+            },
+            Ok(false) => {
+                handle.enqueue(|node| node.purging.wake.notify_one());
             }
+            Err(error) => failure = Some(error),
         }
         if began.elapsed() >= ROUND_MAX {
             break;
@@ -164,6 +182,8 @@ pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> R
     if done.is_empty() {
         return failure.map_or(Ok(false), Err);
     }
+
+    done.retain(|photo| !photo.is_precaution);
     handle.with(move |node| tell_of(node, &done)).await?;
     Ok(true)
 }
@@ -193,6 +213,9 @@ pub(crate) fn tell_of(node: &Node, photos: &[KeptPhoto]) {
 fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
     let (now, is_watched) = (node.now(), node.handle.has_watchers());
     let mut untold: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purged.purge).collect();
+    for purge in &untold {
+        super::keepers::note_absence(node, *purge);
+    }
     untold.retain(|purge| matches!(node.db().get(TOLD_OF_ABSENT, &purge.0), Ok(None)));
 
     let mut purges = BTreeSet::new();
@@ -211,7 +234,7 @@ fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
 
     for what in who_purged(node, &photos) {
         let text = format!(
-            "{what}, and this computer lacks their originals; unless a vault has them, ask the member whose computer keeps them, or have the purge called back while there is time (/purges)"
+            "{what}, and this computer lacks their originals; unless a vault has them, ask the member whose computer keeps them (/status), or have the purge called back while there is time (/purges)"
         );
         aside::tell(node, text);
     }

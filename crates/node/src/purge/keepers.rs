@@ -1,0 +1,134 @@
+//! Says who keeps a purged photo for whom: to its first adder who lacks it, and to the member whose computer has set it aside.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
+use crdt::purge::PurgedUnasked;
+use engine::purge::Progress;
+use messages::Failure;
+use serde::{Deserialize, Serialize};
+
+use super::report_of;
+use crate::blobs::blocking;
+use crate::jobs::DAY_MS;
+use crate::keep::aside;
+use crate::run::{Handle, Node, Snapshot, clock_ms};
+
+/// The database's space that says for a purge since when this computer knows that it lacks photos of it, in milliseconds since 1970.
+const ABSENT_SINCE: &str = "purged-absent-since";
+/// For how long such photos are named. The user may not want them back.
+const NAMED_MS: u64 = 90 * DAY_MS;
+
+/// Photos of one album that this user first added, that others have purged, and that this computer lacks.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PurgedByOthers {
+    pub album: String,
+    pub images: Vec<String>,
+    pub purged_by: Vec<String>,
+    /// The users whose computers have said last that they still have files of these purges.
+    pub kept_by: Vec<String>,
+}
+
+/// The files of one folder that are set aside for the member who first added them.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeptFor {
+    pub folder: String,
+    pub user: String,
+    pub files: Vec<String>,
+}
+
+/// Begins the time for which the absent photos of a purge are named, unless it runs already.
+pub(super) fn note_absence(node: &Node, purge: HeaderHash) {
+    if matches!(node.db().get(ABSENT_SINCE, &purge.0), Ok(None)) {
+        node.put(ABSENT_SINCE, &purge.0, clock_ms().to_string().into_bytes());
+    }
+}
+
+fn is_recent(node: &Snapshot, purge: HeaderHash) -> bool {
+    let stored = node.db().get(ABSENT_SINCE, &purge.0).ok().flatten();
+    let since = stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok());
+
+    since.is_none_or(|since| clock_ms().saturating_sub(since) < NAMED_MS)
+}
+
+fn sorted_names(node: &Snapshot, users: BTreeSet<UserId>) -> Vec<String> {
+    let mut names: Vec<String> = users.iter().map(|user| node.name_of(user)).collect();
+    names.sort();
+    names
+}
+
+fn keepers_of(node: &Snapshot, purges: &BTreeSet<HeaderHash>) -> BTreeSet<UserId> {
+    let mut users = BTreeSet::new();
+    for (device, known) in &node.known_devices {
+        let mut states = purges.iter().filter_map(|purge| report_of(node, *purge, *device)?.progress);
+        if states.any(|state| matches!(state, Progress::Hidden | Progress::Kept)) {
+            users.insert(known.certificate.user());
+        }
+    }
+    users
+}
+
+/// What the user has to ask others for, by album. Blocks.
+pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
+    let engine = &node.engine;
+    let mut by_album: BTreeMap<AlbumId, Vec<&PurgedUnasked>> = BTreeMap::new();
+
+    for (album, photo) in node.purging.purger.own_photos_without_copy() {
+        let file = &photo.image.hash;
+        let is_freed_in_other_album = engine.is_left_out(file) && engine.album_showing(file).is_some();
+
+        if !engine.is_here(file) && !is_freed_in_other_album && is_recent(node, photo.purge) {
+            by_album.entry(album).or_default().push(photo);
+        }
+    }
+
+    let mut list = Vec::new();
+    for (id, photos) in by_album {
+        let Some(album) = engine.album(&id) else { continue };
+        let purges: BTreeSet<HeaderHash> = photos.iter().map(|photo| photo.purge).collect();
+
+        let mut images: Vec<String> = photos.iter().map(|photo| photo.image.name.clone()).collect();
+        images.sort();
+
+        list.push(PurgedByOthers {
+            album: album.name().to_owned(),
+            images,
+            purged_by: sorted_names(node, photos.iter().map(|photo| photo.purged_by).collect()),
+            kept_by: sorted_names(node, keepers_of(node, &purges)),
+        });
+    }
+    list
+}
+
+fn last_name_in(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// What is set aside here for first adders who have not confirmed a copy of their own.
+pub async fn kept_for_others(handle: &Handle) -> Result<Vec<KeptFor>, Failure> {
+    let home = handle.with(|node| node.home.path().to_owned()).await?;
+    let files = blocking(move || aside::files_of(&home)).await;
+
+    let describe = move |node: &Snapshot| {
+        let mut groups: BTreeMap<(String, UserId), BTreeSet<String>> = BTreeMap::new();
+        for file in &files {
+            let folder = file.path.parent().map(last_name_in).unwrap_or_default();
+
+            for (_, photo) in node.purging.purger.others_photos_with(BlobHash(file.hash)) {
+                if !node.purging.confirmations.has(photo) {
+                    groups.entry((folder.clone(), photo.adder)).or_default().insert(last_name_in(&file.path));
+                }
+            }
+        }
+
+        let mut list = Vec::new();
+        for ((folder, adder), names) in groups {
+            list.push(KeptFor { folder, user: node.name_of(&adder), files: Vec::from_iter(names) });
+        }
+        list
+    };
+    handle.read_snapshot(describe).await
+}
