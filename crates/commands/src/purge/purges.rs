@@ -93,7 +93,8 @@ pub struct DeviceState {
     /// Whether it is this machine.
     pub here: bool,
     /// `deleted`; `kept`: another image has the same bytes, or its first adder has set it aside; `hidden`: it waits for its delay;
-    /// `older`: its program knows no purges; `unconfirmed`.
+    /// `older`: its program knows no purges; `elsewhere`: its user has left for another album, which may have the images;
+    /// `unconfirmed`.
     pub state: String,
     /// When it said so; `null` for this machine, and for one that has not answered.
     pub confirmed: Option<String>,
@@ -166,14 +167,6 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
     let images = images.collect::<BTreeSet<_>>().into_iter();
     let time_left = ops.iter().map(|op| node::purge::time_left(node, op)).min().unwrap_or_default();
 
-    let mut devices = device_states(node, album, &ops);
-    if is_kept_by_successor(node, album, purges) {
-        // A device that has deleted the file can fetch it again through the successor.
-        for device in devices.iter_mut().filter(|device| device.state == "deleted") {
-            device.state = String::from("kept");
-        }
-    }
-
     PurgeEntry {
         id: purges[0].command.hex(),
         user: node.name_of(&purges[0].user),
@@ -181,26 +174,46 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
         expired: purges[0].is_expiry,
         images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.hex() }).collect(),
         seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
-        devices,
+        devices: device_states(node, album, &ops),
     }
 }
 
-/// Whether `album` is an archive, and its successor has one of the purged files, if only in the trash.
-fn is_kept_by_successor(node: &Snapshot, album: &Album, purges: &[Purge]) -> bool {
-    let followed = node.followed(album.id());
-    let Some(successor) = node.engine.album(&followed).filter(|_| followed != album.id()) else {
-        return false;
-    };
+/// The members who use another album instead of this one, unless that is known to have none of the files that these ops purge.
+fn members_elsewhere(node: &Snapshot, album: &Album, ops: &BTreeSet<HeaderHash>) -> BTreeSet<UserId> {
+    let in_use = node.followed(album.id());
+    let mut followers = album.followers();
+    followers.extend(node.user().map(|me| (me, in_use)));
+    followers.retain(|_, followed| *followed != album.id());
+    if followers.is_empty() {
+        return BTreeSet::new();
+    }
 
-    let mut unnamed: BTreeSet<BlobHash> = purges.iter().map(|purge| purge.file).collect();
-    successor.keep_named(&mut unnamed, &successor.purges());
-    purges.iter().any(|purge| !unnamed.contains(&purge.file))
+    let purged = album.purged_by(&album.purges_in(ops));
+    let files: BTreeSet<BlobHash> = purged.iter().map(|entry| entry.image.hash).collect();
+
+    let mut keeping: BTreeSet<AlbumId> = followers.values().copied().collect();
+    keeping.retain(|id| {
+        // Of an album that was only offered, this computer may have a part.
+        let Some(other) = node.engine.album(id).filter(|_| node.followed(*id) == in_use) else {
+            return true;
+        };
+
+        let mut unnamed = files.clone();
+        other.keep_named(&mut unnamed, &other.purges());
+        unnamed != files
+    });
+
+    followers.retain(|_, followed| keeping.contains(&*followed));
+    followers.into_keys().collect()
 }
 
 /// How far this machine and the members' devices are with the purges in these ops: each with the one that it is least far with.
 pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<HeaderHash>) -> Vec<DeviceState> {
-    let word = |progress: Option<Progress>| match progress {
+    // A device speaks only of this album. Through another it can show the photo, and fetch a file that it has deleted.
+    let elsewhere = members_elsewhere(node, album, ops);
+    let word = |user: Option<UserId>, progress: Option<Progress>| match progress {
         None => "older",
+        Some(_) if user.is_some_and(|user| elsewhere.contains(&user)) => "elsewhere",
         Some(Progress::Unknown) => "unconfirmed",
         Some(Progress::Hidden) => "hidden",
         Some(Progress::Kept) => "kept",
@@ -213,7 +226,7 @@ pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<Heade
             device: None,
             label: None,
             here: false,
-            state: word(Some(Progress::Unknown)).to_owned(),
+            state: word(Some(member.user), Some(Progress::Unknown)).to_owned(),
             confirmed: None,
         };
         let devices = node.known_devices.iter().filter(|(device, known)| {
@@ -227,10 +240,11 @@ pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<Heade
                 ops.iter().map(|op| node::purge::report_of(node, *op, *device)).collect();
             let report = reports.into_iter().flatten().min_by_key(|report| report.progress);
             let report = report.filter(|report| report.progress != Some(Progress::Unknown));
+            let progress = report.map_or(Some(Progress::Unknown), |report| report.progress);
             states.push(DeviceState {
                 device: Some(device.hex()),
                 label: known.label.clone(),
-                state: word(report.map_or(Some(Progress::Unknown), |report| report.progress)).to_owned(),
+                state: word(Some(member.user), progress).to_owned(),
                 confirmed: report.map(|report| rfc3339(report.at_ms)),
                 ..unconfirmed.clone()
             });
@@ -246,7 +260,7 @@ pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<Heade
         device: node.device().map(|device| device.hex()),
         label: Some(node.config.device_name.clone()),
         here: true,
-        state: word(progress.max(Some(Progress::Hidden))).to_owned(),
+        state: word(node.user(), progress.max(Some(Progress::Hidden))).to_owned(),
         confirmed: None,
     };
     std::iter::once(own).chain(states).collect()
@@ -268,6 +282,7 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
         let state = match &*device.state {
             "hidden" => "hidden, not deleted yet".to_owned(),
             "kept" => "hidden; keeps bytes for another image, or set aside".to_owned(),
+            "elsewhere" => "uses another album, which may still have it".to_owned(),
             "older" => "runs an older program, which keeps the files".to_owned(),
             "unconfirmed" => "has not confirmed".to_owned(),
             other => shorten(other, 20),
