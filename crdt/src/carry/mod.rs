@@ -13,15 +13,18 @@
 //! | `tables` | hides what was withdrawn or carried twice |
 //! | `writing` | puts labels into drafts, and turns removals into withdrawals |
 //! | `plan` | what a successor still lacks |
+//! | `late_purges` | what it still has of the photos that a user purged in the old album |
 //! | `claims` | compares labels with the album that the facts came from |
 
 mod claims;
 pub(crate) mod format;
+mod late_purges;
 mod plan;
 mod tables;
 mod view;
 mod writing;
 
+pub use late_purges::LatePurges;
 pub use plan::{Carrying, Plan, Scope};
 pub(crate) use tables::Carried;
 pub use writing::Copies;

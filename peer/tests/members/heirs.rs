@@ -75,6 +75,7 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     add(&world, "carol", "late.bmp", 3);
     alice.ok(&["set-role", "bob", "owner", "--all-albums", "--password-file", "pw"]);
     wait_for_note(&bob, "alice has handed trip over to you");
+    assert!(refused(&alice, &["quit-album", "--yes"], "denied").contains("you can quit once bob has typed"));
     assert_eq!(bob.json(&["continue-album", "--all-albums"])["albums"][0]["handed_over"], true);
     wait_for_owner(&alice, "bob");
     carol.ok(&["online"]);
@@ -107,6 +108,9 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     world.sync(&users);
     wait_for_names(&alice, &["lake.bmp", "late.bmp"]);
     assert!(!has_file(&world, "bob", 2));
+
+    // The first album still shows the photo that was purged in the second, but it has not stayed behind.
+    assert_eq!(bob.json(&["status"])["successions"], Value::Null);
 
     assert_eq!(alice.json(&["quit-album", "--yes"])["set_aside"], json!([]));
     assert_eq!(files_in(&world.path("alice/blobs")), 0);
@@ -172,6 +176,8 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
         alice.run(&["enter-album", "trip@olga"], "").out.contains("it lacks 1 photo of").then_some(())
     });
 
+    assert!(alice.run(&["enter-album", "trip@olga"], "").out.contains("you go back to an earlier one"));
+
     olga.ok(&["enter-album", "trip@bob", "--yes"]);
     wait_for_names(&bob, &["behind.bmp", "mine.bmp"]);
     alice.ok(&["enter-album", "trip@olga", "--yes"]);
@@ -211,6 +217,7 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     wait_for_note(&alice, "bob continued trip");
     assert_eq!(alice.json(&["list"])["albums"].as_array().unwrap().len(), 2);
     assert_eq!(alice.ok(&["chat"]).matches("This album goes on as trip@bob").count(), 1);
+    assert_eq!(alice.json(&["export", "tree", "--all-albums"])["not_entered"], json!([]));
 
     // Only Alice has the original, and she refuses all questions about the successor.
     bob.ok(&["save", "lake.bmp", "saved.bmp"]);
@@ -220,14 +227,50 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     let log = bob.ok(&["log"]);
     assert!(log.contains("bob brought along") && !log.contains("bob added"), "{log}");
     assert_eq!(bob.json(&["trash"])["images"][0]["removed_by"], "alice");
+    let story = bob.json(&["why", "old.bmp"]);
+    let removal = story["events"].as_array().unwrap().iter().find(|event| event["kind"] == "removed");
+    assert_eq!(removal.unwrap()["user"], "alice");
     bob.ok(&["trash", "--expire", "30d"]);
     assert!(bob.run(&["trash"], "").err.contains("the old album's trash stays"));
 
-    // A purge in the old album has to be repeated in the successor.
-    alice.ok(&["purge", "old.bmp", "--yes"]);
+    // While Alice stays behind, her purge does not reach Bob's album.
+    wait_for_note(&alice, "1 of 2 members went along");
+    let purged = alice.json(&["purge", "old.bmp", "lake.bmp", "--yes"]);
+    assert_eq!(purged["successions"][0]["kind"], "purge-out-of-reach");
+    let state_of_bob =
+        || alice.json(&["purges", "--album", "trip@alice"])["purges"][0]["devices"][1]["state"].clone();
+    assert_eq!(state_of_bob(), "elsewhere");
+    assert!(alice.ok(&["purges"]).contains("uses another album, which may still have it"));
+
+    // When she follows, her computer repeats it, for the album and for its trash.
     alice.ok(&["enter-album", "trip@bob", "--yes"]);
-    wait_for_note(&alice, "still in the trash of trip: old.bmp");
-    assert_eq!(alice.json(&["purges", "--album", "trip@alice"])["purges"][0]["devices"][0]["state"], "kept");
-    alice.ok(&["purge", "old.bmp", "--yes"]);
+    wait_for("the repeated purge", || (bob.json(&["purges"])["total"] == 1).then_some(()));
+    assert!(bob.names().is_empty());
+    assert_eq!(bob.json(&["trash"])["images"], json!([]));
     assert_eq!(alice.json(&["purges"])["successions"], Value::Null);
+    assert_ne!(state_of_bob(), "elsewhere");
+
+    // The heir calls it back. A new role makes her computer read the old album again, but it only warns.
+    bob.ok(&["restore", "lake.bmp"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["set-role", "alice", "viewer"]);
+    wait_for_note(&alice, "ask bob to purge it there");
+    bob.ok(&["set-role", "alice", "contributor"]);
+    wait_for_note(&alice, "lake.bmp deletes it there too");
+    world.sync(&["alice", "bob"]);
+    wait_for_note(&alice, "still in trip: lake.bmp");
+    bob.ok(&["remove-image", "lake.bmp"]);
+    wait_for_note(&alice, "still in the trash of trip: lake.bmp");
+
+    alice.ok(&["purge", "lake.bmp", "--yes"]);
+    assert_eq!(alice.json(&["purges"])["successions"], Value::Null);
+
+    // An heir who was removed is not asked to take the album on. She learns of it when she tries to sync.
+    bob.ok(&["set-role", "alice", "owner", "--password-file", "pw"]);
+    wait_for_note(&alice, "bob has handed trip over to you");
+    bob.ok(&["remove-user", "alice", "--yes"]);
+    wait_for("the note goes", || {
+        alice.run(&["sync", "--timeout", "1s"], "");
+        (!alice.run(&["status"], "").out.contains("has handed trip over")).then_some(())
+    });
 }

@@ -1,5 +1,6 @@
 //! Finds what the user should know about hand-overs and successors, for `status`, `list`, notices and the gallery.
 
+use crdt::carry::LatePurges;
 use crdt::succession::Offer;
 use node::custody::Custody;
 use node::vaults::{LinkState, links_of};
@@ -227,24 +228,58 @@ fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<Succes
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
 }
 
-/// A purge in an archive reaches the successor only as a removal, so its author has to repeat it.
+/// What `album` still has of the photos that the user has purged in one of its archives.
+pub(crate) fn late_purges(node: &Snapshot, archive: &Album, album: &Album) -> LatePurges {
+    let Some(me) = node.user() else { return LatePurges::default() };
+
+    let mut later_ids = node.archives_of(album.id());
+    later_ids.retain(|id| node.engine.forerunners(*id).any(|earlier| earlier == archive.id()));
+    let between: Vec<&Album> = later_ids.iter().filter_map(|id| node.engine.album(id)).collect();
+
+    album.late_purges(archive, &between, me)
+}
+
+/// The user's purges in archives that were not repeated in the successor, or that somebody else has called back there.
 pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
     let me = node.user()?;
-    let archives = node.archives_of(album.id());
-    let purges = archives.iter().filter_map(|id| node.engine.album(id)).flat_map(|archive| archive.purges());
+    let archive_ids = node.archives_of(album.id());
+    let archives = archive_ids.iter().filter_map(|id| node.engine.album(id));
     let files: BTreeSet<BlobHash> =
-        purges.filter(|purge| purge.user == me && !purge.is_expiry).map(|purge| purge.file).collect();
+        archives.flat_map(|archive| late_purges(node, archive, album).held).collect();
     if files.is_empty() {
         return None;
     }
 
     let in_trash = album.gone().into_iter().filter(|gone| files.contains(&gone.image.hash));
-    let names: Vec<String> = in_trash.map(|gone| gone.name).collect();
-    let first = as_argument(names.first()?);
+    let mut names: BTreeMap<BlobHash, String> = in_trash.map(|gone| (gone.image.hash, gone.name)).collect();
+    let shown = files.iter().flat_map(|file| album.images_of_blob(file));
+    names.extend(shown.map(|view| (view.image.hash, view.name)));
+    if names.is_empty() {
+        return None;
+    }
 
-    let listed = human::list_names(&names, 3);
-    let text = format!("purged in the old album, but still in the trash of {}: {listed}", album.name());
-    let fix = format!("/purge --album {} {first} deletes it there too", quote_if_needed(album.name()));
+    let place = match names.keys().filter(|file| album.names_blob(file)).count() {
+        0 => format!("the trash of {}", album.name()),
+        count if count == names.len() => album.name().to_owned(),
+        _ => format!("{} or its trash", album.name()),
+    };
+    let mut listed: Vec<String> = names.values().cloned().collect();
+    listed.sort();
+    let text = format!("purged in the old album, but still in {place}: {}", human::list_names(&listed, 3));
+
+    let may_write = album.may(&me, Role::Contributor) && !node::custody::was_removed_from(node, album);
+    let mut plans = album.plan_purges(&me, &files);
+    plans.retain(|plan| plan.is_allowed && may_write);
+    let fix = match plans.iter().filter_map(|plan| names.get(&plan.file)).min() {
+        Some(name) => {
+            format!(
+                "/purge --album {} {} deletes it there too",
+                quote_if_needed(album.name()),
+                as_argument(name)
+            )
+        }
+        None => format!("ask {} to purge it there", node.name_of(&album.owner()?)),
+    };
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
 }
 
@@ -262,12 +297,11 @@ pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<S
     let first = names.first()?.clone();
 
     let text = format!(
-        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has, even if \
-         listed as hidden or deleted",
+        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has",
         human::list_names(&names, 5),
         node.name_with_owner(album)
     );
-    let fix = "ask its owner to purge them there".to_owned();
+    let fix = "ask its owner to purge them there; if you follow, your purges are repeated there where you have the right".to_owned();
     Some(note(Kind::PurgeOutOfReach, album, first, text, fix))
 }
 

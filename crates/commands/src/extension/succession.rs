@@ -48,7 +48,7 @@ pub enum SuccessionKind {
     StayedBehind,
     /// Links of other computers, or invitations, still lead to the old album.
     LinksBehind,
-    /// Photos that this user purged in an archive are in the successor's trash.
+    /// Photos that this user purged in an archive are in the successor, or in its trash.
     PurgedBehind,
     /// Members use another album instead, and keep there what is purged in this one.
     PurgeOutOfReach,

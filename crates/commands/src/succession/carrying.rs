@@ -4,7 +4,7 @@ use crdt::carry::{Carrying, Scope};
 use crdt::op::Op;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE};
 
-use crate::albums::succession_notes::of_purges_behind;
+use super::late_purges;
 use crate::prelude::*;
 
 /// The database's space for the [`Mark`] of each archive.
@@ -83,17 +83,11 @@ pub(super) async fn carry_late_changes(node: &Handle, archive: AlbumId, followed
             return node.keep_json(SPACE, &archive.0, &now).await;
         }
     }
+
+    // Carrying stores the mark, so it comes second: a crash in between must not lose a purge.
+    Box::pin(late_purges::repeat(node, archive, followed)).await?;
     carry(node, archive, followed, Scope::Own).await?;
-    warn_of_purges_behind(node, followed).await
-}
-
-/// A computer may follow without being asked, so its user has no reason to look at `status`.
-async fn warn_of_purges_behind(node: &Handle, followed: AlbumId) -> Result<()> {
-    let find = move |node: &Snapshot| of_purges_behind(node, node.engine.album(&followed)?);
-    let Some(note) = node.read_snapshot(find).await? else { return Ok(()) };
-
-    let news = messages::News::Warning { text: format!("{}; {}", note.text, note.fix) };
-    node.with(move |node| node::news::report(node, Some(note.album), news)).await
+    late_purges::warn_of_the_rest(node, followed).await
 }
 
 /// Whether an op is a change of the user's, or may have let one count that was on hold.

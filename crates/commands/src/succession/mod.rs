@@ -8,6 +8,7 @@
 //! | `successions` | the gallery's request for what there is to know |
 //! | `keeper` | what a home does unasked |
 //! | `carrying` | writes the old album's content into the successor |
+//! | `late_purges` | repeats the user's purges there |
 //! | `moves` | moves what this computer has attached to the old album |
 //! | `exchange` | waits for the members, since a node may end with its command |
 
@@ -18,6 +19,7 @@ pub(crate) mod exchange;
 pub(crate) mod follow_albums;
 pub(crate) mod hand_over;
 pub(crate) mod keeper;
+mod late_purges;
 mod moves;
 pub(crate) mod successions;
 
