@@ -42,7 +42,17 @@ pub(crate) fn strict_form(recipe: &str) -> String {
         return recipe.to_owned();
     }
 
-    recipe.split('+').map(strict_step).collect::<Vec<_>>().join("+")
+    without_plus_signs(recipe).split('+').map(strict_step).collect::<Vec<_>>().join("+")
+}
+
+/// Drops each `+` that is the sign of a number, as in `exposure:+1`. The others separate steps.
+fn without_plus_signs(recipe: &str) -> String {
+    let is_sign = |position: usize| {
+        recipe[..position].ends_with([':', ','])
+            && recipe[position + 1..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
+    };
+    let kept = recipe.char_indices().filter(|(position, c)| *c != '+' || !is_sign(*position));
+    kept.map(|(_, c)| c).collect()
 }
 
 /// The name in a step `like:NAME`, which is empty if it was left out. `None` for any other step.
@@ -188,6 +198,7 @@ mod tests {
     #[test]
     fn values_are_joined_and_defaults_filled_in() {
         for (typed, strict) in [
+            ("filter a.jpg exposure:+1+brightness:+20", "filter a.jpg exposure:1+brightness:20"),
             ("filter a.jpg Blur", "filter a.jpg blur:2"),
             ("filter a.jpg b.jpg blur 3", "filter a.jpg b.jpg blur:3"),
             ("--home blur filter a.jpg blur 3 --as oil", "--home blur filter a.jpg blur:3 --as oil"),
