@@ -21,7 +21,9 @@ pub struct Completions {
 
 pub fn script(shell: Shell) -> String {
     let mut text = Vec::new();
-    let mut parser = crate::cli::aliases::with_aliases(crate::cli::parse::shell_parser());
+    let mut parser = crate::cli::aliases::with_aliases(
+        crate::cli::parse::parser_for(crate::cli::names::Spelling::Shell).clone(),
+    );
     clap_complete::generate(shell, &mut parser, "calotype", &mut text);
     String::from_utf8_lossy(&text).into_owned()
 }

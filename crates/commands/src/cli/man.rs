@@ -30,7 +30,11 @@ pub struct ManPage {
 /// All pages, calotype(1) first.
 pub fn pages() -> Vec<ManPage> {
     let mut pages = Vec::new();
-    add_pages(crate::cli::parse::shell_parser(), "calotype".to_owned(), &mut pages);
+    add_pages(
+        crate::cli::parse::parser_for(crate::cli::names::Spelling::Shell).clone(),
+        "calotype".to_owned(),
+        &mut pages,
+    );
     pages
 }
 

@@ -11,7 +11,7 @@ use crate::arguments::dashed_words;
 use crate::cli::names::{self, Spelling};
 use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 use crate::extension::AddedFlags;
-use crate::people::set_role::accepting_owner;
+use crate::people::set_role::{accepting_owner, refusing_owner};
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
@@ -37,7 +37,7 @@ where
     // Only errors need the whole parser, which takes longer to build than most commands to run.
     let matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
         Err(error) if !crate::cli::usage::is_answer(&error) => {
-            with_aliases(shell_parser()).try_get_matches_from(&words)
+            with_aliases(parser_for(Spelling::Shell).clone()).try_get_matches_from(&words)
         }
         result => result,
     }?;
@@ -66,7 +66,7 @@ where
 {
     // Making a parser for each line of a script would take longer than the line's command.
     static PARSER: LazyLock<Mutex<clap::Command>> =
-        LazyLock::new(|| Mutex::new(with_aliases(prompt_parser())));
+        LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     crate::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
@@ -80,9 +80,9 @@ where
     Ok((parsed, AddedFlags::read(&matches)?))
 }
 
-/// The parser of the shell's command line.
+/// The parser of the shell's command line. It refuses `set-role NAME owner`, which only [`parse_shell`] can read.
 pub fn shell_parser() -> clap::Command {
-    parser_for(Spelling::Shell).clone()
+    refusing_owner(parser_for(Spelling::Shell).clone())
 }
 
 /// The parser of the shell or of the prompt.
@@ -96,9 +96,9 @@ pub(crate) fn parser_for(spelling: Spelling) -> &'static clap::Command {
     }
 }
 
-/// The parser of a line at the prompt or in a script.
+/// The parser of a line at the prompt or in a script. It refuses `set-role NAME owner`, which only [`parse_line`] can read.
 pub fn prompt_parser() -> clap::Command {
-    built_prompt_parser().clone()
+    refusing_owner(built_prompt_parser().clone())
 }
 
 /// The prompt's commands, in the order of the help.

@@ -32,6 +32,14 @@ pub(crate) fn accepting_owner(parser: clap::Command) -> clap::Command {
     parser.mut_args(|arg| if arg.get_id() == "role" { arg.value_parser(roles_with_owner()) } else { arg })
 }
 
+/// Takes that role out of a parser of all commands again, for programs that read its matches themselves.
+pub(crate) fn refusing_owner(parser: clap::Command) -> clap::Command {
+    let restrict = |arg: clap::Arg| {
+        if arg.get_id() == "role" { arg.value_parser(clap::value_parser!(GivenRole)) } else { arg }
+    };
+    parser.mut_subcommands(|sub| if sub.get_name() == "set-role" { sub.mut_args(restrict) } else { sub })
+}
+
 /// [`GivenRole`] has no owner, so that word is read as the next role. `cli/succession.rs` then replaces the whole command.
 fn roles_with_owner() -> impl TypedValueParser<Value = GivenRole> {
     let roles = GivenRole::value_variants().iter().filter_map(GivenRole::to_possible_value);
