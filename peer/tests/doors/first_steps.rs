@@ -197,6 +197,16 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     assert!(undone.contains("the album shows the same as before"), "{undone}");
     assert!(!bob.ok(&["log"]).contains("removed"));
 
+    // His own entry is replaced, and Alice's gets a twin. Neither image ever leaves.
+    bob.ok(&["add-image", "his.bmp", "c.bmp"]);
+    let undone = bob.ok(&["undo"]);
+    assert!(undone.contains("the album shows the same as before"), "{undone}");
+    for name in ["his.bmp", "c.bmp"] {
+        let why = bob.ok(&["why", name]);
+        assert!(why.contains("bob undid a repeated add"), "{why}");
+        assert!(!why.contains("removed") && !why.contains("brought"), "{why}");
+    }
+
     // A known file counts beside a new one too. An undo then takes only the new one.
     assert_eq!(bob.json(&["add-image", "known.bmp", "new.bmp"])["added"].as_array().unwrap().len(), 1);
     assert!(bob.ok(&["undo"]).contains("removed new.bmp"));

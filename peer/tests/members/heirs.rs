@@ -69,6 +69,10 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
         <commands::Cli as clap::Parser>::try_parse_from(["calotype", "set-role", "bob", role]).is_ok()
     };
     assert!(parses("curator") && !parses("owner"));
+    let matches = |role: &str| {
+        commands::shell_parser().try_get_matches_from(["calotype", "set-role", "bob", role]).is_ok()
+    };
+    assert!(matches("curator") && !matches("owner"));
 
     // Carol is away, and goes on in the old album.
     carol.ok(&["offline"]);
@@ -227,6 +231,14 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     let log = bob.ok(&["log"]);
     assert!(log.contains("bob brought along") && !log.contains("bob added"), "{log}");
     assert_eq!(bob.json(&["trash"])["images"][0]["removed_by"], "alice");
+    std::fs::create_dir(world.path("card")).unwrap();
+    world.image("card/old.bmp", 2);
+    let import = bob.run(&["add-image", "card"], "");
+    assert!(import.err.contains("as alice removed it"), "{}{}", import.out, import.err);
+
+    let carrying = log.lines().find(|line| line.contains("bob brought along")).unwrap();
+    assert!(refused(&bob, &["undo", &carrying[..8]], "denied").contains("old album"));
+
     let story = bob.json(&["why", "old.bmp"]);
     let removal = story["events"].as_array().unwrap().iter().find(|event| event["kind"] == "removed");
     assert_eq!(removal.unwrap()["user"], "alice");

@@ -159,7 +159,8 @@ pub fn effects_text(effects: &[Effect]) -> String {
 
 /// The same for a command that has carried photos into a successor. Its effects may be anybody's work.
 pub(crate) fn inherited_text(effects: &[Effect]) -> String {
-    format!("brought along what members did in the old album: {}", effects_text(effects))
+    let colon = if effects.is_empty() { "" } else { ": " };
+    format!("brought along what members did in the old album{colon}{}", effects_text(effects))
 }
 
 fn effect_text(effect: &Effect) -> String {

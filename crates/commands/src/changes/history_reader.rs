@@ -57,14 +57,28 @@ impl<'a> HistoryReader<'a> {
         }
     }
 
-    /// Whether a command has carried photos here from an old album. `entry` is its description.
+    /// Whether a command has carried something here from an old album. `entry` is its description.
     pub(crate) fn is_inherited(&self, command: &Command, entry: &LogEntry) -> bool {
         let album = self.album;
+        if album.continues().is_none() || command.undoes.is_some() {
+            return false;
+        }
+
+        // The first fact of a carrying op is the label that names the author of the others.
+        let second_fact = album.op(&command.id).map(|op| FactId {
+            actor: op.header.actor,
+            seq: op.header.first.saturating_add(1),
+            header: command.id,
+        });
+        if second_fact.is_some_and(|id| album.is_inherited(&id)) {
+            return true;
+        }
+
         let first_added = entry.did.iter().find_map(|effect| match effect {
             Effect::Added(names) => names.images.first(),
             _ => None,
         });
-        let Some(image) = first_added.filter(|_| album.continues().is_some()) else { return false };
+        let Some(image) = first_added else { return false };
         let Some(file) = BlobHash::from_hex(&image.hash) else { return false };
 
         // While the album has that entry, a large command need not be read again.
@@ -86,7 +100,7 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn effects_of(&mut self, command: &Command) -> Vec<Effect> {
-        if self.album.undoes_only_twins(command) {
+        if undoes_repeated_add(self.album, command) {
             return Vec::new();
         }
 
@@ -261,6 +275,34 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             Err(ambiguous_name_failure(name, digits.collect()))
         }
     }
+}
+
+/// Whether a command is an undo that has only exchanged or removed entries of images that stayed in the album.
+pub(crate) fn undoes_repeated_add(album: &Album, command: &Command) -> bool {
+    if album.undoes_only_twins(command) {
+        return true;
+    }
+
+    // Only a few images are added again at once, so a large command need not be read.
+    if command.undoes.is_none() || command.op_count() > 1 {
+        return false;
+    }
+    let deeds = album.deeds_in_brief(command);
+    let [Deed::Restored { images: new, count: new_count }, Deed::Removed { images: old, count: old_count }] =
+        &deeds[..]
+    else {
+        return false;
+    };
+
+    let is_among = |entry: &Entry, others: &[Entry]| {
+        others.iter().any(|other| other.hash == entry.hash && other.name == entry.name)
+    };
+    let has_twin =
+        |entry: &Entry| album.images_of_blob(&entry.hash).iter().any(|view| view.image.name == entry.name);
+
+    (new.len(), old.len()) == (*new_count, *old_count)
+        && new.iter().all(|entry| is_among(entry, old))
+        && old.iter().all(|entry| is_among(entry, new) || has_twin(entry))
 }
 
 /// Adding one's own images again replaces their entries. To people that is no removal.

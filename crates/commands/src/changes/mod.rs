@@ -7,5 +7,6 @@ pub(crate) mod link_notes;
 pub(crate) mod notes;
 pub(crate) mod overruled;
 pub(crate) mod purged;
+pub(crate) mod removers;
 pub(crate) mod summaries;
 pub(crate) mod without_copy;

@@ -11,7 +11,7 @@ use crdt::undo::{Left, UndoError};
 use crdt::{FactId, Revision};
 
 use crate::changes::effects::{Effect, LogEntry, effects_text};
-use crate::changes::history_reader::HistoryReader;
+use crate::changes::history_reader::{HistoryReader, undoes_repeated_add};
 use crate::changes::overruled::later_work::TouchedWork;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::LOST_HINT;
@@ -106,7 +106,7 @@ fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
     let mut keys = AddedKeys::default();
     for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
         let outcome = album.undo_outcome(&undo);
-        let shows_the_same = outcome.shows_the_same || album.undoes_only_twins(&undo);
+        let shows_the_same = outcome.shows_the_same || undoes_repeated_add(album, &undo);
         keys.shows_the_same = shows_the_same && report.also.is_none();
         keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }
@@ -184,6 +184,7 @@ impl Undo {
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
         // As it reads before it is taken back.
         let undone = describe_command(node, album, &undo.command);
+        refuse_if_inherited(node, album, &undo.command, &undone)?;
         let report = UndoReport {
             album: String::new(),
             id: String::new(),
@@ -208,6 +209,22 @@ impl Undo {
 
 /// The report as far as it is known before the undo, the files that come back, and what must still hold.
 type Prepared = (UndoReport, BTreeSet<BlobHash>, node::run::LastCheck);
+
+/// Undoing what was carried over would remove the work of all members, and put the old trash into the album.
+fn refuse_if_inherited(
+    node: &Snapshot,
+    album: &Album,
+    command: &history::Command,
+    entry: &LogEntry,
+) -> Result<()> {
+    if !HistoryReader::new(node, album).is_inherited(command, entry) {
+        return Ok(());
+    }
+
+    let id = human::short_id(&entry.id);
+    let message = format!("{id} is not undone: it only brought along what members did in the old album");
+    Err(Failure::new(Code::Denied, message, "/removeImage NAME removes an image"))
+}
 
 pub(super) fn makes_guest_link(album: &Album, command: &history::Command) -> bool {
     album.op(&command.id).and_then(|op| op.facts.first()).is_some_and(|text| is_of_guest_link(&text.fact))

@@ -6,6 +6,7 @@ use node::run::LastCheck;
 use node::stacks::{Reach, Stacks};
 use node::view::ambiguous_name_failure;
 
+use crate::changes::removers::is_inherited_removal;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::LOST_HINT;
 use crate::edits::PlannedEdit;
@@ -208,12 +209,15 @@ fn require_right_to_restore(
     let mut refused =
         gone.iter().filter(|image| chosen.contains(&image.id) && !rights::may_restore(node, album, image));
     let Some(image) = refused.next() else { return Ok(()) };
-    let message = format!(
-        "only who added {} ({}), who removed it ({}) and curators can restore it",
-        image.name,
-        node.name_of(&image.added_by),
-        node.name_of(&image.removed_by)
-    );
+    let (name, adder) = (&image.name, node.name_of(&image.added_by));
+    let message = if is_inherited_removal(image) {
+        format!(
+            "only who added {name} ({adder}) and curators can restore it: it came with the old album's trash"
+        )
+    } else {
+        let remover = node.name_of(&image.removed_by);
+        format!("only who added {name} ({adder}), who removed it ({remover}) and curators can restore it")
+    };
     let mut hint = rights::whom_to_ask(node, album, &[image.added_by, image.removed_by]);
     let refused_count = 1 + refused.count();
     if refused_count < chosen.len() {

@@ -4,6 +4,7 @@ use crate::arguments::period;
 use crate::changes::arrivals::{fill_arrival_times, time_text};
 use crate::changes::effects;
 use crate::changes::overruled::OverruledWork;
+use crate::changes::removers::{Removers, is_inherited_removal};
 use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::purge::expiry::ExpireTrash;
@@ -112,24 +113,18 @@ impl Trash {
         let album = node.album(self.album.as_deref())?;
         let removed_images = album.gone();
         let total = removed_images.len() as u64;
-        let has_inherited = removed_images.iter().any(|view| view.removal == view.id.header);
-        let removers = if has_inherited { removers_in_archives(node, album) } else { BTreeMap::new() };
+        let removers = Removers::new(node, album);
 
         let mut inherited = BTreeSet::new();
         let limit = self.limit.unwrap_or(usize::MAX);
         let images = removed_images.into_iter().skip(self.offset).take(limit).map(|view| {
+            let removed_by = removers.name(&view);
+            if is_inherited_removal(&view) {
+                inherited.insert(view.removal.hex());
+            }
+
             let (version_of, recipe) =
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
-
-            // The op that carries an entry into a successor's trash is its removal too.
-            let removed_by = if view.removal == view.id.header {
-                inherited.insert(view.removal.hex());
-                removers
-                    .get(&view.image.hash)
-                    .map_or_else(|| "a member".to_owned(), |user| node.name_of(user))
-            } else {
-                node.name_of(&view.removed_by)
-            };
             TrashEntry {
                 name: view.name,
                 hash: view.image.hash.hex(),
@@ -156,19 +151,6 @@ impl Trash {
         let overruled = OverruledWork::in_trash(node, album, &hashes);
         Ok((album.id(), trash, overruled, inherited))
     }
-}
-
-/// Who removed each file in the albums that this one continues. The latest album counts.
-pub(crate) fn removers_in_archives(node: &Snapshot, album: &Album) -> BTreeMap<BlobHash, UserId> {
-    let mut removers = BTreeMap::new();
-    for id in node.predecessors_of(album.id()) {
-        let Some(archive) = node.engine.album(&id) else { continue };
-
-        for view in archive.gone().into_iter().filter(|view| view.removal != view.id.header) {
-            removers.entry(view.image.hash).or_insert(view.removed_by);
-        }
-    }
-    removers
 }
 
 impl Show for TrashList {

@@ -43,7 +43,7 @@ impl OverruledWork {
             command: work.command.hex(),
             user: node.name_of(&work.user),
             cause: work.cause,
-            by: work.by.map(|user| node.name_of(&user)),
+            by: author_of_winner(album, work).or(work.by).map(|user| node.name_of(&user)),
             hash: work.file.map(|file| file.hex()).unwrap_or_default(),
             name: work.file.and_then(|file| deed::name_of(album, &file)),
             deed: WorkDeed::of(album, &work.id),
@@ -138,6 +138,17 @@ impl OverruledWork {
     fn other_user(&self) -> String {
         shorten(self.by.as_deref().unwrap_or("somebody"), USER_NAME_COLUMNS)
     }
+}
+
+/// Who first wrote the value that counts instead, if the heir has signed it: he may only have carried it over.
+fn author_of_winner(album: &Album, work: &Overruled) -> Option<UserId> {
+    if work.cause != Cause::Lost || album.continues().is_none() || work.by != album.owner() {
+        return None;
+    }
+
+    let Fact::Note(note) = album.read_fact(&work.id)? else { return None };
+    let file = work.file.filter(|_| note.key.is_empty())?;
+    album.noted_by(&file, note.field)
 }
 
 impl Reply {

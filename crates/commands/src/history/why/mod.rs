@@ -7,6 +7,7 @@
 //! number there. A removal removes only the dots that its author had seen, so an add at the same moment stays.
 
 mod page;
+mod repeated_adds;
 
 use crdt::FactId;
 use crdt::note::{Field, NoteStanding};
@@ -14,10 +15,10 @@ use crdt::story::{Scene, SceneAct};
 
 use crate::changes::arrivals::fill_arrival_times;
 use crate::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
+use crate::changes::removers::Removers;
 use crate::extension::carried::CarryKeys;
 use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
-use crate::purge::trash::removers_in_archives;
 
 /// Tell why an image is here, or why it is gone
 ///
@@ -57,7 +58,8 @@ pub struct Story {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoryEvent {
-    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`, `purged`, `called-back`, `noted`.
+    /// `added`, `restored`, `removed`, `rated`, `unrated`, `versioned`, `purged`, `called-back`, `noted`; `unadded` for
+    /// the undo of a repeated add, after which the image stayed.
     pub kind: String,
     /// Hash of the header of the op that did it, hex.
     pub header: String,
@@ -151,9 +153,8 @@ impl Why {
         hashes_with_name.remove(&hash);
 
         let mut events: Vec<StoryEvent> = scenes.map(|scene| event_of_scene(&mut reader, scene)).collect();
-        if present_view.is_none() && album.continues().is_some() {
-            name_first_remover(node, album, hash, &mut events);
-        }
+        name_first_remover(node, album, hash, &mut events);
+        repeated_adds::retell(album, &mut events);
 
         let writers: BTreeSet<&String> =
             events.iter().filter_map(|event| Some(&event.dot.as_ref()?.0)).collect();
@@ -178,17 +179,11 @@ impl Why {
 
 /// The heir only repeats the removal of what was in the old album's trash, so it gets the name of who removed it there.
 fn name_first_remover(node: &Snapshot, album: &Album, file: BlobHash, events: &mut [StoryEvent]) {
-    let inherited =
-        album.gone().into_iter().find(|view| view.image.hash == file && view.removal == view.id.header);
-    let Some(inherited) = inherited else { return };
-    let carrying_op = inherited.removal.hex();
-
-    let removers = removers_in_archives(node, album);
-    let remover = removers.get(&file).map_or_else(|| "a member".to_owned(), |user| node.name_of(user));
+    let removers = Removers::new(node, album);
 
     for event in events {
-        if event.kind == "removed" && event.saw.iter().any(|add| add.header == carrying_op) {
-            event.user.clone_from(&remover);
+        if event.kind == "removed" && event.saw.iter().any(|add| add.header == event.header) {
+            event.user = removers.name_in_archives(&file);
         }
     }
 }

@@ -64,7 +64,7 @@ impl Story {
     /// The answer in one line: which add keeps the image here, or which removal removed it.
     fn reason(&self) -> String {
         let user = |event: &StoryEvent| shorten(&event.user, USER_NAME_COLUMNS);
-        let is_add = |event: &&StoryEvent| matches!(&*event.kind, "added" | "restored");
+        let is_add = |event: &&StoryEvent| matches!(&*event.kind, "added" | "restored" | "unadded");
         let mut adds = self.events.iter().filter(is_add);
         if let Some(purger) = &self.purged_by {
             let is_itself =
@@ -142,6 +142,7 @@ fn event_text(event: &StoryEvent, shown_name: &str) -> String {
             }
         }
         "restored" => format!("{user} brought it back{as_name}"),
+        "unadded" => format!("{user} undid a repeated add; the image stayed"),
         "removed" => {
             let meanwhile = match &event.missed[..] {
                 [] => String::new(),

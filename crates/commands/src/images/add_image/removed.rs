@@ -4,6 +4,7 @@
 use crdt::story::Undos;
 use node::import::UnwantedFiles;
 
+use crate::changes::removers::Removers;
 use crate::images::add_image::stated::Stated;
 use crate::prelude::*;
 
@@ -81,6 +82,7 @@ pub(super) async fn describe(
         let trash: BTreeMap<_, _> =
             album.gone().into_iter().rev().map(|gone| (gone.image.hash, gone)).collect();
         let purged = crate::changes::purged::purged_images(album);
+        let removers = Removers::new(node, album);
         let describe_file = |(path, hash): (PathBuf, BlobHash)| {
             let Some(gone) = trash.get(&hash) else {
                 let file = purged.get(&hash)?;
@@ -97,7 +99,7 @@ pub(super) async fn describe(
                 path: path.display().to_string(),
                 name: gone.name.clone(),
                 hash: hash.hex(),
-                removed_by: node.name_of(&gone.removed_by),
+                removed_by: removers.name(gone),
                 may_restore: rights::may_restore(node, album, gone),
             })
         };

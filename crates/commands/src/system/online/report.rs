@@ -59,8 +59,14 @@ impl ChangeList {
         reader.is_brief = true;
         for command in album.history().filter(is_meant) {
             list.count += 1;
-            if list.entries.len() < LISTED_MAX {
-                list.entries.insert(0, reader.entry(&command));
+            if list.entries.len() == LISTED_MAX {
+                continue;
+            }
+
+            // What an heir has carried over was done earlier, and by others. It is only counted.
+            let entry = reader.entry(&command);
+            if !reader.is_inherited(&command, &entry) {
+                list.entries.insert(0, entry);
             }
         }
         reader.fill_rated_names(&mut list.entries);
