@@ -2,7 +2,7 @@
 //! is cut off, so they are named, and can be fetched before.
 
 use crdt::ImageView;
-use node::custody::{Custody, HomePlace, Place};
+use node::custody::{Custody, HomePlace, Place, not_taken_over};
 
 use crate::common::named::{find_device, find_member};
 use crate::common::transfers;
@@ -61,7 +61,7 @@ impl LastCopy {
         Self::in_album(node, album, |holder| holder.user == user, |view| giver(view) == user)
     }
 
-    /// What only this device has, in all albums that it is still in.
+    /// What only this device has, in all albums that it is still in, and in their archives.
     pub(crate) fn of_device(node: &Snapshot, device: PublicKey) -> Vec<Self> {
         let is_in = |album: &&Album| node.user().is_some_and(|user| !album.device_revoked(&user, &device));
         let in_album = |album: &Album| {
@@ -75,7 +75,27 @@ impl LastCopy {
                 |view| actors.contains(&view.id.actor),
             )
         };
-        node.engine.albums().filter(is_in).flat_map(in_album).collect()
+        let mut last: Vec<Self> = node.engine.albums().filter(is_in).flat_map(in_album).collect();
+
+        // A device that was lost before a succession is known as a holder only in the archive.
+        for album in node.engine.albums() {
+            let archives = node.archives_of(album.id());
+            for archive in archives.iter().filter_map(|id| node.engine.album(id)).filter(is_in) {
+                let mut found = in_album(archive);
+                let left_behind =
+                    not_taken_over(node, archive.id(), found.iter().map(|copy| copy.file).collect());
+                let listed: BTreeSet<BlobHash> = last.iter().map(|copy| copy.file).collect();
+
+                let custody = Custody::of(node, album);
+                let is_missed = |file: &BlobHash| {
+                    let rest = custody.verdict_of(file, |place| stays(place, |home| home.device == device));
+                    left_behind.contains(file) || (album.names_blob(file) && !rest.exists())
+                };
+                found.retain(|copy| !listed.contains(&copy.file) && is_missed(&copy.file));
+                last.extend(found);
+            }
+        }
+        last
     }
 
     fn in_album(
@@ -85,16 +105,11 @@ impl LastCopy {
         was_added_there: impl Fn(&ImageView) -> bool,
     ) -> Vec<Self> {
         let custody = Custody::of(node, album);
-        let stays = |place: &Place| match place {
-            Place::ThisHome => true,
-            Place::Home(home) => !is_cut_off(home),
-            Place::Vault(vault) => vault.is_within_reach,
-        };
         let is_last = |view: &ImageView| {
             let file = &view.image.hash;
 
             // An entry can come by way of a third member, without any word from the machine that has its file.
-            !custody.verdict_of(file, stays).exists()
+            !custody.verdict_of(file, |place| stays(place, &is_cut_off)).exists()
                 && (custody.holders(file).any(|home| is_cut_off(&home)) || was_added_there(view))
         };
         let trash = album.gone().into_iter().map(|gone| (view_of_removed(&gone), true));
@@ -107,6 +122,15 @@ impl LastCopy {
                 is_in_trash,
             })
             .collect()
+    }
+}
+
+/// Whether a place can still give its files afterwards.
+fn stays(place: &Place, is_cut_off: impl Fn(&HomePlace) -> bool) -> bool {
+    match place {
+        Place::ThisHome => true,
+        Place::Home(home) => !is_cut_off(home),
+        Place::Vault(vault) => vault.is_within_reach,
     }
 }
 

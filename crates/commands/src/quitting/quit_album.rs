@@ -247,6 +247,9 @@ impl QuitQuestion {
                 question.only_in_vaults.push(vault.name());
             }
         }
+        for archive in node.archives_of(id).iter().filter_map(|archive| engine.album(archive)) {
+            question.add_archive(node, album, archive);
+        }
         if !has_other_members(node, album) {
             question.unsent.clear();
         }
@@ -254,6 +257,43 @@ impl QuitQuestion {
             names.sort();
         }
         Self { bytes: freed.into_values().fold(0, u64::saturating_add), ..question }
+    }
+
+    /// An archive is quit with its album. What only it has is set aside, unless a copy is proved.
+    fn add_archive(&mut self, node: &Snapshot, album: &Album, archive: &Album) {
+        let engine = &node.engine;
+        let custody = Custody::of(node, archive);
+        let plan = node::albums::plan_quit(node, archive);
+        let originals = plan.originals().map(|original| original.blob).collect();
+        let left_behind = node::custody::not_taken_over(node, archive.id(), originals);
+
+        let is_going = |file: &BlobHash| {
+            left_behind.contains(file)
+                && engine.is_here(file)
+                && plan.other_use(engine, file) != OtherUse::Shown
+        };
+        for original in plan.originals().filter(|original| is_going(&original.blob)) {
+            let at_others = custody.verdict_of(&original.blob, |place| {
+                place.holder().is_some_and(|home| Some(home.user) != node.user())
+            });
+            let names = if at_others.exists() { &mut self.unconfirmed } else { &mut self.last_copies };
+            names.push(original.name.clone());
+        }
+
+        let in_album = Custody::of(node, album);
+        let is_in_no_home = |file: &BlobHash| {
+            (left_behind.contains(file) || album.names_blob(file))
+                && !custody.verdict_of_homes(file).exists()
+                && !in_album.verdict_of_homes(file).exists()
+        };
+        for vault in node.handle.vaults.of(archive.id()) {
+            let name = vault.name();
+            if !self.only_in_vaults.contains(&name)
+                && vault.originals_not_here(engine).iter().any(is_in_no_home)
+            {
+                self.only_in_vaults.push(name);
+            }
+        }
     }
 
     fn unasked_failure(&self) -> Failure {

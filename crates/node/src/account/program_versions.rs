@@ -1,6 +1,6 @@
 //! Which version of calotype each device runs, for `peers` and `doctor`.
 //!
-//! A device tells it in its hello. It is only shown to people: what a device can do follows from the hello's other keys.
+//! A device tells it in its hello. But for `is_untold` it is only shown to people: what a device can do follows from the hello's other keys.
 
 use std::collections::BTreeMap;
 
@@ -33,6 +33,11 @@ fn checked(told: Option<&str>) -> &str {
         Some(text) if (1..=BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain) => text,
         Some(_) => "unknown",
     }
+}
+
+/// Whether a device told no version when it was linked last.
+pub(crate) fn is_untold(node: &Snapshot, device: &PublicKey) -> bool {
+    matches!(node.db().get(SPACE, &device.0), Ok(Some(version)) if version == UNTOLD.as_bytes())
 }
 
 /// The versions of the devices that have been linked with this one. Blocks, so call it off the loop.

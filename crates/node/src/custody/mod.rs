@@ -2,10 +2,12 @@
 //!
 //! [`Custody`] collects the [`Place`]s of a file, and the pure function [`judge`] turns them into a [`Verdict`]. `housemates` knows
 //! the other homes of the household, `lost` decides whether a file without a place is lost, and `sources` whether one can be fetched.
+//! `archives` has the places that a continued album has left behind.
 //!
 //! A verdict rests on what the places have said, so nothing is deleted because of it. That takes a proof (`engine::Freeing`).
 //! `peer/tests/tidy/counting.rs` keeps other code from counting copies by itself.
 
+mod archives;
 mod housemates;
 mod lost;
 mod sources;
@@ -20,6 +22,7 @@ use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
 use vault::Survey;
 
+pub use archives::{Archives, not_taken_over};
 pub(crate) use housemates::Housemates;
 pub use housemates::is_housemate;
 pub use lost::Losses;
@@ -46,7 +49,8 @@ impl<'a> Custody<'a> {
         let is_removed = was_removed_from(node, album);
         let now = clock_ms();
 
-        let homes = home_places(node, &copies, is_removed, now);
+        let mut homes = home_places(node, &copies, is_removed, now);
+        archives::cut_off_those_behind(node, album, &mut homes);
         let vaults = vault_places(node, album, is_removed, now);
 
         Custody { node, album, copies, homes, vaults }
@@ -161,7 +165,7 @@ fn vault_places(
         let first_there = vaults[..position].iter().position(|other| other.shares_disk_with(vault));
         let disk = first_there.unwrap_or(position).min(u128::BITS as usize - 1) as u8;
 
-        places.extend(vault.as_place(album, disk, is_removed, now));
+        places.extend(vault.as_place(node, album, disk, is_removed, now));
     }
     places
 }

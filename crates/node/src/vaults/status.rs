@@ -12,7 +12,7 @@ use vault::{Survey, Unreadable};
 use super::visiting::State;
 use super::{Place, Vault, Vaults, shared_vaults};
 use crate::custody::{Contact, VaultPlace};
-use crate::run::rfc3339;
+use crate::run::{Snapshot, rfc3339};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -167,20 +167,26 @@ impl Vault {
     /// What it has, and what kind of place it is; `None` if it is gone. `is_removed` says that the user was removed from the album.
     pub(crate) fn as_place(
         &self,
+        node: &Snapshot,
         album: &Album,
         disk: u8,
         is_removed: bool,
         now: u64,
     ) -> Option<(Arc<Survey>, VaultPlace)> {
-        // A stick in a drawer has the photos in its former vault, until it is plugged in again. One that others use does not
+        // A stick in a drawer has the photos in its former vault, until it is plugged in again. One that others may use does not
         // count, since whoever has stayed behind obeys the purges of the old album there.
         let is_unmade = self.state().catalog.files().is_empty();
         if is_unmade && !shared_vaults(album).contains_key(&self.id) {
+            let is_private = |former: &Arc<Vault>| {
+                let archive = node.engine.album(&former.album);
+                archive.is_some_and(|archive| !shared_vaults(archive).contains_key(&former.id))
+                    && former.users().len() <= 1
+            };
             let mut former_vaults = self.former_vaults();
-            former_vaults.retain(|former| former.users().len() <= 1);
+            former_vaults.retain(is_private);
 
             let places =
-                former_vaults.iter().filter_map(|former| former.as_place(album, disk, is_removed, now));
+                former_vaults.iter().filter_map(|former| former.as_place(node, album, disk, is_removed, now));
             if !is_removed
                 && let Some((survey, place)) = places.max_by_key(|(survey, _)| survey.packs().count())
             {

@@ -1,6 +1,6 @@
 //! The request by which `household remove` takes the files out of a person's home (`node::albums::clear_store`).
 
-use node::custody::{Custody, Place};
+use node::custody::{Custody, Place, not_taken_over};
 use node::household::Household;
 
 use crate::prelude::*;
@@ -11,7 +11,7 @@ pub struct ClearHome {
     pub is_confirmed: bool,
 }
 
-/// The originals that the home had when the request came, also those in a trash.
+/// The originals that the home had when the request came, also those in a trash or an archive.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct HomeContents {
     pub originals: u64,
@@ -24,16 +24,18 @@ impl HomeContents {
         let mut originals = BTreeSet::new();
         let mut held_by_others = BTreeSet::new();
 
-        for album in node.engine.albums() {
+        for album in node.engine.albums_and_archives() {
             let custody = Custody::of(node, album);
             let is_other_member =
                 |place: &Place| place.holder().is_some_and(|home| Some(home.user) != node.user());
             let plan = node::albums::plan_quit(node, album);
+            let here =
+                plan.originals().map(|original| original.blob).filter(|file| node.engine.is_here(file));
 
-            for original in plan.originals().filter(|original| node.engine.is_here(&original.blob)) {
-                originals.insert(original.blob);
-                if custody.verdict_of(&original.blob, is_other_member).exists() {
-                    held_by_others.insert(original.blob);
+            for file in not_taken_over(node, album.id(), here.collect()) {
+                originals.insert(file);
+                if custody.verdict_of(&file, is_other_member).exists() {
+                    held_by_others.insert(file);
                 }
             }
         }
