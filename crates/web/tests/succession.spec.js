@@ -46,6 +46,8 @@ test("albums are handed over, continued and followed, and open pages go on in th
   for (const shown of [heirs, page]) await expect(shown).not.toHaveURL(new RegExp(lake.id));
   for (const member of members) await expect.poll(() => ownersFor(member)).toEqual([heir.name, heir.name]);
 
+  for (const member of [heir, owner]) await member.run("add-vault", inWorld(`vault-${heir.name}`), "--name", "attic", "--album", "Lake");
+
   // The heir vanishes. The third member goes on from an old bookmark, and leaves the heir out.
   await heirs.close();
   await heir.stop();
@@ -72,4 +74,12 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await expect(page).not.toHaveURL(addressBefore);
   await expect(page.locator(".tile")).toHaveCount(2);
   await expect.poll(() => ownersFor(owner)).toEqual([third.name, third.name]);
+
+  // The heir has used the vault and stays behind, so it keeps what is deleted now.
+  await owner.run("remove-image", (await owner.run("get-images", "--album", "Lake")).images[0].name, "--album", "Lake");
+  await page.goto(`${page.url()}/trash`);
+  await page.getByRole("button", { name: "Empty the trash" }).click();
+  await expect(page.getByRole("dialog")).toContainText("The vault attic keeps its copies");
+  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
+  await expect(page.getByRole("main").getByText("The vault attic keeps its copies")).toBeVisible();
 });

@@ -148,9 +148,14 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     assert_eq!(alice.json(&["enter-album", "trip"])["owner"], "olga");
     assert_eq!(owners(&alice), ["olga"]);
 
+    // Her look at the offer has brought her its ops. Her copy counts only once she has followed.
+    let counts_alice = || carol.json(&["holders"])["images"][0]["holders"].to_string().contains("\"alice\"");
+    assert!(!counts_alice());
+
     // One yes counts for both computers, and her own photo changes over with her.
     alice.ok(&["enter-album", "trip@carol", "--yes"]);
     wait_for_owner(&laptop, "carol");
+    wait_for("her copy counts", || counts_alice().then_some(()));
     add(&world, "alice", "mine.bmp", 2);
     alice.ok(&["enter-album", "trip@bob", "--all-albums", "--yes"]);
     wait_for_owner(&laptop, "bob");
@@ -166,6 +171,11 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     wait_for_note(&bob, "has 1 photo that trip lacks");
     wait_for("a second copy of her photo", || has_file(&world, "bob", 3).then_some(()));
     bob.ok(&["sync"]);
+
+    // Alice's archive would go with her album.
+    wait_for("the question of a quit names her photo", || {
+        alice.run(&["quit-album"], "").err.contains("behind.bmp").then_some(())
+    });
 
     let again = bob.json(&["continue-album"]);
     assert_eq!(
@@ -224,6 +234,13 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     assert_eq!(alice.json(&["export", "tree", "--all-albums"])["not_entered"], json!([]));
 
     // Only Alice has the original, and she refuses all questions about the successor.
+    wait_for("her copy is named, and not counted", || {
+        let status = bob.json(&["status"]);
+        let is_named =
+            status["cautions"].to_string().contains("old_album") && status["unlocated_images"] == 0;
+        let verdicts = json!([{"places": 0, "safe": false, "in_old_album": true}]);
+        (is_named && bob.json(&["holders"])["verdicts"] == verdicts).then_some(())
+    });
     bob.ok(&["save", "lake.bmp", "saved.bmp"]);
     assert_eq!(std::fs::read(world.path("saved.bmp")).unwrap(), bmp(1));
 

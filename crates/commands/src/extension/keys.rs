@@ -72,6 +72,7 @@ pub struct AddedKeys {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub given_back: Vec<String>,
     /// Of `vaults`: those from before an album was continued. Of `purge` and `purges`: those of them with purged files.
+    /// Of the question of `purge`: those that would keep its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_vaults: Vec<FormerVault>,
     /// Of `recover --vault`: the people of the household who are back too.

@@ -39,7 +39,7 @@ pub enum RiskKind {
     /// No computer of a member has the original.
     Lost,
     OnlyHere,
-    /// No copy is known, but a computer that has not answered may have one.
+    /// No copy that counts is known, but a computer that has not answered may have one.
     Unlocated,
     OnlyInVault,
     /// On one other computer.
@@ -71,6 +71,8 @@ pub enum SafetyCautionKind {
     Removed,
     SilentComputer,
     SilentVault,
+    /// Photos that are not safe have more copies in an album that theirs continues.
+    OldAlbum,
 }
 
 impl SafetyCaution {
@@ -91,6 +93,11 @@ impl SafetyCaution {
             SafetyCautionKind::Removed => {
                 format!("removed from {name}, so the copies of its members do not count")
             }
+            SafetyCautionKind::OldAlbum => {
+                format!(
+                    "photos of {name} have copies in the old album, which do not count: a purge there can delete them"
+                )
+            }
             SafetyCautionKind::SilentComputer => {
                 format!("{name} was last heard on {date}, so its copies do not count")
             }
@@ -108,6 +115,9 @@ pub struct ImageSafety {
     /// Number of computers and vaults that count.
     pub places: u32,
     pub safe: bool,
+    /// Whether it is not safe, and has more places in an album that this one continues.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_old_album: bool,
 }
 
 /// What the first home of a household tells of another person's home. Each command fills in its own part.

@@ -1,6 +1,6 @@
 //! `holders`: lists which machines have each image.
 
-use node::custody::Custody;
+use node::custody::{Archives, Custody};
 use node::view::Losses;
 
 use crate::common::holders::{Holder, holders_in, list};
@@ -113,11 +113,17 @@ impl Command for Holders {
             let losses = Losses::new(&node.engine, &node.known_devices, album);
             let statuses = node.handle.vaults.statuses(&node.engine, album);
             let custody = Custody::of(node, album);
+            let archives = Archives::of(node, album.id());
             let mut verdicts = Vec::new();
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let verdict = custody.verdict(&blob);
-                verdicts.push(ImageSafety { places: verdict.places(), safe: verdict.is_safe() });
+                let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
+                verdicts.push(ImageSafety {
+                    places: verdict.places(),
+                    safe: verdict.is_safe(),
+                    in_old_album,
+                });
 
                 let holders = holders_in(node, &custody, &blob);
                 let local = node.engine.is_here(&blob);
@@ -162,14 +168,16 @@ impl Show for HolderList {
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
         let row = |(position, image): (usize, &ImageHolders)| {
+            // An older node sends no verdicts.
+            let verdict = keys.verdicts.get(position);
+            let is_in_old_album = verdict.is_some_and(|verdict| verdict.in_old_album);
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
             let places = list(
                 here.into_iter()
                     .chain(image.vaults.iter().map(HoldingVault::text))
-                    .chain(image.holders.iter().map(Holder::text)),
+                    .chain(image.holders.iter().map(Holder::text))
+                    .chain(is_in_old_album.then(|| "the old album (not counted)".to_owned())),
             );
-            // An older node sends no verdicts.
-            let verdict = keys.verdicts.get(position);
             let copies = verdict.map(|verdict| verdict.places).or(image.computers).unwrap_or(image.copies);
             let is_safe = verdict.map_or(copies > 1, |verdict| verdict.safe);
             vec![

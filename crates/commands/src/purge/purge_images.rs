@@ -203,6 +203,10 @@ impl Command for Purge {
         let mut reply = reply.without_keys();
 
         let (album, command) = (edit.album(), edit.write(node).await?);
+        if let Reply::PurgeQuestion(question) = &reply {
+            let files = question.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+            keys.former_vaults = Box::pin(crate::vaults::continued::keeping(node, album, files)).await?;
+        }
         if let (Reply::Purged(purged), Some(command)) = (&mut reply, command) {
             purged.id = Some(command.hex());
             // By name too, as the original may not be here to compare with, or was added without its place.

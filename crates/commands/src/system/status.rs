@@ -180,8 +180,11 @@ impl CopyCounts {
             let others = engine.albums().filter(|other| other.id() != album.id());
             others.map(|other| (other, Custody::of(node, other))).collect::<Vec<_>>()
         });
+        let archives = node::custody::Archives::of(node, album.id());
         let has_place = |file: &BlobHash| {
-            custody.verdict(file).exists()
+            let verdict = custody.verdict(file);
+            verdict.exists()
+                || archives.with_more_places(file, &verdict).is_some()
                 || other_albums
                     .iter()
                     .any(|(other, custody)| other.names_blob(file) && custody.verdict(file).exists())

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crdt::id::VaultId;
+use node::custody::Custody;
 use node::vaults::{Choices, Library, Place, Site, Vault, shared_vaults};
 use tokio::time::{Instant, timeout_at};
 use vault::continuing;
@@ -163,6 +164,39 @@ pub(crate) async fn with_purged_files(node: &Handle, album: AlbumId) -> Result<V
     let mut vaults = Box::pin(list_former(node, vec![album])).await?;
     vaults.retain(|vault| vault.purged_files > 0);
     Ok(vaults)
+}
+
+/// The former vaults that would keep some of these files if the album purged them now.
+pub(crate) async fn keeping(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Vec<FormerVault>> {
+    let mut vaults = node.vaults.all();
+    vaults.retain(|vault| vault.followed_album() == Some(album));
+    if vaults.is_empty() {
+        return Ok(Vec::new());
+    }
+    node.vaults.loaded().await?;
+
+    let read = move |node: &Snapshot| {
+        let describe = |vault: &Arc<Vault>| {
+            let archive = node.engine.album(&vault.album())?;
+            let custody = Custody::of(node, archive);
+            let is_there = |file: &BlobHash| custody.vaults_with(file).any(|place| place.id == vault.id);
+            if vault.have_all_users_left() || !files.iter().any(is_there) {
+                return None;
+            }
+
+            let statuses = node.handle.vaults.statuses(&node.engine, archive);
+            let (_, status) = statuses.into_iter().find(|(id, _)| *id == vault.id)?;
+            Some(FormerVault {
+                name: status.name,
+                album_id: archive.id().hex(),
+                place: status.place.unwrap_or_default(),
+                bytes: status.bytes,
+                purged_files: vault.count_purged_in(node.engine.album(&album)?),
+            })
+        };
+        vaults.iter().filter_map(describe).collect::<Vec<_>>()
+    };
+    node.read_snapshot(read).await
 }
 
 /// The vaults of these albums' archives that have purged files, or have photos and are within reach.

@@ -69,7 +69,7 @@
  *   "pin": Rust.PinnedImages,
  *   "free-space": Rust.FreedSpace,
  *   "purge": Rust.PurgedImages,
- *   "purges": Rust.PurgeList,
+ *   "purges": Rust.PurgeList & Pick<Rust.AddedKeys, "former_vaults" | "successions">,
  *   "call-back": Rust.RestoredImages,
  *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }

@@ -36,7 +36,7 @@ function riskText({ kind, photos, albums: names }) {
   const values = { albums: someOf(names) };
   if (kind === "lost") return tn(photos, "{n} file of {albums} is lost", "{n} files of {albums} are lost", values);
   if (kind === "only_here") return tn(photos, "{n} file of {albums} exists only here", "{n} files of {albums} exist only here", values);
-  if (kind === "unlocated") return tn(photos, "No copy is known of {n} file of {albums}", "No copy is known of {n} files of {albums}", values);
+  if (kind === "unlocated") return tn(photos, "{n} file of {albums} has no known copy that counts", "{n} files of {albums} have no known copy that counts", values);
   if (kind === "only_in_vault") return tn(photos, "{n} file of {albums} exists only in a vault", "{n} files of {albums} exist only in a vault", values);
   return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
 }
@@ -107,6 +107,7 @@ function cautionTexts({ kind, name, date: time }) {
   const values = { name, when: time ? date(time) : "" };
   if (kind === "new_device") return [t("The computer {name} has joined the account", values), t("It got no code from this computer. If it is not yours, somebody has your recovery words or your password.")];
   if (kind === "words_unconfirmed") return [t("The recovery words are not confirmed"), t("If this computer is lost, they are needed to open the vault {name}.", values)];
+  if (kind === "old_album") return [t("Photos of {name} have copies in the old album", values), t("Copies in the old album are not counted, because members who stayed there can delete them for good.")];
   if (kind === "removed") return [t("No longer a member of {name}", values), t("The copies there are not counted.")];
   return [t("No contact with {name} since {when}", values), t("The copies there are not counted.")];
 }

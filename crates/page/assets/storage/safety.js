@@ -15,13 +15,13 @@ import { loadVaults } from "./vaults.js";
 const PHOTOS_AT_ONCE = 12;
 /** The classes of photos by their number of copies, from none to three or more. */
 const LEVELS = [
-  { label: t("On no known computer"), colour: "var(--danger)" },
+  { label: t("No known copy that counts"), colour: "var(--danger)" },
   { label: t("On one computer only"), colour: "var(--at-risk)" },
   { label: t("On two computers"), colour: "var(--twice)" },
   { label: t("On three or more"), colour: "var(--thrice)" },
 ];
 /** Their labels in an album with a vault, where not every place is a computer. */
-const PLACE_LABELS = [t("On no known computer"), t("In one place only"), t("In two places"), t("In three places or more")];
+const PLACE_LABELS = [t("No known copy that counts"), t("In one place only"), t("In two places"), t("In three places or more")];
 
 /**
  * @param {number[]} counts Number of files at each level. A photo with an edited version has two.
@@ -34,7 +34,7 @@ function verdict([none, one, two, three], areAllHere, isComputerShared) {
     ? tn(one, "{n} file is only on this computer", "{n} files are only on this computer")
     : tn(one, "{n} file is only on one computer", "{n} files are only on one computer");
   const twice = three ? t("Every photo is safe on two computers or more") : t("Every photo is safe on two computers");
-  if (none) return [tn(none, "{n} file is on no known computer", "{n} files are on no known computer"), t("The files arrive when a member who has them is online.")];
+  if (none) return [tn(none, "{n} file has no known copy that counts", "{n} files have no known copy that counts"), t("The files arrive when a member who has them is online.")];
   const shared = two || three ? once : t("Every photo is only on one computer");
   if (one && isComputerShared) return [shared, t("The members who have a copy share this computer. A second copy needs another computer or a vault.")];
   if (one) return [once, t("A second copy is made as soon as another member’s computer is online.")];
@@ -92,19 +92,20 @@ export function safety(context) {
   const photo = (image) =>
     h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${image.hash}` }, thumbnail(api, image), h("span", null, h("bdi", null, image.name), h("small", { class: "muted" }, image.place))));
 
-  /** @param {Held} image */
-  function placeOf({ local, holders: [holder], vaults }) {
+  /** @type {(image: Held, isInOldAlbum?: boolean) => string} */
+  function placeOf({ local, holders: [holder], vaults }, isInOldAlbum) {
+    if (isInOldAlbum) return local || holder || vaults ? t("Also in the old album") : t("Only in the old album");
     if (vaults) return local || holder ? t("Also in the vault {name}", vaults[0]) : t("Only in the vault {name}", vaults[0]);
     if (local) return t("Only on this computer");
     return holder ? t("Only on {computer}", { computer: machineName(holder.user, holder.label) }) : t("Nobody is known to have it");
   }
 
   async function load() {
-    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number}>} */
+    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, verdicts?: {in_old_album?: boolean}[]}>} */
     const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
     /** @type {Promise<import("../core/types.js").Home>} */
     const asked = home.get("api/home", {}, signal);
-    const [none, one, two, known, vaults] = await Promise.all([atMost(0, 0), atMost(1, limit), atMost(2, 0), asked, loadVaults(api, signal)]);
+    const [none, one, two, known, vaults] = await Promise.all([atMost(0, limit), atMost(1, limit), atMost(2, 0), asked, loadVaults(api, signal)]);
     const hasVault = vaults.some(({ state }) => state !== "unused");
     const total = two.in_album;
     // The answers are from three moments, between which copies may have arrived.
@@ -122,10 +123,12 @@ export function safety(context) {
     const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
     const isComputerShared = one.images.every(({ holders }) => holders.some((holder) => holder.on_this_computer));
     [heading.textContent, advice.textContent] = hasVault ? verdictWithVaults(counts) : verdict(counts, areAllHere, isComputerShared);
+    const hasOldCopies = [none, one].some(({ verdicts }) => verdicts?.some((image) => image.in_old_album));
+    if (hasOldCopies) advice.textContent = t("Copies in the old album are not counted, because members who stayed there can delete them for good.");
     if (one.total > 1) advice.append(" ", t("Edited versions are counted too."));
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);
-    fillList(atRisk, one.images.map((image) => ({ name: image.name, hash: image.hash, place: placeOf(image) })), photo);
+    fillList(atRisk, one.images.map((image, position) => ({ name: image.name, hash: image.hash, place: placeOf(image, one.verdicts?.[position].in_old_album) })), photo);
     invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
     atRiskPart.hidden = !one.total;
     more.hidden = one.images.length >= one.total;

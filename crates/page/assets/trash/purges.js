@@ -30,6 +30,20 @@ function namesOf(images, shown = NAMES_SHOWN) {
 }
 
 /**
+ * What a deletion does not reach after a change of owner.
+ * @param {{former_vaults?: {name: string}[], successions?: {kind: string}[]}} reply
+ */
+function outOfReachTexts({ former_vaults: vaults = [], successions = [] }) {
+  const names = new Set(vaults.map(({ name }) => name));
+  const texts = [...names].map((name) => t("The vault {name} keeps its copies from before the album got a new owner.", { name }));
+  if (successions.some(({ kind }) => kind === "purge-out-of-reach")) texts.push(t("Some members have gone on with a new owner. Their album keeps its copies."));
+  return texts;
+}
+
+/** @param {string} text */
+const problemLine = (text) => h("p", { class: "problem" }, text);
+
+/**
  * Asks, then deletes exactly the files that the question has listed.
  * @param {import("../core/api.js").Api} api
  * @param {import("../core/types.js").ImageId[] | null} images Null for all of the trash.
@@ -66,6 +80,7 @@ export async function deleteForGood(api, images) {
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
     h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
     ...keptLines,
+    ...outOfReachTexts(question).map(problemLine),
     question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
   const title = tn(question.images.length, "Delete {n} photo for good?", "Delete {n} photos for good?");
@@ -103,7 +118,8 @@ export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who
  */
 export function purgeList({ api, me, signal }, onChange) {
   const list = h("ul", { class: "card list purges" });
-  const element = h("section", { class: "column" }, h("h2", null, t("Deleted for good")), list);
+  const outOfReach = h("div");
+  const element = h("section", { class: "column" }, h("h2", null, t("Deleted for good")), outOfReach, list);
   /** @param {{id: string, text: string, detail: string, mayCallBack: boolean}} purge */
   const row = ({ id, text, detail, mayCallBack }) => {
     const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Called back")).then(onChange);
@@ -111,8 +127,13 @@ export function purgeList({ api, me, signal }, onChange) {
     return h("li", null, words, mayCallBack && button({ label: t("Call back"), onClick }));
   };
   async function load() {
+    const reply = await api.run("purges", { limit: PURGES_SHOWN }, null, { signal });
+    const warnings = outOfReachTexts(reply);
+    fillList(outOfReach, warnings, problemLine);
+    outOfReach.hidden = !warnings.length;
+
     /** @type {{purges: Purge[]}} */
-    const { purges } = await api.run("purges", { limit: PURGES_SHOWN }, null, { signal });
+    const { purges } = reply;
     const rows = purges.map(({ id, user, at, images, seconds_left, devices }) => ({
       id,
       text: namesOf(images),

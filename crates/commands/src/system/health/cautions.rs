@@ -1,6 +1,6 @@
 //! Finds what people must know beside the counts: places that no longer count, unconfirmed recovery words, and new computers.
 
-use node::custody::{Custody, HomePlace, Place, was_removed_from};
+use node::custody::{Archives, Custody, HomePlace, Place, was_removed_from};
 
 use super::jobs::album_flag;
 use crate::extension::{SafetyCaution, SafetyCautionKind as Kind};
@@ -28,7 +28,10 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SafetyCaution> {
             });
         }
 
-        let silent = Custody::of(node, album).silent_places();
+        let custody = Custody::of(node, album);
+        cautions.extend(old_album(node, album, &custody));
+
+        let silent = custody.silent_places();
         cautions.extend(silent.into_iter().filter_map(|place| silent_place(node, album, place)));
     }
 
@@ -37,6 +40,21 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SafetyCaution> {
         .sort_by(|one, other| (one.kind, &one.name, &one.date).cmp(&(other.kind, &other.name, &other.date)));
     cautions.dedup_by(|one, other| one.kind == other.kind && one.name == other.name);
     cautions
+}
+
+fn old_album(node: &Snapshot, album: &Album, custody: &Custody<'_>) -> Option<SafetyCaution> {
+    let archives = Archives::of(node, album.id());
+    if archives.is_empty() {
+        return None;
+    }
+
+    let mut files = album.entry_refs().map(|entry| entry.file());
+    let archive = files.find_map(|file| archives.with_more_places(&file, &custody.verdict(&file)))?;
+    let fix = format!(
+        "/holders --album {} lists them; a member's copies count again once that member has followed",
+        human::short_id(&archive.hex())
+    );
+    Some(SafetyCaution { kind: Kind::OldAlbum, name: album.name().to_owned(), date: None, fix })
 }
 
 /// The command that brings all photos of an album into another one.

@@ -207,11 +207,12 @@ impl Risk {
     pub(crate) fn text(&self) -> String {
         let photos = human::count(self.photos, "photo", "photos");
         let albums = human::list_names(&self.albums, ALBUMS_NAMED);
-        let (are, exist) = if self.photos == 1 { ("is", "exists") } else { ("are", "exist") };
+        let (are, exist, have) =
+            if self.photos == 1 { ("is", "exists", "has") } else { ("are", "exist", "have") };
         let state = match self.kind {
             RiskKind::Lost => format!("{are} lost"),
             RiskKind::OnlyHere => format!("{exist} only here"),
-            RiskKind::Unlocated => format!("{are} on no known computer"),
+            RiskKind::Unlocated => format!("{have} no known copy that counts"),
             RiskKind::OnlyInVault => format!("{exist} only in a vault"),
             RiskKind::OnlyElsewhere => format!("{exist} only on one other computer"),
         };
