@@ -145,6 +145,15 @@ fn renaming_and_turning_leave_the_file_as_it_is() {
     assert_eq!(alice.names(), ["St.Peter.bmp", "rome 002.bmp", "rome 003.bmp", "rome 001.bmp"]);
     alice.ok(&["undo"]);
     assert_eq!(alice.names(), ["St.Peter.bmp", "b.bmp", "c.bmp", "d.bmp"]);
+
+    // A single match gets its number too. Only an image that is named keeps a `#`.
+    alice.ok(&["rename-image", "--taken", "1965", "rome ###"]);
+    alice.ok(&["rename-image", "rome 001.bmp", "Room #5"]);
+    assert_eq!(alice.names(), ["St.Peter.bmp", "b.bmp", "c.bmp", "Room #5.bmp"]);
+    alice.ok(&["rename-image", "Room*", "d"]);
+    assert!(fails(&alice, &["rename-image", "--taken", "1966", "x"], 4).contains("none of 4 images"));
+    assert!(fails(&alice, &["rename-image", "--taken", "1966", "d*", "x"], 4).contains("and the flags"));
+
     // Adding the file again does not bring the old name back. It makes the image the newest.
     alice.ok(&["add-image", "a.bmp"]);
     hashes.as_array_mut().unwrap().rotate_left(1);

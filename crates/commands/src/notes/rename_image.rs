@@ -66,8 +66,11 @@ impl Command for RenameImage {
             let count = numbers.iter().copied().max().unwrap_or(0);
             let renamed: BTreeSet<_> = views.iter().map(|view| view.id).collect();
             let (stem, ending) = split_typed(&typed, &views)?;
+
+            // Nobody knows beforehand how many images a pattern or a flag finds. One that is named may be called `Room #5`.
+            let is_numbered = count > 1 || (stem.contains('#') && !names_each_image(&which, album));
             for (number, view) in numbers.into_iter().zip(&views) {
-                let stem = if count == 1 { stem.to_owned() } else { numbered(stem, number, count) };
+                let stem = if is_numbered { numbered(stem, number, count) } else { stem.to_owned() };
                 let own_ending = ending_of(&view.image.name);
                 let ending =
                     Some(ending).filter(|typed| is_same_ending(typed, own_ending)).unwrap_or(own_ending);
@@ -95,6 +98,15 @@ impl Command for RenameImage {
         })
         .await
     }
+}
+
+/// Whether the images were chosen one by one, by their names or in the gallery.
+fn names_each_image(which: &ImageChoice, album: &Album) -> bool {
+    if which.names.is_empty() {
+        return which.select.ids.is_some();
+    }
+
+    which.names.iter().all(|name| image_named(album, name).is_ok())
 }
 
 /// Numbers the images from 1. If stacks count, the other files of their pairs are added, each with the number of its pair.

@@ -48,6 +48,11 @@ impl ImageChoice {
     /// Errors: `not_found`, also if only one of several names matches nothing; `ambiguous`.
     pub fn find(&self, node: &Snapshot, album: &Album) -> Result<Vec<ImageView>> {
         let list_all = || self.select.possible_images(album);
+        if self.names.is_empty() {
+            // Some flags have narrowed that list already, so its length is not that of the album.
+            return self.apply_flags(node, album, list_all(), album.image_count());
+        }
+
         self.find_among(node, album, list_all, |name| image_named(album, name))
     }
 
@@ -80,9 +85,20 @@ impl ImageChoice {
             views.retain(|view| seen_ids.insert(view.id));
         }
         let named_count = views.len();
+        self.apply_flags(node, album, views, named_count)
+    }
+
+    /// Keeps the images that the flags choose, at least one. `total` is how many there were to choose from.
+    fn apply_flags(
+        &self,
+        node: &Snapshot,
+        album: &Album,
+        views: Vec<ImageView>,
+        total: usize,
+    ) -> Result<Vec<ImageView>> {
         let selected = self.select.select_from(node, album, views)?.views;
         if selected.is_empty() {
-            let message = format!("none of {} matches", human::count(named_count as u64, "image", "images"));
+            let message = format!("none of {} matches", human::count(total as u64, "image", "images"));
             return Err(Failure::new(
                 Code::NotFound,
                 message,
@@ -107,7 +123,8 @@ impl ImageChoice {
                 // No image has this name, so it is taken as a pattern.
                 (Err(failure), Some(pattern)) if failure.code == Code::NotFound => {
                     if !all_images.get_or_init(&list_all).iter().any(|view| name_matches(view, &pattern)) {
-                        let message = format!("no image in {} matches {name:?}", album.name());
+                        let and_flags = if self.select.narrows() { " and the flags" } else { "" };
+                        let message = format!("no image in {} matches {name:?}{and_flags}", album.name());
                         return Err(Failure { message, ..failure });
                     }
                     patterns.push(pattern);
