@@ -28,8 +28,8 @@ fn a_vault_and_the_recovery_words_bring_an_album_back() {
     alice.ok(&["add-vault", "stick"]);
     alice.ok(&["sync"]);
 
-    let shown = alice.json(&["recovery-words", "--password-file", "pw"]);
-    std::fs::write(world.path("words"), shown["recovery_words"].as_str().unwrap()).unwrap();
+    let shown = alice.ok(&["recovery-words", "--password-file", "pw"]);
+    std::fs::write(world.path("words"), shown).unwrap();
     std::fs::remove_dir_all(world.path("alice")).unwrap();
 
     let new = world.home("new");

@@ -22,8 +22,18 @@ pub fn read_recovery_words(source: &RecoveryWordsSource) -> Result<Secret, NoPas
         RecoveryWordsSource::Stdin => read_recovery_text(&mut std::io::stdin().lock(), "standard input")?,
         RecoveryWordsSource::Terminal => ask_recovery_words()?,
     };
+    let words = printed_words(&words.0).unwrap_or(words);
     recovery::seed_of(&words.0)?;
     Ok(words)
+}
+
+/// The numbered words without the sentences around them, if the text is what `recovery-words` or `register` has printed.
+fn printed_words(text: &str) -> Option<Secret> {
+    let (_, after_heading) = text.split_once(RECOVERY_WORDS_HEADING.lines().next_back()?)?;
+
+    let lines = after_heading.trim_start().lines().map(str::trim);
+    let rows: Vec<&str> = lines.take_while(|line| line.starts_with(char::is_numeric)).collect();
+    Some(Secret(rows.join(" ")))
 }
 
 /// Reads the text with the recovery words from a file. `name` is that of the file, for error messages.
