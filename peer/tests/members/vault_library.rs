@@ -73,10 +73,19 @@ fn earlier_later_and_single_albums_come_back_by_one_command() {
 
     // The new computer goes on protecting all albums. A second recovery sets the password that it is given.
     add_album(&new, "newest", "photo4.bmp");
+    new.ok(&["add-image", "photo1.bmp", "--album", "newest"]);
     std::fs::write(world.path("other"), "another password\n").unwrap();
     let mut again = recover_from("stick");
     again[7] = "other";
-    assert_eq!(alice.json(&again)["albums"].as_array().unwrap().len(), 4);
+    let recovered = alice.json(&again);
+    assert_eq!(recovered["albums"].as_array().unwrap().len(), 4);
+
+    // People are told of four photos, though one of them is in two albums.
+    assert_eq!(recovered["vault"]["photos"], 5);
+    assert_eq!(recovered["distinct_photos"], 4);
+    let told = alice.run(&again, "");
+    assert!(told.err.contains("4 photos came from the vault"), "{told:?}");
+
     alice.ok(&["recovery-words", "--password-file", "other"]);
     assert_has(&world, &alice, "newest", "photo4.bmp");
 }

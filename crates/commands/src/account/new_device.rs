@@ -8,6 +8,7 @@ use node::sign_in;
 use crate::account::CENTRAL_WAIT;
 use crate::account::returning::AlbumSearch;
 use crate::albums::entering::knows_own_role;
+use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// How long to wait for the histories of the albums.
@@ -110,7 +111,11 @@ async fn wait_for_albums(
 }
 
 impl Show for RecoveredAccount {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Page {
         let albums_text = match self.albums.len() as u64 {
             0 => "no albums yet".to_owned(),
             n => format!("{}: {}", human::count(n, "album", "albums"), human::list_names(&self.albums, 5)),
@@ -119,7 +124,7 @@ impl Show for RecoveredAccount {
         let device = human::short_id(&self.device);
         let out = format!("this machine belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
-        let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes()));
+        let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(keys.distinct_photos)));
         let next = "/list shows your albums; /revokeDevice shuts a lost machine out";
         Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) }
     }

@@ -20,7 +20,7 @@ const MISSING_NAMED: usize = 20;
 /// What `recover --vault` has found, besides the albums.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct VaultRecovery {
-    /// How many originals are here now.
+    /// How many originals are here now. One that is in two albums counts twice.
     pub photos: u64,
     /// The photos whose originals did not come.
     pub missing: Vec<MissingPhotos>,
@@ -154,6 +154,7 @@ impl FoundVaults {
         let vaults = waiting::exchange_all(node, albums.clone(), Until::Fetched, progress_sender).await?;
 
         let mut cause = None;
+        let mut files: BTreeSet<BlobHash> = BTreeSet::new();
         for (album, statuses) in vaults {
             let missing = node.read_snapshot(move |node| AlbumResult::of(node, album)).await;
             let Ok(Some(result)) = missing else { continue };
@@ -166,7 +167,8 @@ impl FoundVaults {
                     .problems
                     .push(format!("{}: a part of the album's history is missing in the vault", result.name));
             }
-            report.photos += result.photos;
+            report.photos += result.files.len() as u64;
+            files.extend(result.files);
             if !result.missing.is_empty() {
                 cause =
                     cause.or(statuses.into_iter().find_map(|vault| vault.error).map(|error| error.message));
@@ -179,6 +181,8 @@ impl FoundVaults {
             super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
         let mut keys = Box::pin(bring_people).await?;
         keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
+        let distinct_photos = files.len() as u64;
+        keys.distinct_photos = (distinct_photos < report.photos).then_some(distinct_photos);
 
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
@@ -313,7 +317,8 @@ fn enter_one_of(node: &mut Node, ids: &[AlbumId]) {
 struct AlbumResult {
     name: String,
     lacks_history: bool,
-    photos: u64,
+    /// The file of each entry whose original is here.
+    files: Vec<BlobHash>,
     missing: Vec<String>,
 }
 
@@ -327,12 +332,12 @@ impl AlbumResult {
         }
 
         let name = if album.has_genesis() { album.name().to_owned() } else { human::short_id(&id.hex()) };
-        let mut result = AlbumResult { name, lacks_history, photos: 0, missing: Vec::new() };
+        let mut result = AlbumResult { name, lacks_history, files: Vec::new(), missing: Vec::new() };
 
         // An entry without a kind was added without a file.
         for entry in album.entry_refs().filter(|entry| entry.outline().media.is_some()) {
             if node.engine.is_here(&entry.file()) {
-                result.photos += 1;
+                result.files.push(entry.file());
             } else {
                 result.missing.extend(entry.view().map(|view| view.name));
             }
@@ -362,8 +367,9 @@ impl VaultRecovery {
         Some(Failure::new(Code::Partial, parts.join("; "), hint))
     }
 
-    pub(crate) fn notes(&self) -> String {
-        let mut notes = format!("{} came from the vault\n", human::count(self.photos, "photo", "photos"));
+    pub(crate) fn notes(&self, distinct_photos: Option<u64>) -> String {
+        let photos = distinct_photos.unwrap_or(self.photos);
+        let mut notes = format!("{} came from the vault\n", human::count(photos, "photo", "photos"));
         if self.unopened > 0 {
             notes += &format!(
                 "these words do not open {} there\n",

@@ -75,6 +75,9 @@ pub struct AddedKeys {
     /// Of the question of `purge`: those that would keep its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_vaults: Vec<FormerVault>,
+    /// Of `recover --vault`: how many different photos came, if `vault.photos` counts some of them more than once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub distinct_photos: Option<u64>,
     /// Of `recover --vault`: the people of the household who are back too.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recovered_people: Vec<String>,
