@@ -87,9 +87,11 @@ impl LastCopy {
                 let listed: BTreeSet<BlobHash> = last.iter().map(|copy| copy.file).collect();
 
                 let custody = Custody::of(node, album);
+                let trash: BTreeSet<BlobHash> = album.gone().iter().map(|gone| gone.image.hash).collect();
                 let is_missed = |file: &BlobHash| {
                     let rest = custody.verdict_of(file, |place| stays(place, |home| home.device == device));
-                    left_behind.contains(file) || (album.names_blob(file) && !rest.exists())
+                    let is_carried = album.names_blob(file) || trash.contains(file);
+                    left_behind.contains(file) || (is_carried && !rest.exists())
                 };
                 found.retain(|copy| !listed.contains(&copy.file) && is_missed(&copy.file));
                 last.extend(found);

@@ -227,9 +227,8 @@ impl QuitQuestion {
         let (custody, provers) = (Custody::of(node, album), BTreeSet::from_iter(engine.provers_for_quit(id)));
         let (needed, me) = (usize::from(node::keep::limits(node).copies), node.user());
         for original in plan.originals().filter(|original| engine.is_here(&original.blob)) {
-            if custody.holders(&original.blob).filter(|holder| provers.contains(&holder.device)).count()
-                >= needed
-            {
+            let holders = custody.holders(&original.blob).filter(|holder| !holder.contact.is_cut_off);
+            if holders.filter(|holder| provers.contains(&holder.device)).count() >= needed {
                 continue;
             }
             freed.remove(&original.blob);

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use crdt::Album;
-use crdt::fact::Role;
-use crdt::id::{AlbumId, BlobHash};
+use crdt::fact::{Fact, Role};
+use crdt::id::{AlbumId, BlobHash, UserId};
 
 use super::{Custody, HomePlace, Place, Verdict};
 use crate::program_versions;
@@ -39,27 +39,47 @@ impl<'a> Archives<'a> {
     }
 }
 
-/// Keeps the homes of members who have only looked at a successor, or have gone back, from counting for it. They have its ops,
-/// and so give receipts in it.
-pub(super) fn cut_off_those_behind(node: &Snapshot, album: &Album, homes: &mut [(u128, HomePlace)]) {
-    let Some(old) = album.continues().filter(|_| node.engine.shelf(&album.id()).is_none()) else {
+/// Keeps the homes of members who use another album from counting for this one, since a purge there deletes their copies. They have
+/// gone on, gone back, or only looked at it. All of them have its ops, and so give receipts in it.
+pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mut [(u128, HomePlace)]) {
+    if !album.knows_succession() || node.engine.shelf(&album.id()).is_some() {
         return;
-    };
-    let archive = node.engine.album(&old).filter(|_| node.followed(old) == album.id());
+    }
     let followers = album.followers();
-    let offers = album.offers();
 
     for (_, home) in homes {
         home.contact.is_cut_off |= match followers.get(&home.user) {
-            Some(chosen) => *chosen != album.id() && offers.iter().all(|offer| offer.next != *chosen),
+            Some(chosen) => *chosen != album.id(),
             // A newcomer has nothing to choose. Nor has a program that tells no version, which uses both albums.
             None => {
-                archive.is_some_and(|archive| archive.may(&home.user, Role::Viewer))
-                    && album.owner() != Some(home.user)
+                album.owner() != Some(home.user)
+                    && is_from_old_album(node, album, &home.user)
                     && !program_versions::is_untold(node, &home.device)
             }
         };
     }
+}
+
+/// Whether a user is a member of the album that this one continues. Without its archive, that is whoever the heir has brought along.
+fn is_from_old_album(node: &Snapshot, album: &Album, user: &UserId) -> bool {
+    let Some(old) = album.continues() else { return false };
+
+    match node.engine.album(&old).filter(|_| node.followed(old) == album.id()) {
+        Some(archive) => archive.may(user, Role::Viewer),
+        None => album.admission(user).is_some_and(|(_, at)| Some(at) == time_of_inherited_grants(album)),
+    }
+}
+
+/// The heir lets all the old members in at one time. That is before the content, which begins with an opaque fact.
+fn time_of_inherited_grants(successor: &Album) -> Option<u64> {
+    for op in successor.ops_after(1) {
+        match op.facts.first().map(|text| &text.fact) {
+            Some(Fact::Grant { at, .. }) => return Some(*at),
+            Some(Fact::Opaque { .. }) => return None,
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Of these files of an album, those that no later album has taken over, not even to remove or purge them. If the album is in

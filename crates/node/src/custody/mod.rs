@@ -50,7 +50,7 @@ impl<'a> Custody<'a> {
         let now = clock_ms();
 
         let mut homes = home_places(node, &copies, is_removed, now);
-        archives::cut_off_those_behind(node, album, &mut homes);
+        archives::cut_off_those_elsewhere(node, album, &mut homes);
         let vaults = vault_places(node, album, is_removed, now);
 
         Custody { node, album, copies, homes, vaults }

@@ -55,7 +55,7 @@ pub struct Contact {
     /// When it was last heard, in milliseconds since 1970, and how long ago that is.
     pub heard_ms: u64,
     pub silence_ms: u64,
-    /// The user was removed from its album, it was a home of the household and is one no more, or it has stayed in an old album.
+    /// The user was removed from its album, it was a home of the household and is one no more, or it uses an earlier or later album.
     pub is_cut_off: bool,
 }
 
