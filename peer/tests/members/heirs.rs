@@ -141,6 +141,10 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     wait_for_note(&alice, "carol continued trip; 1 of 4");
     refused(&bob, &["continue-album", "--without", "carol"], "exists");
 
+    // A purge in an heir's album would delete the heir's copy.
+    let holders = alice.json(&["holders"])["images"][0]["holders"].to_string();
+    assert!(!holders.contains("\"bob\"") && !holders.contains("\"carol\""), "{holders}");
+
     // Nothing moves without a yes.
     let asked = alice.run(&["enter-album", "trip@carol"], "");
     assert!(asked.out.contains("left out: bob") && asked.err.contains("--yes"), "{}{}", asked.out, asked.err);
@@ -270,6 +274,7 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
         || alice.json(&["purges", "--album", "trip@alice"])["purges"][0]["devices"][1]["state"].clone();
     assert_eq!(state_of_bob(), "elsewhere");
     assert!(alice.ok(&["purges"]).contains("uses another album, which may still have it"));
+    assert!(alice.json(&["purges"])["successions"].to_string().contains("entered it with version 0.1.0"));
 
     // When she follows, her computer repeats it, for the album and for its trash.
     alice.ok(&["enter-album", "trip@bob", "--yes"]);

@@ -297,7 +297,8 @@ pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<S
     let first = names.first()?.clone();
 
     let text = format!(
-        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has",
+        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has. So does \
+         anybody who entered it with version 0.1.0, even if listed as hidden or deleted",
         human::list_names(&names, 5),
         node.name_with_owner(album)
     );

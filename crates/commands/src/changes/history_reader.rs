@@ -15,6 +15,9 @@ use crate::changes::summaries::{self, Summary};
 use crate::prelude::*;
 use crate::selection::image_choice::removed_image_named;
 
+/// How a fact begins that lists what was removed in an old album. Only a carrying writes these, before all else.
+const TOMBSTONES: &str = r#"{"kind":"chat","ended":"#;
+
 /// Turns commands of an album's history into log entries with names.
 pub struct HistoryReader<'a> {
     node: &'a Snapshot,
@@ -64,7 +67,12 @@ impl<'a> HistoryReader<'a> {
             return false;
         }
 
-        // The first fact of a carrying op is the label that names the author of the others.
+        let first_text = album.op(&command.id).and_then(|op| op.fact_text(0));
+        if first_text.is_some_and(|text| text.starts_with(TOMBSTONES)) {
+            return true;
+        }
+
+        // The first fact of any other carrying op is the label that names the author of the others.
         let second_fact = album.op(&command.id).map(|op| FactId {
             actor: op.header.actor,
             seq: op.header.first.saturating_add(1),

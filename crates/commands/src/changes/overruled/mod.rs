@@ -43,7 +43,7 @@ impl OverruledWork {
             command: work.command.hex(),
             user: node.name_of(&work.user),
             cause: work.cause,
-            by: author_of_winner(album, work).or(work.by).map(|user| node.name_of(&user)),
+            by: author_of_winner(album, work).map(|user| node.name_of(&user)),
             hash: work.file.map(|file| file.hex()).unwrap_or_default(),
             name: work.file.and_then(|file| deed::name_of(album, &file)),
             deed: WorkDeed::of(album, &work.id),
@@ -140,13 +140,13 @@ impl OverruledWork {
     }
 }
 
-/// Who first wrote the value that counts instead, if the heir has signed it: he may only have carried it over.
+/// Who has overruled the work. An heir may only have carried a note over, so nobody is named unless its first author is known.
 fn author_of_winner(album: &Album, work: &Overruled) -> Option<UserId> {
     if work.cause != Cause::Lost || album.continues().is_none() || work.by != album.owner() {
-        return None;
+        return work.by;
     }
 
-    let Fact::Note(note) = album.read_fact(&work.id)? else { return None };
+    let Some(Fact::Note(note)) = album.read_fact(&work.id) else { return work.by };
     let file = work.file.filter(|_| note.key.is_empty())?;
     album.noted_by(&file, note.field)
 }
