@@ -126,6 +126,13 @@ fn a_copy_that_went_bad_unnoticed_is_not_relied_on() {
     carol.ok(&["purges"]);
     carol.ok(&["quit-album", "trip", "--yes"]);
     assert_eq!(fs::read(world.path("carol/set-aside/trip-trash/cut.bmp")).unwrap(), cut);
+
+    // Nothing is promised of a former member's computer.
+    write_photo(&world, "last.bmp", bitmap(64, 52));
+    bob.ok(&["add-image", "last.bmp"]);
+    wait_for("his last photo", || alice.names().iter().any(|name| name == "last.bmp").then_some(()));
+    alice.ok(&["remove-user", "bob", "--yes"]);
+    assert_eq!(alice.json(&["purge", "last.bmp", "--yes"])["set_aside_by"][0]["may_delete"], true);
 }
 
 #[test]
@@ -199,7 +206,8 @@ fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
 
     // The whole vault goes while the delay of another purge still runs.
     fs::remove_file(world.path(".config/calotype/config.toml")).unwrap();
-    alice.ok(&["purge", "later.bmp", "--yes"]);
+    let told = alice.ok(&["purge", "later.bmp", "--yes"]);
+    assert!(told.contains("may be gone for good") && !told.contains("is told"), "{told}");
     alice.ok(&["remove-vault", "folder", "--delete"]);
     assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/later.bmp")).unwrap(), later);
 }

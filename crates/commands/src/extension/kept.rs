@@ -52,7 +52,7 @@ pub struct KeptByAdder {
     /// Those of which this computer may have the last copy, and which it sets aside for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub here: Vec<String>,
-    /// Whether one of their computers may run a release that deletes them.
+    /// Whether they have left the album, or one of their computers may run a release that deletes them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_delete: bool,
 }
@@ -63,7 +63,7 @@ impl KeptByAdder {
         let images = human::list_names(&self.images, 5);
         let mut text = if self.may_delete {
             format!(
-                "{user} first added {images}, and may lose that too: their computer may run calotype 0.1.0, which deletes it\n"
+                "{user} first added {images}, and may keep no copy: they have left the album, or their computer has never connected to this one or runs calotype 0.1.0\n"
             )
         } else {
             format!(
@@ -76,6 +76,11 @@ impl KeptByAdder {
             text += &format!(
                 "{user} may have no copy of {names}, so this computer sets one aside, until they confirm theirs or you delete it\n"
             );
+        }
+
+        if self.here.len() < self.images.len() {
+            let which = if self.here.is_empty() { "that" } else { "the rest" };
+            text += &format!("unless {user} keeps a sound copy, {which} may be gone for good\n");
         }
         text
     }

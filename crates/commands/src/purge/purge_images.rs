@@ -32,7 +32,7 @@ const IN_ALBUM_SHOWN: usize = 20;
 /// They may be in the album or in the trash; their versions and previews go too. This machine deletes the files at once.
 /// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can
 /// call it back with /restore. You can purge what you first added; curators and the owner can purge all. Asks whether
-/// you are sure. Whoever first added an image and has not removed it keeps a copy, set aside on their computer.
+/// you are sure. If somebody else first added an image, it says whether a copy is set aside for them.
 ///
 /// A photo takes its RAW or film along; with --yes only if you add --stacks.
 #[derive(Debug, Args)]

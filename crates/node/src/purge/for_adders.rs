@@ -210,8 +210,13 @@ pub fn owed_if_purged(
     stored.filter(|file| copies.before_purge(adder, file).is_owed()).collect()
 }
 
-/// Whether all computers from which a member has written to the album are known to set purged photos aside. Blocks.
+/// Whether a user is still a member, and all computers from which they have written to the album are known to set purged photos
+/// aside. Blocks.
 pub fn is_known_to_set_aside(node: &Snapshot, album: &Album, adder: UserId) -> bool {
+    if !album.may(&adder, Role::Viewer) {
+        return false;
+    }
+
     let versions = program_versions::of_devices(node);
 
     // A user's root key writes too, and is no computer.

@@ -69,9 +69,10 @@ export async function deleteForGood(api, images) {
     const values = { who: nameOf(user), names: namesOf(kept.map((name) => ({ name }))) };
     const keptHere = here && t("{who} may have no copy of {names}, so this computer sets one aside.", { who: values.who, names: namesOf(here.map((name) => ({ name }))) });
     const keptThere = mayDelete
-      ? t("{who} added {names} and may lose that too: their computer may run an older calotype, which deletes it.", values)
+      ? t("{who} added {names} and may keep no copy: they have left the album, or their computer has never connected to this one or runs an older calotype.", values)
       : t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values);
-    return h("p", null, keptThere, keptHere && ` ${keptHere}`);
+    const mayBeGone = (here?.length ?? 0) < kept.length && t("Unless {who} keeps an intact copy, what is not set aside here may be gone for good.", { who: values.who });
+    return h("p", null, [keptThere, keptHere, mayBeGone].filter(Boolean).join(" "));
   });
   const text = [
     h("p", null, t("{names} will be deleted for all members.", { names: namesOf(question.images) })),
