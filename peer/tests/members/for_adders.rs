@@ -56,10 +56,16 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
         |home: &str, name: &str| fs::read(world.path(&format!("{home}/set-aside/trip-purged/{name}"))).ok();
     assert!(kept("carol", "his.bmp").is_some() && kept("alice", "his.bmp").is_none());
 
-    // What Bob turns out to have goes after all.
+    // What Bob turns out to have goes after all, though the album has another name by then.
+    wait_for("alice's copy", || kept("alice", "plain.bmp"));
+    alice.ok(&["rename-album", "tour"]);
+    wait_for("the new name", || carol.ok(&["list"]).contains("tour").then_some(()));
     let _bob_up = bob.up(&[]);
     wait_for("bob's word", || kept("carol", "his.bmp").is_none().then_some(()));
-    assert_eq!(kept("bob", "his.bmp"), Some(his));
+
+    // He may hear of the purge before or after the new name.
+    let under_new_name = fs::read(world.path("bob/set-aside/tour-purged/his.bmp")).ok();
+    assert_eq!(kept("bob", "his.bmp").or(under_new_name), Some(his));
     assert_eq!(kept("carol", "purged.bmp"), Some(purged));
     assert_eq!(kept("carol", "expired.bmp"), Some(expired));
     assert_eq!(kept("carol", "plain.bmp").as_ref(), Some(&plain));
@@ -72,7 +78,7 @@ fn the_last_prover_keeps_a_photo_though_it_has_not_heard_of_the_adders_freeing()
     assert!(carol.run(&["delete-set-aside"], "").err.contains("kept for bob"));
 
     let told =
-        json!([{"album": "trip", "images": names, "purged_by": ["alice"], "kept_by": ["alice", "carol"]}]);
+        json!([{"album": "tour", "images": names, "purged_by": ["alice"], "kept_by": ["alice", "carol"]}]);
     wait_for("the keepers' names", || (bob.json(&["status"])["purged_by_others"] == told).then_some(()));
 }
 

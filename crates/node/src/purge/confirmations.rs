@@ -204,7 +204,9 @@ fn needless_copies(node: &Snapshot) -> BTreeMap<BlobHash, Vec<String>> {
     for album in node.engine.all_albums() {
         for photo in purger.others_photos_in(&album.id()) {
             if purger.has_set_aside(photo) && !is_needed(photo.image.hash) {
-                copies.entry(photo.image.hash).or_default().push(own_photos::folder_of(album));
+                let folders = copies.entry(photo.image.hash).or_default();
+                folders.push(own_photos::folder_of(album));
+                folders.extend(own_photos::noted_folder(node, photo));
             }
         }
     }

@@ -21,7 +21,7 @@ use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot};
 
 /// The database's space with a key for each file and purge for which a copy was set aside. So one that the user has deleted there
-/// does not come back.
+/// does not come back. The value is the name of its folder, or empty.
 const SET_ASIDE: &str = "purged-set-aside";
 /// The space with the purges of which the user was told that this computer lacks their photos.
 const TOLD_OF_ABSENT: &str = "purged-absent";
@@ -80,15 +80,15 @@ impl KeptPhoto {
 
     /// Sets it aside from the store, or from a temporary file that has its bytes.
     pub(crate) async fn set_aside(&self, handle: &Handle, source: Option<PathBuf>) -> Result<(), Failure> {
-        if !copy_aside(handle, self.album, self.purged.image.clone(), source).await? {
+        let Some(folder) = copy_aside(handle, self.album, self.purged.image.clone(), source).await? else {
             return Ok(());
-        }
+        };
 
         let (file, purge) = (self.file(), self.purged.purge);
         let note = move |node: &mut Node| {
             node.purging.purger.note_set_aside(file, purge);
             node.purging.confirmations.are_applied = false;
-            node.put(SET_ASIDE, &key_of(file, purge), Vec::new());
+            node.put(SET_ASIDE, &key_of(file, purge), folder.into_bytes());
         };
         handle.with(note).await
     }
@@ -99,13 +99,19 @@ pub(super) fn folder_of(album: &Album) -> String {
     format!("{}-purged", album.name())
 }
 
-/// Puts a photo and its sidecar into the album's folder of purged photos. Returns false if the album is not here.
+/// The folder into which a photo was put. Its album may have got another name since. Blocks.
+pub(super) fn noted_folder(node: &Snapshot, photo: &PurgedUnasked) -> Option<String> {
+    let name = node.db().get(SET_ASIDE, &key_of(photo.image.hash, photo.purge)).ok()??;
+    String::from_utf8(name).ok().filter(|name| !name.is_empty())
+}
+
+/// Puts a photo and its sidecar into the album's folder of purged photos. Returns the folder, or `None` if the album is not here.
 async fn copy_aside(
     handle: &Handle,
     album: AlbumId,
     image: Image,
     source: Option<PathBuf>,
-) -> Result<bool, Failure> {
+) -> Result<Option<String>, Failure> {
     let (file, name) = (image.hash, image.name.clone());
     let describe = move |node: &Snapshot| {
         let album = node.engine.album(&album)?;
@@ -115,12 +121,13 @@ async fn copy_aside(
         words.people.iter_mut().for_each(|person| person.area = None);
         Some((folder_of(album), metadata::write_xmp(&words)))
     };
-    let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(false) };
+    let Some((folder, sidecar)) = handle.read_snapshot(describe).await? else { return Ok(None) };
 
     let blobs = handle.blobs.clone();
-    let keep = move || blobs.aside().keep(&file.0, source.as_deref(), &folder, &name, Some(&sidecar));
-    blocking(keep).await.map_err(aside::failure)?;
-    Ok(true)
+    let keep = move || {
+        blobs.aside().keep(&file.0, source.as_deref(), &folder, &name, Some(&sidecar)).map(|()| folder)
+    };
+    blocking(keep).await.map(Some).map_err(aside::failure)
 }
 
 /// Reads a stored file, and gives it up if it is damaged or has vanished. Fails if the disk does not let it be read.
