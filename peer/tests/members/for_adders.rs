@@ -158,6 +158,13 @@ fn what_was_absent_under_a_limit_has_not_vanished_until_it_was_back() {
     alice.ok(&["status"]);
     fs::remove_file(&stored).unwrap();
     assert_eq!(alice.run(&["fsck"], "").code, 1);
+
+    // Keeping all excuses only what an album of previews may have freed.
+    alice.ok(&["storage", "keep", "all"]);
+    assert_eq!(alice.run(&["fsck"], "").code, 1);
+    alice.ok(&["storage", "keep", "previews"]);
+    alice.ok(&["storage", "keep", "all"]);
+    assert_eq!(alice.json(&["fsck"])["missing_originals"][0]["vanished"], false);
 }
 
 #[test]

@@ -178,7 +178,10 @@ pub async fn change_policy(
     let plan = move |node: &Snapshot| {
         let mut policy = node.engine.policy().clone();
         change(&mut policy);
-        (writes_between(node.engine.policy(), &policy), policy)
+
+        let mut writes = crate::missing::awaited_under(node, &policy);
+        writes.extend(writes_between(node.engine.policy(), &policy));
+        (writes, policy)
     };
     let (writes, policy) = handle.read_snapshot(plan).await?;
     let apply = move |node: &mut Node| {

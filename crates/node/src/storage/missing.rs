@@ -9,6 +9,7 @@ use crdt::id::{AlbumId, BlobHash};
 use crdt::op::Op;
 use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
+use engine::Policy;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 use store::{Blobs, Db, Home, Write};
@@ -18,7 +19,7 @@ use crate::blobs::blocking;
 use crate::run::{Handle, Snapshot};
 use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
 
-/// The database's space with a key for each of the user's originals that a limit has freed, and that is to come back.
+/// The database's space with a key for each of the user's originals that was freed, and that is to come back.
 const AWAITED: &str = "awaited";
 
 /// An original that an album shows, that was not freed, and that is not on this disk.
@@ -69,6 +70,22 @@ pub(crate) async fn note_awaited(handle: &Handle) -> Result<(), Failure> {
     let commit =
         move || writes.chunks(keep::WRITES_AT_ONCE).try_for_each(|batch| db.commit_wait(batch.to_vec()));
     blocking(commit).await.map_err(|error| error.failure())
+}
+
+/// The writes that remember the same for the originals which the present policy gives up, and the `next` one does not.
+pub(crate) fn awaited_under(node: &Snapshot, next: &Policy) -> Vec<Write> {
+    let (present, me) = (node.engine.policy(), node.user());
+    let mut files: BTreeSet<BlobHash> =
+        present.freed.difference(&next.freed).map(|(_, file)| *file).collect();
+
+    for id in present.previews_only.difference(&next.previews_only) {
+        let Some(album) = node.engine.album(id) else { continue };
+        let own = album.images().filter(|view| Some(view.user) == me && view.image.shape.is_some());
+        files.extend(own.map(|view| view.image.hash));
+    }
+
+    files.retain(|file| !node.engine.is_here(file) && !present.pinned.contains(file));
+    files.iter().map(|file| Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() }).collect()
 }
 
 /// Forgets those of them that have come back. Blocks.
