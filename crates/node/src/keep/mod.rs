@@ -36,7 +36,7 @@ pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
 pub use freeing::{Freed, free_now, free_with_reasons};
 pub use tending::borrow;
-pub(crate) use tending::start;
+pub(crate) use tending::{start, store_receipts_while_partial};
 
 /// The database's spaces: the user's choices, and what other devices hold.
 const CHOICES: &str = "keep";

@@ -188,16 +188,24 @@ pub(crate) async fn start(handle: Handle) -> impl Future<Output = ()> {
     run(handle)
 }
 
+/// Stores the receipts as they change, until the node ends.
+async fn keep_storing_receipts(handle: &Handle) {
+    loop {
+        let blobs = handle.blobs.clone();
+        let has_room = blocking(move || blobs.room()).await != store::Room::Nothing;
+        let store = move |node: &mut Node| if has_room { super::store_receipts(node, false) } else { 0 };
+        let Ok(count) = handle.with(store).await else { return };
+        sleep_or_rest_if(has_room && count == 0, INTERVAL + PAUSE_PER_PAGE * count as u32).await;
+    }
+}
+
+/// The same for a node with one album. It pauses first, since most such nodes end sooner, and store their receipts then.
+pub(crate) async fn store_receipts_while_partial(handle: &Handle) {
+    tokio::time::sleep(INTERVAL).await;
+    keep_storing_receipts(handle).await;
+}
+
 async fn run(handle: Handle) {
-    let storing = async {
-        loop {
-            let blobs = handle.blobs.clone();
-            let has_room = blocking(move || blobs.room()).await != store::Room::Nothing;
-            let store = move |node: &mut Node| if has_room { super::store_receipts(node, false) } else { 0 };
-            let Ok(count) = handle.with(store).await else { return };
-            sleep_or_rest_if(has_room && count == 0, INTERVAL + PAUSE_PER_PAGE * count as u32).await;
-        }
-    };
     let tending = async {
         while Box::pin(round(handle.clone(), Vec::new())).await.is_ok() {
             let Ok(is_settled) = handle.with(|node| is_settled(node)).await else { return };
@@ -207,7 +215,7 @@ async fn run(handle: Handle) {
         }
     };
     tokio::select! {
-        () = storing => {}
+        () = keep_storing_receipts(&handle) => {}
         () = tending => {}
         () = tend_aside(&handle) => {}
     }

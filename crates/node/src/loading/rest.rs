@@ -18,7 +18,11 @@ const PARTIAL_TIME_MAX: Duration = Duration::from_secs(5);
 /// Waits until the other albums are needed, loads them, and then runs the chores until it is dropped.
 pub(crate) async fn load_rest_when_needed(handle: Handle) {
     let needed = handle.loading.rest_is_needed.notified();
-    let was_needed = tokio::time::timeout(PARTIAL_TIME_MAX, needed).await.is_ok();
+    let was_needed = tokio::select! {
+        waited = tokio::time::timeout(PARTIAL_TIME_MAX, needed) => waited.is_ok(),
+        // This ends only with the node. The loading then fails, which ends all waits for it.
+        () = crate::keep::store_receipts_while_partial(&handle) => false,
+    };
     tracing::debug!(was_needed, "loading the other albums");
 
     match load_rest(&handle).await {
