@@ -113,7 +113,7 @@ impl NodeConnection {
     fn control_for(&self, request: &Request) -> Control {
         const WITH_KEYS: &[&str] = &[
             "health", "holders", "remove", "move-image", "keep-best", "purge", "undo", "answers",
-            "published", "web-space", "test-place", "filter", "set-top", "info", "log", "purges",
+            "published", "web-space", "test-place", "filter", "set-top", "info", "log", "purges", "recover",
         ];
 
         let command = match request {

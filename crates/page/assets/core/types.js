@@ -32,7 +32,7 @@
  *   "approval": Rust.ApprovedDevice,
  *   "revoke-device": Rust.RevokedDevice,
  *   "link": Rust.RecoveredAccount,
- *   "recover": Rust.RecoveredAccount,
+ *   "recover": Rust.RecoveredAccount & {distinct_photos?: number},
  *   "notices": Rust.NoticeSwitches,
  *   "devices": Rust.DeviceList,
  *   "join": Rust.JoinedAlbum | Rust.RecoveredAccount,

@@ -59,7 +59,7 @@ function missingText({ album, names }) {
  */
 async function recoverFromVaults(fields, options) {
   let cause = "";
-  const { albums = [], vault: found } = await run("recover", fields, options).catch((failure) => {
+  const { albums = [], vault: found, distinct_photos: distinctPhotos } = await run("recover", fields, options).catch((failure) => {
     // If only some photos are missing, the account and all the rest are here.
     if (!failure.reply?.vault) throw failure;
     cause = failure.hint;
@@ -69,7 +69,7 @@ async function recoverFromVaults(fields, options) {
 
   const shortfalls = [...found.missing.map(missingText), ...found.problems.map((message) => errorText({ code: "partial", message }))];
   return [
-    h("p", null, tn(albums.length, "{n} album is back.", "{n} albums are back."), " ", tn(found.photos, "{n} photo came from the vault.", "{n} photos came from the vault.")),
+    h("p", null, tn(albums.length, "{n} album is back.", "{n} albums are back."), " ", tn(distinctPhotos ?? found.photos, "{n} photo came from the vault.", "{n} photos came from the vault.")),
     shortfalls.map((text) => h("p", { class: "problem" }, text)),
     cause && h("p", { class: "muted" }, sentence(cause)),
     shortfalls.length > 0 && h("p", null, t("Other members or another vault may have the rest. Each album’s Storage shows what is missing.")),
