@@ -136,6 +136,12 @@ impl Links {
         self.by_device.values().flat_map(|link| link.rounds.values()).filter_map(Round::due_at).min()
     }
 
+    /// When the next rounds with a peer are to start.
+    pub(crate) fn round_times(&self, peer: PublicKey) -> impl Iterator<Item = u64> {
+        let rounds = self.by_device.get(&peer).into_iter().flat_map(|link| link.rounds.values());
+        rounds.filter_map(Round::due_at)
+    }
+
     /// Rounds that are due: (peer, album).
     pub(crate) fn due_rounds(&self, now: u64) -> Vec<(PublicKey, AlbumId)> {
         let mut due_rounds = Vec::new();

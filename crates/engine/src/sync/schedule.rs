@@ -6,12 +6,14 @@
 //! |---|---|
 //! | a sign of a difference, or a new link | when the caller of [`Engine::sync_by`] says |
 //! | a round that brought new ops | at once |
-//! | any other round | after about [`ROUND_MS`] |
+//! | any other round | after about [`ROUND_MS`], together with those of other albums |
 //! | a failed round | after about [`RETRY_MS`], doubled with each failure up to [`ROUND_MS`] |
 //!
 //! A round has two times. `due_at` is when it should start. `not_before` holds it back while the peer is *left alone*:
 //! after a failure, or after several rounds that found a difference and brought nothing. So a broken or lying peer
 //! cannot keep this device busy.
+
+use std::collections::BTreeMap;
 
 use crdt::id::{AlbumId, Digest, PublicKey};
 
@@ -20,6 +22,21 @@ use crate::Engine;
 use crate::limits::{FREE_ROUNDS, RETRY_MS, ROUND_MS, SETTLE_MS};
 use crate::membership::Membership;
 use crate::replica::Roots;
+
+/// Most rounds with one peer that are planned for the same moment. Other requests wait behind them.
+const ROUNDS_TOGETHER_MAX: usize = 32;
+
+/// One of the `planned` times that a further round can share, so that idle devices do not wake each other for each album. It is
+/// [`ROUND_MS`] from now, ± a quarter.
+fn shared_time(now: u64, planned: impl Iterator<Item = u64>) -> Option<u64> {
+    let allowed = (now + ROUND_MS * 3 / 4)..=(now + ROUND_MS * 5 / 4);
+
+    let mut counts: BTreeMap<u64, usize> = BTreeMap::new();
+    for time in planned.filter(|time| allowed.contains(time)) {
+        *counts.entry(time).or_default() += 1;
+    }
+    counts.into_iter().rfind(|(_, count)| *count < ROUNDS_TOGETHER_MAX).map(|(time, _)| time)
+}
 
 impl Engine {
     /// Starts the rounds that are due. Those with former members are dropped.
@@ -118,7 +135,8 @@ impl Engine {
 
     /// Ends a round that has nothing left to ask, or has asked enough, and plans the next one.
     pub(super) fn end_round(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
-        let next_round_at = now + self.jitter(ROUND_MS);
+        let own_time = now + self.jitter(ROUND_MS);
+        let next_round_at = shared_time(now, self.links.round_times(peer)).unwrap_or(own_time);
         let keeps_syncing = self.keeps_syncing(&peer, &album);
         let Some(replica) = self.albums.get(&album) else { return };
         let our_heads = replica.album.heads_root();
@@ -167,5 +185,17 @@ impl Round {
         let is_equal = self.their_roots.is_some_and(|theirs| theirs.heads == our_heads);
         self.fruitless_rounds = if is_equal || self.new_ops > 0 { 0 } else { self.fruitless_rounds + 1 };
         self.not_before = if self.fruitless_rounds > FREE_ROUNDS { now + RETRY_MS } else { 0 };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounds_share_a_time_that_is_allowed_and_not_full() {
+        assert_eq!(shared_time(1_000, [1_300, 23_499, 38_501].into_iter()), None);
+        assert_eq!(shared_time(1_000, [1_300, 29_000].into_iter()), Some(29_000));
+        assert_eq!(shared_time(1_000, [29_000; ROUNDS_TOGETHER_MAX].into_iter()), None);
     }
 }
