@@ -32,7 +32,7 @@ use tokio::sync::{Mutex, Notify};
 use self::own_photos::KeptPhoto;
 use crate::loading::WholeHome;
 use crate::news;
-use crate::run::{Handle, Node, Snapshot, clock_ms};
+use crate::run::{Handle, Node, Snapshot, clock_ms, rest};
 
 pub use removed_files::removed_files;
 pub(crate) use reports::is_request;
@@ -295,6 +295,11 @@ impl Purging {
         deleted.error.map_or(Ok(()), Err)
     }
 
+    /// Whether no timer runs, no linked member is being asked, and nothing has failed that must be tried again.
+    fn is_settled(&self) -> bool {
+        !self.purger.timers().is_any_running() && !self.is_asking() && !self.has_warned
+    }
+
     fn turn_ms(&self) -> u64 {
         (self.purger.delay().unwrap_or(0) / 20).clamp(TURN_MS.0, TURN_MS.1)
     }
@@ -351,21 +356,40 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
 pub(crate) async fn run(handle: Handle) {
     let Ok(wake) = handle.with(|node| node.purging.wake.clone()).await else { return };
     let next_turn = |it: &mut Purging, engine: &mut Engine, now| {
-        (it.due_questions(engine, now), engine.all_albums().any(Album::knows_purges).then(|| it.turn_ms()))
+        let questions = it.due_questions(engine, now);
+        let turn_ms = engine.all_albums().any(Album::knows_purges).then(|| it.turn_ms());
+        (questions, turn_ms, it.is_settled())
     };
     loop {
         sweep(&handle).await;
-        let Ok((questions, next_turn_ms)) = with(&handle, next_turn).await else { return };
+        let Ok((questions, next_turn_ms, is_settled)) = with(&handle, next_turn).await else { return };
         for (peer, question) in questions {
             tokio::spawn(reports::ask(handle.clone(), peer, question));
         }
-        tokio::time::sleep(Duration::from_millis(TURN_MS.0)).await;
-        match next_turn_ms {
-            Some(ms) => {
-                drop(tokio::time::timeout(Duration::from_millis(ms - TURN_MS.0), wake.notified()).await)
-            }
-            None => wake.notified().await,
+
+        let earliest_turn = tokio::time::Instant::now() + Duration::from_millis(TURN_MS.0);
+        let asked_for = async {
+            wake.notified().await;
+            tokio::time::sleep_until(earliest_turn).await;
+        };
+        tokio::select! {
+            () = asked_for => {}
+            () = wait_for_turn(next_turn_ms, is_settled) => {}
         }
+    }
+}
+
+/// Returns when time alone makes a turn due. Without `turn_ms` that is never.
+async fn wait_for_turn(turn_ms: Option<u64>, is_settled: bool) {
+    let Some(pause) = turn_ms.map(Duration::from_millis) else { return std::future::pending().await };
+
+    if rest::is_resting() && is_settled {
+        rest::sleep_or_rest(pause).await;
+    } else if rest::is_resting() && pause >= rest::STEP {
+        let whole_steps = pause.as_secs() / rest::STEP.as_secs();
+        rest::sleep_in_step(rest::STEP * whole_steps as u32).await;
+    } else {
+        tokio::time::sleep(pause).await;
     }
 }
 

@@ -109,6 +109,11 @@ impl Purging {
         questions
     }
 
+    /// Whether a member was asked in one of the last turns.
+    pub(super) fn is_asking(&self) -> bool {
+        !self.reports.asked_at.is_empty()
+    }
+
     /// What to ask each linked member. While a timer runs here they are also asked without any op, as witnesses of the time.
     fn questions(&mut self, engine: &Engine, album: AlbumId) -> Vec<(PublicKey, Question)> {
         let mut questions = Vec::new();
