@@ -190,6 +190,17 @@ impl Node {
         }
     }
 
+    /// Notes that a link has ended, perhaps while this machine slept.
+    pub(crate) fn note_ended_link(&mut self, device: PublicKey) {
+        if let Some(mut known) = self.known_devices.get(&device).cloned() {
+            let now = clock_ms();
+            let linked_at = known.last_seen_ms.unwrap_or(now);
+
+            known.last_seen_ms = Some(self.standstill.last_seen(linked_at, now));
+            self.store_device(device, known);
+        }
+    }
+
     /// Whether this machine refuses connections with a known device, because the device is blocked or its user is.
     pub fn is_blocked(&self, device: &PublicKey, known: &KnownDevice) -> bool {
         self.blocked_devices.contains(device) || self.gate.is_user_blocked(&known.certificate.user())

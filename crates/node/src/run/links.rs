@@ -121,7 +121,7 @@ impl Node {
 
     /// Forgets what holds only as long as a device is linked.
     fn forget_link(&mut self, peer: PublicKey) {
-        self.note_link(peer, None);
+        self.note_ended_link(peer);
         self.response_times.remove(&peer);
         self.known_helpers.remove_linked(&peer);
         self.remove_from_stages(peer);

@@ -24,6 +24,7 @@ pub mod rest;
 pub(crate) mod slot;
 mod small_values;
 mod snapshot;
+mod standstill;
 mod state;
 mod storage;
 pub mod watchdog;
@@ -121,6 +122,7 @@ impl Node {
                 })),
             };
             turn_began = Instant::now();
+            self.standstill.note_turn(clock_ms());
             match input {
                 Input::Event(event) => self.feed(event),
                 Input::Closure(closure) => closure(&mut self),

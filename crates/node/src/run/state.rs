@@ -19,6 +19,7 @@ use net::{Net, Responder};
 use store::{Blobs, Db, Home};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
+use super::standstill::Standstill;
 use super::{Handle, Input};
 use crate::account::Account;
 use crate::account::new_devices::NewDevices;
@@ -131,6 +132,7 @@ pub struct Node {
     pub(crate) swarm: Swarm,
     /// For each linked peer, how long its last answers took to begin.
     pub response_times: BTreeMap<PublicKey, VecDeque<Duration>>,
+    pub(crate) standstill: Standstill,
     /// Notices when a copy of a home runs beside it. Then links only replace each other, which is no news.
     pub(super) copied_homes: CopiedHomes,
     /// What the user was told last about their own membership in each album.
@@ -292,6 +294,7 @@ impl Node {
             rate_limits: net::RateLimits::default(),
             swarm: Swarm::default(),
             response_times: BTreeMap::new(),
+            standstill: Standstill::default(),
             copied_homes: CopiedHomes::default(),
             told_membership: BTreeMap::new(),
             flood: Default::default(),
