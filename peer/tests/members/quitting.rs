@@ -124,6 +124,14 @@ fn a_moved_photo_counts_where_its_album_was_entered_and_can_be_freed() {
     bob.ok(&["enter-album", "best"]);
     wait_for_copies(&alice, "best", 2);
     assert_eq!(alice.json(&["free-space", "--album", "best"])["freed"], json!(["lake.bmp"]));
+
+    // Bob's copy does not count for an album that he is not in.
+    alice.ok(&["create-album", "private"]);
+    alice.ok(&["add-image", "lake.bmp", "--album", "private"]);
+    let run = alice.run(&["free-space", "--album", "best"], "");
+    assert!(run.code == 7 && run.err.contains("a copy for private"), "{run:?}");
+    let verdicts = json!([{"places": 1, "safe": false, "safe_in_other_album": true}]);
+    assert_eq!(alice.json(&["holders", "--album", "private"])["verdicts"], verdicts);
 }
 
 #[test]

@@ -118,6 +118,9 @@ pub struct ImageSafety {
     /// Whether it is not safe, and has more places in an album that this one continues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_old_album: bool,
+    /// Whether it is not safe in this album, but in another one of this home. `status` then counts it as safe.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub safe_in_other_album: bool,
 }
 
 /// What the first home of a household tells of another person's home. Each command fills in its own part.

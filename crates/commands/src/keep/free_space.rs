@@ -1,5 +1,6 @@
 //! `free-space`: deletes originals here that other machines have.
 
+use node::custody::{Custody, Place};
 use node::keep;
 
 use crate::common::only_here::count_copied_only_here;
@@ -74,6 +75,26 @@ impl FreeSpace {
     }
 }
 
+/// A file needs a proof in each album that shows it. Returns the names of the albums in which nobody else has one of these files,
+/// although somebody has it in another album, and the number of such files.
+fn albums_without_copy(node: &Snapshot, files: &BTreeSet<BlobHash>) -> (Vec<String>, usize) {
+    let albums: Vec<_> = node.engine.albums().map(|album| (album, Custody::of(node, album))).collect();
+    let mut names = BTreeSet::new();
+    let mut file_count = 0;
+
+    for file in files {
+        let showing = albums.iter().filter(|(album, _)| album.names_blob(file));
+        let (with_copy, without_copy): (Vec<_>, Vec<_>) =
+            showing.partition(|(_, custody)| custody.places(file).any(|place| place != Place::ThisHome));
+
+        if !with_copy.is_empty() && !without_copy.is_empty() {
+            names.extend(without_copy.iter().map(|(album, _)| album.name().to_owned()));
+            file_count += 1;
+        }
+    }
+    (names.into_iter().collect(), file_count)
+}
+
 impl Command for FreeSpace {
     const ACCESS: Access = Access::Paired;
     selects_by!(select);
@@ -89,6 +110,7 @@ impl Command for FreeSpace {
         let (freed, reasons) =
             keep::free_with_reasons(node, images.iter().map(|(_, blob)| *blob).collect(), progress_sender)
                 .await?;
+        let refused = freed.refused.clone();
         let is_stopped = progress_sender.is_closed();
         let report = move |node: &Snapshot| {
             let mut report = FreedSpace { album, bytes: freed.bytes, ..FreedSpace::default() };
@@ -122,9 +144,26 @@ impl Command for FreeSpace {
         } else {
             format!("fewer than {copies} machines have")
         };
-        let message = format!("{who} proved a copy, so not freed: {}", human::list_names(&report.kept, 10));
-        let hint = "/holders shows who has them; that machine must be online, and neither a home of this household nor an older program can prove a copy";
-        let hint = reasons.into_iter().chain([hint.to_owned()]).collect::<Vec<_>>().join("; ");
+
+        let refused_count = refused.len();
+        let (albums, explained_count) =
+            node.read_snapshot(move |node: &Snapshot| albums_without_copy(node, &refused)).await?;
+        let albums = human::list_names(&albums, 3);
+        let kept = human::list_names(&report.kept, 10);
+
+        let mut hints = Vec::from_iter(reasons);
+        if explained_count > 0 {
+            hints.push(format!("each album that shows a photo needs a copy of its own, so give {albums} another machine or a trusted vault"));
+        }
+        let message = if explained_count == refused_count {
+            format!("{who} proved a copy for {albums}, so not freed: {kept}")
+        } else {
+            let hint = "/holders shows who has them; that machine must be online, and neither a home of this household nor an older program can prove a copy";
+            hints.push(hint.to_owned());
+            format!("{who} proved a copy, so not freed: {kept}")
+        };
+
+        let hint = hints.join("; ");
         Err(Failure {
             reply: Reply::Freed(report).for_failure(),
             ..Failure::new(Code::Partial, message, hint)

@@ -87,6 +87,13 @@ impl HoldingVault {
     }
 }
 
+/// The albums that `status` counts besides this one.
+fn other_albums(node: &Snapshot, id: AlbumId) -> Vec<(&Album, Custody<'_>)> {
+    let others =
+        node.engine.albums().filter(|album| album.id() != id && !node::albums::is_hidden(node, &album.id()));
+    others.map(|album| (album, Custody::of(node, album))).collect()
+}
+
 impl Command for Holders {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -114,15 +121,21 @@ impl Command for Holders {
             let statuses = node.handle.vaults.statuses(&node.engine, album);
             let custody = Custody::of(node, album);
             let archives = Archives::of(node, album.id());
+            let others = other_albums(node, album.id());
             let mut verdicts = Vec::new();
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let verdict = custody.verdict(&blob);
                 let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
+                let safe_in_other_album = !verdict.is_safe()
+                    && others
+                        .iter()
+                        .any(|(other, custody)| other.names_blob(&blob) && custody.verdict(&blob).is_safe());
                 verdicts.push(ImageSafety {
                     places: verdict.places(),
                     safe: verdict.is_safe(),
                     in_old_album,
+                    safe_in_other_album,
                 });
 
                 let holders = holders_in(node, &custody, &blob);
@@ -171,6 +184,7 @@ impl Show for HolderList {
             // An older node sends no verdicts.
             let verdict = keys.verdicts.get(position);
             let is_in_old_album = verdict.is_some_and(|verdict| verdict.in_old_album);
+            let is_safe_elsewhere = verdict.is_some_and(|verdict| verdict.safe_in_other_album);
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
             let places = list(
                 here.into_iter()
@@ -188,6 +202,8 @@ impl Show for HolderList {
                     "lost: no member has the original".to_owned()
                 } else if places.is_empty() {
                     "nobody is known to have it".to_owned()
+                } else if is_safe_elsewhere {
+                    format!("{places}; safe in another album")
                 } else {
                     places
                 }),
