@@ -63,7 +63,12 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             result = run_until_interrupt(task.clone(), &control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
-                Some(result) => exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui),
+                Some(mut result) => {
+                    if host.is_own() && !ui.json {
+                        suggest_sync(&mut result);
+                    }
+                    exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui)
+                }
                 None => CANCELLED,
             },
             ended = host.ended() => exit_code_of_ended_task(&task, ended, ui),
@@ -90,6 +95,17 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     people.leave().await;
     host.close().await;
     Ok(code)
+}
+
+/// A node that was started for one command answers before it has heard which images the others have added.
+fn suggest_sync(result: &mut Result<(), CommandError>) {
+    if let Err(CommandError::Failure(failure)) = result
+        && failure.code == Code::NotFound
+        && failure.message.starts_with("no image \"")
+    {
+        let separator = if failure.hint.ends_with('?') { "" } else { ";" };
+        failure.hint = format!("{}{separator} /sync fetches what is new on other computers", failure.hint);
+    }
 }
 
 /// The request to wait for other members, for commands that change something.
