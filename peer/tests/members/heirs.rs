@@ -96,6 +96,11 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
         refused(&alice, &["add-image", "lake.bmp", "--album", "trip@alice"], "denied").contains("trip@bob")
     );
 
+    // A freed file that is added by hand is kept again.
+    assert_eq!(carol.json(&["status"])["previews_only"], 1);
+    carol.ok(&["add-image", "lake.bmp"]);
+    wait_for("the lake is back", || has_file(&world, "carol", 1).then_some(()));
+
     // The archive neither keeps a purged file nor fetches it again, although the others still have it.
     bob.ok(&["purge", "mistake.bmp", "--yes"]);
     wait_for("the purge", || (!has_file(&world, "bob", 2)).then_some(()));
@@ -112,6 +117,8 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
     world.sync(&users);
     wait_for_names(&alice, &["lake.bmp", "late.bmp"]);
     assert!(!has_file(&world, "bob", 2));
+
+    assert!(has_file(&world, "carol", 1), "an original that was added again has been freed");
 
     // The first album still shows the photo that was purged in the second, but it has not stayed behind.
     assert_eq!(bob.json(&["status"])["successions"], Value::Null);
@@ -170,6 +177,10 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     olga.ok(&["remove-image", "lake.bmp"]);
     olga.ok(&["online"]);
     wait_for_note(&olga, "bob continued trip; 2 of 4");
+    for command in ["status", "holders"] {
+        let users = olga.json(&[command])["gone_on"][0]["users"].to_string();
+        assert!(users.contains("alice") && users.contains("bob"), "{command}: {users}");
+    }
     olga.ok(&["remove-user", "carol", "--yes"]);
     wait_for_note(&bob, "carol was removed from trip@olga");
     wait_for_note(&bob, "has 1 photo that trip lacks");

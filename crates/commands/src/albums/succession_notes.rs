@@ -6,6 +6,7 @@ use node::custody::Custody;
 use node::vaults::{LinkState, links_of};
 
 use crate::entrances::announcements::{Publication, links_text};
+use crate::extension::kept::GoneOn;
 use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
 use crate::prelude::*;
 
@@ -283,17 +284,29 @@ pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<Success
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
 }
 
-/// For a user who has stayed in an album: the members who have gone on, and whose album a purge here does not reach.
-pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
+/// For a user who has stayed in an album: the members who have gone on in a successor, if there are any.
+pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
     let me = node.user()?;
-    if node.followed(album.id()) != album.id() {
+    if !album.knows_succession() || node.followed(album.id()) != album.id() {
         return None;
     }
 
     let mut followers = album.followers();
     followers.retain(|user, followed| *user != me && *followed != album.id());
-    let mut names: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
-    names.sort();
+    let mut users: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
+    users.sort();
+
+    (!users.is_empty()).then(|| GoneOn { album: album.name().to_owned(), users })
+}
+
+/// The same for all albums.
+pub(crate) fn all_gone_on(node: &Snapshot) -> Vec<GoneOn> {
+    node.engine.albums().filter_map(|album| gone_on_from(node, album)).collect()
+}
+
+/// Says that a purge here does not reach the album of those who have gone on.
+pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
+    let names = gone_on_from(node, album)?.users;
     let first = names.first()?.clone();
 
     let text = format!(

@@ -79,6 +79,8 @@ impl Transfers {
                 let bytes = engine.bytes_only_here(&album.id(), &blob, size);
                 if bytes > 0 && custody.is_sent_by_vault(&blob) { 0 } else { bytes }
             };
+            // Members who have gone on in a successor confirm no previews here, so that wait would not end.
+            let awaits_previews = crate::albums::succession_notes::gone_on_from(node, album).is_none();
             let is_sending = is_anybody_linked || has_new_images;
             for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {
                 let (image, is_sent_now) = (entry.outline(), is_sending && Some(entry.user()) == me);
@@ -89,7 +91,7 @@ impl Transfers {
                             transfers.missing.add(is_image, size);
                         }
                     // An older program is not asked which previews it had before this node started.
-                    } else if is_sent_now && (is_image || image.at >= started_ms) {
+                    } else if is_sent_now && (is_image || (awaits_previews && image.at >= started_ms)) {
                         let bytes = unsent_bytes(blob, size);
                         if bytes > 0 && counted.insert(blob) {
                             transfers.unsent.add(is_image, bytes);

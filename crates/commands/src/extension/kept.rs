@@ -18,6 +18,30 @@ pub(crate) struct KeeperKeys {
     /// Of `storage`: the files that are set aside for other members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kept_for: Vec<KeptFor>,
+    /// Of `status` and `holders`: the members who use a successor that the user does not follow.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub gone_on: Vec<GoneOn>,
+}
+
+impl KeeperKeys {
+    pub(crate) fn gone_on_from(&self, album: &str) -> Option<&GoneOn> {
+        self.gone_on.iter().find(|gone| gone.album == album)
+    }
+}
+
+/// Members who have left an album for a successor. Their copies do not count in it, but may well exist.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct GoneOn {
+    pub album: String,
+    pub users: Vec<String>,
+}
+
+impl GoneOn {
+    /// What to do about an original of which no copy is known.
+    pub(crate) fn advice(&self) -> String {
+        let users = human::list_names(&self.users, 5);
+        format!("{users} went on in another album and may have a copy: ask them, or follow them")
+    }
 }
 
 /// The rows of `status` for one album.
@@ -63,7 +87,7 @@ impl KeptByAdder {
         let images = human::list_names(&self.images, 5);
         let mut text = if self.may_delete {
             format!(
-                "{user} first added {images}, and may keep no copy: they have left the album, or their computer has never connected to this one or runs calotype 0.1.0\n"
+                "{user} first added {images}, and may keep no copy: they have left the album or stayed behind in an earlier one, or their computer has never connected to this one or runs calotype 0.1.0\n"
             )
         } else {
             format!(

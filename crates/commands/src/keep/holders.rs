@@ -168,7 +168,9 @@ impl Command for Holders {
                 offset: selected.offset,
                 in_album: self.select.count_in(album),
             };
-            Ok(Reply::Holders(list).change_keys(|keys| keys.verdicts = verdicts))
+            let gone_on = Vec::from_iter(crate::albums::succession_notes::gone_on_from(node, album));
+            let reply = Reply::Holders(list).change_keys(|keys| keys.verdicts = verdicts);
+            Ok(reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on))
         };
         node.read_snapshot(read).await?
     }
@@ -180,6 +182,7 @@ impl Show for HolderList {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+        let gone_on = keys.of_keepers.gone_on_from(&self.album);
         let row = |(position, image): (usize, &ImageHolders)| {
             // An older node sends no verdicts.
             let verdict = keys.verdicts.get(position);
@@ -198,7 +201,9 @@ impl Show for HolderList {
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
                 left(human::count(copies.into(), "copy", "copies"))
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
-                left(if image.lost {
+                left(if let Some(gone) = gone_on.filter(|_| image.lost || places.is_empty()) {
+                    gone.advice()
+                } else if image.lost {
                     "lost: no member has the original".to_owned()
                 } else if places.is_empty() {
                     "nobody is known to have it".to_owned()

@@ -17,6 +17,7 @@ use crate::arguments::period;
 use crate::changes::overruled::OverruledWork;
 use crate::extension::AddedKeys;
 use crate::extension::kept::KeptByAdder;
+use crate::extension::succession::SuccessionKind;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
@@ -490,13 +491,28 @@ impl Show for PurgeQuestion {
 }
 
 impl Show for PurgedImages {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
-        let mut page = self.page(paint, columns);
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+        let have_others_gone_on =
+            keys.successions.iter().any(|note| matches!(note.kind, SuccessionKind::PurgeOutOfReach));
+        let nobody = if have_others_gone_on {
+            "no other machine that stayed in this album"
+        } else {
+            "no other machine"
+        };
+
+        let mut page = self.report(paint, nobody);
         page.notes.extend(keys.successions.iter().map(|note| note.line()));
         page
     }
 
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    }
+}
+
+impl PurgedImages {
+    /// `nobody` begins the sentence about last copies.
+    fn report(&self, paint: Paint, nobody: &str) -> Page {
         let mut notes = match self.left {
             0 => String::new(),
             left => format!(
@@ -520,7 +536,7 @@ impl Show for PurgedImages {
         }
         if self.last_copies > 0 {
             let count = human::count(self.last_copies, "of them", "of them");
-            notes += &format!("no other machine is known to have {count}: that cannot be called back\n");
+            notes += &format!("{nobody} is known to have {count}: that cannot be called back\n");
         }
         notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \
                   changed program keep the files. Names, dates and hashes stay in the album's log\n";

@@ -140,13 +140,16 @@ pub struct LostImages {
 }
 
 impl LostImages {
-    fn text(&self) -> String {
+    fn rows(&self, keys: &AddedKeys) -> [(&'static str, String); 2] {
         let (count, album) = (human::count(self.count, "image", "images"), shorten(&self.album, 40));
         let more = if self.count > self.names.len() as u64 { ", among them" } else { ":" };
-        format!(
-            "no member has the original of {count} in {album}{more} {}",
-            human::list_names(&self.names, LOST_NAMED)
-        )
+        let names = human::list_names(&self.names, LOST_NAMED);
+        let what = format!("the original of {count} in {album}{more} {names}");
+
+        match keys.of_keepers.gone_on_from(&self.album) {
+            Some(gone) => [("MISSING", format!("nobody who stayed has {what}")), ("", gone.advice())],
+            None => [("LOST", format!("no member has {what}")), ("", lost_hint_in(&self.album))],
+        }
     }
 }
 
@@ -348,6 +351,8 @@ impl Status {
         let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
         let purged = node.read_snapshot(node::purge::keepers::purged_by_others).await?;
         let reply = reply.change_keys(|keys| keys.of_keepers.purged_by_others = purged);
+        let gone_on = node.read_snapshot(crate::albums::succession_notes::all_gone_on).await?;
+        let reply = reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on);
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let reply = reply.change_keys(|keys| keys.successions = successions);
         let reply = reply.change_keys(|keys| keys.not_shown = not_shown);
@@ -466,8 +471,7 @@ impl Show for NodeState {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, keys));
         }
         if !self.lost.is_empty() {
-            let lost =
-                self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
+            let lost = self.lost.iter().flat_map(|lost| lost.rows(keys));
             lines = lost.chain(lines).collect();
         }
         lines.extend(keys.of_keepers.purged_by_others.iter().flat_map(purged_rows));

@@ -93,8 +93,10 @@ pub fn purged_by_others(node: &Snapshot) -> Vec<PurgedByOthers> {
         let mut images: Vec<String> = photos.iter().map(|photo| photo.image.name.clone()).collect();
         images.sort();
 
+        // The plain name of an archive means its successor.
+        let is_archive = node.followed(id) != id;
         list.push(PurgedByOthers {
-            album: album.name().to_owned(),
+            album: if is_archive { node.name_with_owner(album) } else { album.name().to_owned() },
             images,
             purged_by: sorted_names(node, photos.iter().map(|photo| photo.purged_by).collect()),
             kept_by: sorted_names(node, keepers_of(node, &purges)),

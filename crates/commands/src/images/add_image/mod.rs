@@ -206,6 +206,10 @@ impl AddImage {
             }
         }
         hashes.extend(told_files.iter().map(|file| (file.path.display().to_string(), file.hash.hex())));
+        if matches!(found_by, FoundBy::User | FoundBy::UserByName) {
+            let files = told_files.iter().map(|file| file.hash).collect();
+            Box::pin(keep_again(node, files)).await?;
+        }
         report.removed = removed::describe(node, id, removed_files).await?;
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
@@ -215,6 +219,21 @@ impl AddImage {
         report.paths_mut().for_each(|path| sources.show_origin(path));
         Ok((report, command))
     }
+}
+
+/// Ends an earlier `free-space` of these files, which would otherwise delete them again as soon as others have them.
+async fn keep_again(node: &Handle, files: BTreeSet<BlobHash>) -> Result<()> {
+    let find_freed = move |node: &Snapshot| {
+        let freed = node.engine.policy().freed.iter().map(|(_, file)| *file);
+        freed.filter(|file| files.contains(file)).collect::<BTreeSet<BlobHash>>()
+    };
+    let freed = node.read_snapshot(find_freed).await?;
+    if freed.is_empty() {
+        return Ok(());
+    }
+
+    node::keep::change_policy(node, move |policy| policy.freed.retain(|(_, file)| !freed.contains(file)))
+        .await
 }
 
 /// Finds the files to import at these paths, which may be folders. The report gets what cannot be imported.
