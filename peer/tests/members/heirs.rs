@@ -319,3 +319,23 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
         (!alice.run(&["status"], "").out.contains("has handed trip over")).then_some(())
     });
 }
+
+#[test]
+fn a_freed_photo_that_is_purged_in_the_successor_is_kept_for_who_stayed_and_not_called_lost() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add(&world, "alice", "lake.bmp", 1);
+    world.sync(&["alice", "bob"]);
+    free_the_lake(&world, "alice");
+
+    bob.ok(&["continue-album", "--yes"]);
+    wait_for_note(&alice, "bob continued trip");
+    bob.ok(&["purge", "lake.bmp", "--yes"]);
+    wait_for("it leaves the store", || (!has_file(&world, "bob", 1)).then_some(()));
+    assert_eq!(std::fs::read(world.path("bob/set-aside/trip-purged/lake.bmp")).unwrap(), bmp(1));
+
+    let (holders, status) = (alice.run(&["holders"], "").out, alice.run(&["status"], "").out);
+    assert!(holders.contains("bob went on in another album"), "{holders}");
+    assert!(!status.contains("LOST"), "{status}");
+}

@@ -201,7 +201,7 @@ impl Show for HolderList {
                 left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
                 left(human::count(copies.into(), "copy", "copies"))
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
-                left(if let Some(gone) = gone_on.filter(|_| image.lost || places.is_empty()) {
+                left(if let Some(gone) = gone_on.filter(|_| !image.lost && places.is_empty()) {
                     gone.advice()
                 } else if image.lost {
                     "lost: no member has the original".to_owned()

@@ -140,16 +140,13 @@ pub struct LostImages {
 }
 
 impl LostImages {
-    fn rows(&self, keys: &AddedKeys) -> [(&'static str, String); 2] {
+    fn text(&self) -> String {
         let (count, album) = (human::count(self.count, "image", "images"), shorten(&self.album, 40));
         let more = if self.count > self.names.len() as u64 { ", among them" } else { ":" };
-        let names = human::list_names(&self.names, LOST_NAMED);
-        let what = format!("the original of {count} in {album}{more} {names}");
-
-        match keys.of_keepers.gone_on_from(&self.album) {
-            Some(gone) => [("MISSING", format!("nobody who stayed has {what}")), ("", gone.advice())],
-            None => [("LOST", format!("no member has {what}")), ("", lost_hint_in(&self.album))],
-        }
+        format!(
+            "no member has the original of {count} in {album}{more} {}",
+            human::list_names(&self.names, LOST_NAMED)
+        )
     }
 }
 
@@ -431,6 +428,10 @@ impl Show for NodeState {
         };
         let unlocated = match self.unlocated_images {
             0 => String::new(),
+            n if !keys.of_keepers.gone_on.is_empty() => format!(
+                "no copy known of {}; members who went on in another album may have one; see /holders --copies 0",
+                images(n)
+            ),
             n => format!(
                 "no copy known of {}, but not all machines have answered; see /holders --copies 0",
                 images(n)
@@ -471,7 +472,8 @@ impl Show for NodeState {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, keys));
         }
         if !self.lost.is_empty() {
-            let lost = self.lost.iter().flat_map(|lost| lost.rows(keys));
+            let lost =
+                self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
             lines = lost.chain(lines).collect();
         }
         lines.extend(keys.of_keepers.purged_by_others.iter().flat_map(purged_rows));

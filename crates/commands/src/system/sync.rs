@@ -379,11 +379,6 @@ fn refuse_lost(node: &Snapshot, id: AlbumId) -> Result<()> {
     if names.is_empty() {
         return Ok(());
     }
-    if let Some(gone) = crate::albums::succession_notes::gone_on_from(node, album) {
-        let message = format!("nobody who stayed has the original of {}", human::list_names(&names, 5));
-        return Err(Failure::new(Code::Partial, message, gone.advice()));
-    }
-
     let message = format!("no member has the original of {}", human::list_names(&names, 5));
     Err(Failure::new(Code::Partial, message, LOST_HINT))
 }

@@ -87,7 +87,14 @@ impl<'a> Losses<'a> {
             }
         }
         let mut machines = Machines::default();
+        let followers = album.followers();
         for member in album.members() {
+            // Whoever has gone on in a successor may keep a file there, whatever they answer about this album.
+            let has_gone_on = followers.get(&member.user).is_some_and(|followed| *followed != album.id());
+            if has_gone_on && member.user != me {
+                machines.add_absent(member.user, 0);
+            }
+
             let is_member = member.role > Role::None && !quitters.contains(&member.user);
             let devices = by_user.remove(&member.user).unwrap_or_default();
             if is_member && devices.is_empty() && member.user != me {
