@@ -98,7 +98,9 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
 
     // A freed file that is added by hand is kept again.
     assert_eq!(carol.json(&["status"])["previews_only"], 1);
-    carol.ok(&["add-image", "lake.bmp"]);
+    std::fs::create_dir(world.path("card")).unwrap();
+    world.image("card/lake.bmp", 1);
+    carol.ok(&["add-image", "card"]);
     wait_for("the lake is back", || has_file(&world, "carol", 1).then_some(()));
 
     // The archive neither keeps a purged file nor fetches it again, although the others still have it.

@@ -5,6 +5,7 @@ use crdt::succession::Offer;
 use node::custody::Custody;
 use node::vaults::{LinkState, links_of};
 
+use crate::common::holders::gone_on_from;
 use crate::entrances::announcements::{Publication, links_text};
 use crate::extension::kept::GoneOn;
 use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
@@ -284,22 +285,7 @@ pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<Success
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
 }
 
-/// For a user who has stayed in an album: the members who have gone on in a successor, if there are any.
-pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
-    let me = node.user()?;
-    if !album.knows_succession() || node.followed(album.id()) != album.id() {
-        return None;
-    }
-
-    let mut followers = album.followers();
-    followers.retain(|user, followed| *user != me && *followed != album.id());
-    let mut users: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
-    users.sort();
-
-    (!users.is_empty()).then(|| GoneOn { album: album.name().to_owned(), users })
-}
-
-/// The same for all albums.
+/// The members who have gone on, for each album in which the user has stayed.
 pub(crate) fn all_gone_on(node: &Snapshot) -> Vec<GoneOn> {
     node.engine.albums().filter_map(|album| gone_on_from(node, album)).collect()
 }

@@ -3,6 +3,7 @@
 use node::custody::{Custody, HomePlace, Location, is_in_any_vault, was_removed_from};
 use node::view::Losses;
 
+use crate::extension::kept::GoneOn;
 use crate::prelude::*;
 
 /// Most machines that a line names. `--json` has all.
@@ -11,6 +12,21 @@ const HOLDERS_SHOWN: usize = 4;
 /// What to do about a lost image.
 pub(crate) const LOST_HINT: &str =
     "`calotype backup DIR` gets it from a backup; from a memory card, /addImage FILE puts it back";
+
+/// For a user who has stayed in an album: the members who have gone on in a successor, if there are any.
+pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
+    let me = node.user()?;
+    if !album.knows_succession() || node.followed(album.id()) != album.id() {
+        return None;
+    }
+
+    let mut followers = album.followers();
+    followers.retain(|user, followed| *user != me && *followed != album.id());
+    let mut users: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
+    users.sort();
+
+    (!users.is_empty()).then(|| GoneOn { album: album.name().to_owned(), users })
+}
 
 /// [`LOST_HINT`] in a reply that is about several albums. Such a reply's line has not named the album.
 pub(crate) fn lost_hint_in(album: &str) -> String {

@@ -80,7 +80,7 @@ impl Transfers {
                 if bytes > 0 && custody.is_sent_by_vault(&blob) { 0 } else { bytes }
             };
             // Members who have gone on in a successor confirm no previews here, so that wait would not end.
-            let awaits_previews = crate::albums::succession_notes::gone_on_from(node, album).is_none();
+            let awaits_previews = crate::common::holders::gone_on_from(node, album).is_none();
             let is_sending = is_anybody_linked || has_new_images;
             for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {
                 let (image, is_sent_now) = (entry.outline(), is_sending && Some(entry.user()) == me);

@@ -168,7 +168,7 @@ impl Command for Holders {
                 offset: selected.offset,
                 in_album: self.select.count_in(album),
             };
-            let gone_on = Vec::from_iter(crate::albums::succession_notes::gone_on_from(node, album));
+            let gone_on = Vec::from_iter(crate::common::holders::gone_on_from(node, album));
             let reply = Reply::Holders(list).change_keys(|keys| keys.verdicts = verdicts);
             Ok(reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on))
         };
