@@ -11,6 +11,7 @@ use super::{albums_in_use, carrying, exchange, keeper, names_of};
 use crate::albums::succession_notes::KEPT_SPACE;
 use crate::common::named::find_member;
 use crate::prelude::*;
+use crate::selection::twins::LaterTwins;
 use crate::vaults::reading_first::read_vaults;
 
 /// How long the members who are online get to follow a hand-over, before a node that runs for this command alone may end.
@@ -301,7 +302,7 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
         former_id: old.id().hex(),
         former_owner: owner_of(old),
         handed_over: old.heir() == successor.owner(),
-        images: successor.image_count() as u64,
+        images: (successor.image_count() - LaterTwins::of(successor).count()) as u64,
         left_out,
         vaults,
         removed: names_of(node, &removed),
