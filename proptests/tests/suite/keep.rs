@@ -1,6 +1,6 @@
 //! Members free the same originals at once, amid crashes, cuts, full disks, older programs and cheats. No honest last copy may go.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash};
@@ -225,7 +225,7 @@ fn a_purge_spares_the_receipt_and_its_date_for_an_album_that_is_left_out() {
         let stored = engine.take_receipts(people::AT, true);
         engine.close(now, left_out);
         engine.note_albums_left_out(vec![left_out]);
-        stored
+        BTreeMap::from_iter(stored)
     });
     for image in [blobs[0], people::blob("only here.jpg")] {
         let entries = world.album(0, loaded).images_of_blob(&image).iter().map(|view| view.id).collect();
