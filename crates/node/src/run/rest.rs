@@ -143,6 +143,7 @@ impl Lookout {
         // The next rest gets a new watch, since a folder may have been replaced.
         if has_changed || !is_resting() {
             let changes = self.changes.take();
+            #[allow(clippy::drop_non_drop, reason = "only Linux has a watch to close")]
             tokio::task::spawn_blocking(move || drop(changes));
         }
         if has_changed {
