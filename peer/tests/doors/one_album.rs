@@ -116,6 +116,13 @@ fn all_albums_are_loaded_after_doubtful_stubs_for_a_missing_file_and_for_a_vault
     alice.up(&[]).kill();
     with_all_albums(&alice, "get-images");
 
+    // This comes before the vault, since nothing is called lost while a vault is unread.
+    let listed: Value = serde_json::from_str(&with_one_album(&alice, "get-images --json")).unwrap();
+    let hash = listed["images"][0]["hash"].as_str().unwrap();
+    std::fs::rename(world.path("alice/blobs").join(&hash[..2]), world.path("gone")).unwrap();
+    assert!(with_all_albums(&alice, "get-images --json").contains(r#""lost":true"#));
+    std::fs::rename(world.path("gone"), world.path("alice/blobs").join(&hash[..2])).unwrap();
+
     std::fs::create_dir(world.path("stick")).unwrap();
     with_all_albums(&alice, "add-vault stick --album trip");
     let in_vault = files_in(&world.path("stick"));
@@ -123,11 +130,6 @@ fn all_albums_are_loaded_after_doubtful_stubs_for_a_missing_file_and_for_a_vault
     with_one_album(&alice, "get-images --album trip");
     with_all_albums(&alice, "say again --album trip");
     assert!(files_in(&world.path("stick")) > in_vault);
-
-    let listed: Value = serde_json::from_str(&with_one_album(&alice, "get-images --json")).unwrap();
-    let hash = listed["images"][0]["hash"].as_str().unwrap();
-    std::fs::rename(world.path("alice/blobs").join(&hash[..2]), world.path("gone")).unwrap();
-    assert!(with_all_albums(&alice, "get-images --json").contains(r#""lost":true"#));
 }
 
 #[test]
