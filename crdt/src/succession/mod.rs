@@ -9,11 +9,13 @@
 //! | `offers` | whom the owner has named, and which successors a member may be asked about |
 //! | `founding` | what the heir writes into a successor besides its content |
 //! | `following` | which album a user follows, and what their devices do unasked |
+//! | `newcomers` | which devices use a successor without having left an album |
 //!
 //! Nothing here changes a verdict, a role or a digest.
 
 mod following;
 mod founding;
+mod newcomers;
 mod offers;
 mod records;
 

@@ -36,6 +36,11 @@ pub(super) enum Record {
         at: u64,
     },
     Choice(Choice),
+    /// Whether the device that wrote it uses this successor, for which its user has left no album.
+    Newcomer {
+        in_use: bool,
+        at: u64,
+    },
     /// An op of an earlier album, by which this root key has revoked this device.
     Revoked {
         root: PublicKey,
@@ -127,7 +132,7 @@ fn is_genuine(graph: &Graph, op: OpNumber, record: &Record) -> bool {
     let is_by_owner = graph.user_of(op) == graph.user_of(GENESIS);
 
     match record {
-        Record::Offer { .. } | Record::Choice(_) => true,
+        Record::Offer { .. } | Record::Choice(_) | Record::Newcomer { .. } => true,
         Record::HandOver { heir, sig, at } => {
             let signed = hand_over_bytes(AlbumId(graph.node(GENESIS).hash.0), heir, *at);
             is_by_owner && keys::verify_message(&intro_of(graph, GENESIS).root, &signed, sig)

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use crdt::Album;
-use crdt::fact::{Fact, Role};
-use crdt::id::{AlbumId, BlobHash, UserId};
+use crdt::fact::Role;
+use crdt::id::{AlbumId, BlobHash};
 
 use super::{Custody, HomePlace, Place, Verdict};
 use crate::program_versions;
@@ -46,6 +46,17 @@ pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mu
         return;
     }
     let followers = album.followers();
+    let newcomers = album.devices_of_newcomers();
+
+    let may_use_old_album = |home: &HomePlace| {
+        let Some(old) = album.continues() else { return false };
+
+        match node.engine.album(&old).filter(|_| node.followed(old) == album.id()) {
+            Some(archive) => archive.may(&home.user, Role::Viewer),
+            // Without the archive its members are unknown, so it takes the home's own word.
+            None => !newcomers.contains(&(home.user, home.device)),
+        }
+    };
 
     for (_, home) in homes {
         home.contact.is_cut_off |= match followers.get(&home.user) {
@@ -53,33 +64,11 @@ pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mu
             // A newcomer has nothing to choose. Nor has a program that tells no version, which uses both albums.
             None => {
                 album.owner() != Some(home.user)
-                    && is_from_old_album(node, album, &home.user)
+                    && may_use_old_album(home)
                     && !program_versions::is_untold(node, &home.device)
             }
         };
     }
-}
-
-/// Whether a user is a member of the album that this one continues. Without its archive, that is whoever the heir has brought along.
-fn is_from_old_album(node: &Snapshot, album: &Album, user: &UserId) -> bool {
-    let Some(old) = album.continues() else { return false };
-
-    match node.engine.album(&old).filter(|_| node.followed(old) == album.id()) {
-        Some(archive) => archive.may(user, Role::Viewer),
-        None => album.admission(user).is_some_and(|(_, at)| Some(at) == time_of_inherited_grants(album)),
-    }
-}
-
-/// The heir lets all the old members in at one time. That is before the content, which begins with an opaque fact.
-fn time_of_inherited_grants(successor: &Album) -> Option<u64> {
-    for op in successor.ops_after(1) {
-        match op.facts.first().map(|text| &text.fact) {
-            Some(Fact::Grant { at, .. }) => return Some(*at),
-            Some(Fact::Opaque { .. }) => return None,
-            _ => {}
-        }
-    }
-    None
 }
 
 /// Of these files of an album, those that no later album has taken over, not even to remove or purge them. If the album is in

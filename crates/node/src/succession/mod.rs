@@ -3,6 +3,7 @@
 //!
 //! The task that calls `steps` is in the crate `commands`, because links, phones and folders have to move along.
 
+mod newcomers;
 mod recovered;
 mod steps;
 

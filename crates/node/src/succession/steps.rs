@@ -7,7 +7,7 @@ use crdt::succession::{Following, Statement, Step};
 use engine::{EditError, Policy, Shelf};
 use messages::{Failure, News};
 
-use super::shelve;
+use super::{newcomers, shelve};
 use crate::albums::{self, Quit, has_quit};
 use crate::run::{Durable, Handle, Node, Snapshot, clock_ms};
 
@@ -74,8 +74,9 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
     };
     let albums =
         node.engine.albums().filter(|album| album.knows_succession() && !has_quit(node, &album.id()));
-    let steps: Vec<Step> = albums.flat_map(|album| following.steps_in(album, clock_ms())).collect();
+    let mut steps: Vec<Step> = albums.flat_map(|album| following.steps_in(album, clock_ms())).collect();
     drop(following);
+    steps.extend(node.engine.all_albums().filter_map(|album| newcomers::due_step(node, album)));
 
     let mut writes = Vec::new();
     for step in steps {

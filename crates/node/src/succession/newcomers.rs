@@ -1,0 +1,50 @@
+//! Has a newcomer's device say that it uses a successor. Until then the other newcomers do not count its copies (`custody`).
+
+use crdt::Album;
+use crdt::fact::{Fact, Role};
+use crdt::id::UserId;
+use crdt::succession::{Statement, Step};
+use engine::Shelf;
+
+use crate::albums::has_quit;
+use crate::run::{Snapshot, clock_ms};
+
+/// What this device has yet to say about its use of an album.
+pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
+    let (id, old) = (album.id(), album.continues()?);
+    let author = &node.engine.me()?.author;
+    let me = author.user();
+
+    let may_write = album.is_ready() && album.may(&me, Role::Viewer) && !has_quit(node, &id);
+    if !may_write || album.followers().contains_key(&me) || was_brought_along(album, &me) {
+        return None;
+    }
+
+    let in_use = match node.engine.shelf(&id) {
+        None if node.engine.album(&old).is_none() || has_quit(node, &old) => true,
+        // A vault may give back a successor before the old album, for which it is then hidden.
+        Some(Shelf::Offered { .. }) => false,
+        _ => return None,
+    };
+    let is_said_in_use = album.devices_of_newcomers().contains(&(me, author.certificate.device));
+
+    (in_use != is_said_in_use)
+        .then(|| Step::Write { album: id, statement: Statement::about_use(in_use, clock_ms()) })
+}
+
+/// Whether the heir has let a user in as a member of the old album.
+fn was_brought_along(successor: &Album, user: &UserId) -> bool {
+    successor.admission(user).is_some_and(|(_, at)| Some(at) == time_of_inherited_grants(successor))
+}
+
+/// The heir lets all the old members in at one time. That is before the content, which begins with an opaque fact.
+fn time_of_inherited_grants(successor: &Album) -> Option<u64> {
+    for op in successor.ops_after(1) {
+        match op.facts.first().map(|text| &text.fact) {
+            Some(Fact::Grant { at, .. }) => return Some(*at),
+            Some(Fact::Opaque { .. }) => return None,
+            _ => {}
+        }
+    }
+    None
+}
