@@ -143,6 +143,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     let _laptop = laptop.up(&[]);
     wait_for_owner(&laptop, "olga");
 
+    let old_id = olga.json(&["list"])["albums"][0]["album_id"].clone();
     olga.ok(&["offline"]);
     bob.ok(&["continue-album"]);
     carol.ok(&["continue-album", "--without", "bob"]);
@@ -180,7 +181,10 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     olga.ok(&["online"]);
     wait_for_note(&olga, "bob continued trip; 2 of 4");
     for command in ["status", "holders"] {
-        let users = olga.json(&[command])["gone_on"][0]["users"].to_string();
+        let gone = olga.json(&[command])["gone_on"][0].clone();
+        assert_eq!((&gone["album_id"], &gone["has_unlocated_images"]), (&old_id, &Value::Null));
+
+        let users = gone["users"].to_string();
         assert!(users.contains("alice") && users.contains("bob"), "{command}: {users}");
     }
     olga.ok(&["remove-user", "carol", "--yes"]);
@@ -188,6 +192,9 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     wait_for_note(&bob, "has 1 photo that trip lacks");
     wait_for("a second copy of her photo", || has_file(&world, "bob", 3).then_some(()));
     bob.ok(&["sync"]);
+    wait_for("a photo that only followers have got counts as sent", || {
+        (olga.json(&["status"])["to_send"]["bytes"] == 0).then_some(())
+    });
 
     // Alice's archive would go with her album.
     wait_for("the question of a quit names her photo", || {
@@ -340,4 +347,35 @@ fn a_freed_photo_that_is_purged_in_the_successor_is_kept_for_who_stayed_and_not_
     let (holders, status) = (alice.run(&["holders"], "").out, alice.run(&["status"], "").out);
     assert!(holders.contains("bob went on in another album"), "{holders}");
     assert!(!status.contains("LOST"), "{status}");
+    assert!(status.contains("members who went on in another album may have one"), "{status}");
+}
+
+#[test]
+fn a_newcomer_counts_another_newcomer_but_no_old_member_who_was_let_in_later_and_only_looked() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let _newcomers = ["carol", "dave"].map(|user| world.up(user, &["--register"]));
+    let [alice, bob, carol, dave] = ["alice", "bob", "carol", "dave"].map(|user| world.home(user));
+    add(&world, "alice", "lake.bmp", 1);
+    world.sync(&["alice", "bob"]);
+
+    bob.ok(&["continue-album", "--without", "alice", "--yes"]);
+    for user in ["alice", "carol", "dave"] {
+        bob.ok(&["add-user", user]);
+    }
+    wait_for_note(&alice, "bob continued trip");
+    wait_for("her look", || alice.run(&["enter-album", "trip@bob"], "").err.contains("--yes").then_some(()));
+    carol.ok(&["enter-album", "trip"]);
+    dave.ok(&["enter-album", "trip"]);
+
+    let counts = |user: &str| {
+        let holders = carol.json(&["holders"])["images"][0]["holders"].to_string();
+        holders.contains(&format!("\"{user}\""))
+    };
+    wait_for("the other newcomer counts", || counts("dave").then_some(()));
+    carol.ok(&["sync", "--timeout", "30s"]);
+    assert!(!counts("alice"));
+
+    alice.ok(&["enter-album", "trip@bob", "--yes"]);
+    wait_for("her copy counts", || counts("alice").then_some(()));
 }

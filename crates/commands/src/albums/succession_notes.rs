@@ -7,7 +7,6 @@ use node::vaults::{LinkState, links_of};
 
 use crate::common::holders::gone_on_from;
 use crate::entrances::announcements::{Publication, links_text};
-use crate::extension::kept::GoneOn;
 use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
 use crate::prelude::*;
 
@@ -283,11 +282,6 @@ pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<Success
         None => format!("ask {} to purge it there", node.name_of(&album.owner()?)),
     };
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
-}
-
-/// The members who have gone on, for each album in which the user has stayed.
-pub(crate) fn all_gone_on(node: &Snapshot) -> Vec<GoneOn> {
-    node.engine.albums().filter_map(|album| gone_on_from(node, album)).collect()
 }
 
 /// Says that a purge here does not reach the album of those who have gone on.

@@ -25,7 +25,12 @@ pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
     let mut users: Vec<String> = followers.keys().map(|user| node.name_of(user)).collect();
     users.sort();
 
-    (!users.is_empty()).then(|| GoneOn { album: album.name().to_owned(), users })
+    (!users.is_empty()).then(|| GoneOn {
+        album: album.name().to_owned(),
+        album_id: album.id().hex(),
+        users,
+        has_unlocated_images: false,
+    })
 }
 
 /// [`LOST_HINT`] in a reply that is about several albums. Such a reply's line has not named the album.

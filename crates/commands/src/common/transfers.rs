@@ -79,7 +79,7 @@ impl Transfers {
                 let bytes = engine.bytes_only_here(&album.id(), &blob, size);
                 if bytes > 0 && custody.is_sent_by_vault(&blob) { 0 } else { bytes }
             };
-            // Members who have gone on in a successor confirm no previews here, so that wait would not end.
+            // Members who have gone on fetch nothing that their album has purged. That matters only for an original.
             let awaits_previews = crate::common::holders::gone_on_from(node, album).is_none();
             let is_sending = is_anybody_linked || has_new_images;
             for entry in album.entry_refs().take_while(|_| is_sending || lacks_room) {

@@ -23,17 +23,16 @@ pub(crate) struct KeeperKeys {
     pub gone_on: Vec<GoneOn>,
 }
 
-impl KeeperKeys {
-    pub(crate) fn gone_on_from(&self, album: &str) -> Option<&GoneOn> {
-        self.gone_on.iter().find(|gone| gone.album == album)
-    }
-}
-
 /// Members who have left an album for a successor. Their copies do not count in it, but may well exist.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct GoneOn {
     pub album: String,
+    #[serde(default)]
+    pub album_id: String,
     pub users: Vec<String>,
+    /// Of `status`: whether some of its `unlocated_images` are in this album.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unlocated_images: bool,
 }
 
 impl GoneOn {

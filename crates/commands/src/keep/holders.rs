@@ -182,7 +182,8 @@ impl Show for HolderList {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
-        let gone_on = keys.of_keepers.gone_on_from(&self.album);
+        // The reply is about one album.
+        let gone_on = keys.of_keepers.gone_on.first();
         let row = |(position, image): (usize, &ImageHolders)| {
             // An older node sends no verdicts.
             let verdict = keys.verdicts.get(position);

@@ -12,6 +12,7 @@ use node::view::Losses;
 use crate::common::holders::lost_hint_in;
 use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
+use crate::extension::kept::GoneOn;
 use crate::extension::kept::purged_rows;
 use crate::extension::{AddedKeys, SafetyCautionKind};
 use crate::keep::delete_set_aside::SetAsideFolder;
@@ -159,6 +160,7 @@ struct CopyCounts {
     unlocated_images: u64,
     previews_only: u64,
     lost: Vec<LostImages>,
+    gone_on: Vec<GoneOn>,
 }
 
 impl CopyCounts {
@@ -192,6 +194,7 @@ impl CopyCounts {
 
         let has_vaults = custody.vaults().next().is_some();
         let has_twins = twins.count() > 0;
+        let unlocated_before = self.unlocated_images;
         safety.begin_album(album);
 
         for entry in album.entry_refs() {
@@ -230,6 +233,11 @@ impl CopyCounts {
                 _ => self.safe_images += 1,
             }
             self.previews_only += u64::from(!is_here && engine.is_left_out(&file));
+        }
+
+        if let Some(gone) = crate::common::holders::gone_on_from(node, album) {
+            let has_unlocated_images = self.unlocated_images > unlocated_before;
+            self.gone_on.push(GoneOn { has_unlocated_images, ..gone });
         }
         if !names.is_empty() {
             let count = names.len() as u64;
@@ -290,8 +298,15 @@ impl Status {
         };
         let (Transfers { missing, coming, unsent, has_new_images }, counts, safety, cautions) =
             node.read_snapshot(count).await?;
-        let CopyCounts { only_copies, safe_images, unsafe_images, unlocated_images, previews_only, lost } =
-            counts;
+        let CopyCounts {
+            only_copies,
+            safe_images,
+            unsafe_images,
+            unlocated_images,
+            previews_only,
+            lost,
+            gone_on,
+        } = counts;
         let read_state = move |node: &mut Node| {
             let download_rate =
                 Some(node.handle.blob_traffic.download_rate()).filter(|rate| *rate > 0 && coming.bytes > 0);
@@ -348,7 +363,6 @@ impl Status {
         let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
         let purged = node.read_snapshot(node::purge::keepers::purged_by_others).await?;
         let reply = reply.change_keys(|keys| keys.of_keepers.purged_by_others = purged);
-        let gone_on = node.read_snapshot(crate::albums::succession_notes::all_gone_on).await?;
         let reply = reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on);
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let reply = reply.change_keys(|keys| keys.successions = successions);
@@ -428,7 +442,7 @@ impl Show for NodeState {
         };
         let unlocated = match self.unlocated_images {
             0 => String::new(),
-            n if !keys.of_keepers.gone_on.is_empty() => format!(
+            n if keys.of_keepers.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
                 "no copy known of {}; members who went on in another album may have one; see /holders --copies 0",
                 images(n)
             ),
