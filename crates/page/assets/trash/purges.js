@@ -69,7 +69,7 @@ export async function deleteForGood(api, images) {
     const values = { who: nameOf(user), names: namesOf(kept.map((name) => ({ name }))) };
     const keptHere = here && t("{who} may have no copy of {names}, so this computer sets one aside.", { who: values.who, names: namesOf(here.map((name) => ({ name }))) });
     const keptThere = mayDelete
-      ? t("{who} added {names} and may keep no copy: they have left the album, or their computer has never connected to this one or runs an older calotype.", values)
+      ? t("{who} added {names} and may keep no copy: they have left the album or stayed behind in an earlier one, or their computer has never connected to this one or runs an older calotype.", values)
       : t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values);
     const mayBeGone = (here?.length ?? 0) < kept.length && t("Unless {who} keeps an intact copy, what is not set aside here may be gone for good.", { who: values.who });
     return h("p", null, [keptThere, keptHere, mayBeGone].filter(Boolean).join(" "));
