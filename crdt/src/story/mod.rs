@@ -9,10 +9,12 @@ mod names;
 mod origin;
 mod trash;
 
+use std::collections::BTreeSet;
+
 use crate::album::{Album, FactId};
 use crate::fact::{Fact, Image};
 use crate::graph::{FactPosition, OpNumber};
-use crate::history::{HeldReason, author_clock};
+use crate::history::{FirstOps, HeldReason, author_clock, first_op_of};
 use crate::id::{BlobHash, HeaderHash, PublicKey, UserId};
 use crate::live;
 use crate::note::{Field, Note, NoteStanding};
@@ -118,16 +120,29 @@ impl Album {
     pub fn story(&self, file: &BlobHash) -> Story {
         let mut acts: Vec<(OpNumber, SceneAct)> = Vec::new();
         let mut entries = Vec::new();
+        // The commands, by their first ops, in which the writer has rated the file.
+        let mut rating_commands = BTreeSet::new();
+        let mut first_ops = FirstOps::new();
         for fact in self.all_facts() {
             let Some(act) = self.adding_act(fact, file) else { continue };
             if matches!(act, SceneAct::Added { .. }) {
                 entries.push(fact);
             }
+            if matches!(act, SceneAct::Rated { .. }) && self.user_of(fact) == self.graph.author(fact.op) {
+                rating_commands.insert(first_op_of(&self.graph, fact.op, &mut first_ops));
+            }
             acts.push((fact.op, act));
         }
         for op in self.graph.numbers() {
             acts.extend(self.removal_of_entries(op, file, &entries).map(|act| (op, act)));
-            acts.extend(self.withdrawal_of_ratings(op, file).map(|act| (op, act)));
+
+            // A large command, or one that carries, can remove the old rating in one op and write the new one in another.
+            if let Some(act) = self.withdrawal_of_ratings(op, file)
+                && !rating_commands.contains(&first_op_of(&self.graph, op, &mut first_ops))
+            {
+                acts.push((op, act));
+            }
+
             let removes_purge = !self.removed_about(op, file, Class::Other).is_empty();
             acts.extend(removes_purge.then_some((op, SceneAct::CalledBack)));
         }

@@ -1,38 +1,145 @@
-//! Recognises the undo of a repeated add.
+//! Tells the removal of an image from the undo of a repeated add.
 //!
-//! Adding an image that the album has already writes a *twin*: a second entry with the same file and name. Undoing that removes the
-//! twin, but the image stays. To people that is no removal.
+//! Adding an image that the album has already replaces its entry, or writes a *twin*: a second entry with the same file and name.
+//! Undoing and redoing that removes and writes entries, but the image stays. An op is judged by what its author saw, so the answer
+//! holds whatever others do meanwhile or later.
+
+use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use crate::album::Album;
 use crate::graph::{FactPosition, OpNumber};
 use crate::history::Command;
+use crate::id::{BlobHash, HeaderHash};
 use crate::live;
 use crate::packed::Class;
 
-impl Album {
-    /// Whether a command is an undo that has done nothing but remove twins of images that are still in the album.
-    #[doc(hidden)]
-    pub fn undoes_only_twins(&self, command: &Command) -> bool {
-        let removes_only_twins = |op: &OpNumber| {
-            let removed = self.graph.node(*op).removed_facts();
-            let adds_nothing = self.graph.facts_of(*op).next().is_none();
+/// If a file's entries were removed more often, each op is taken at its word. This keeps a cheat from making lists slow.
+const REMOVALS_MAX: usize = 256;
 
-            adds_nothing && !removed.is_empty() && removed.iter().all(|fact| self.had_twin(*fact, *op))
-        };
+/// A valid op has taken out a valid entry.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Removal {
+    file: BlobHash,
+    entry: FactPosition,
+    op: OpNumber,
+}
 
-        command.undoes.is_some() && command.ops.iter().all(removes_only_twins)
+/// The removals of an album's entries. Keep it for many questions, since the first takes a pass over the ops.
+pub struct Removals<'a> {
+    album: &'a Album,
+    sorted: OnceLock<Vec<Removal>>,
+}
+
+impl<'a> Removals<'a> {
+    /// Reads nothing yet.
+    pub fn of(album: &'a Album) -> Self {
+        Removals { album, sorted: OnceLock::new() }
     }
 
-    /// Whether a live entry shows the same image as `fact`, and did so already when `op` was written.
-    fn had_twin(&self, fact: FactPosition, op: OpNumber) -> bool {
-        if self.graph.packed(fact).class() != Class::Image {
+    /// Whether a command is an undo that has only written or removed entries of images that stayed in the album.
+    pub fn undoes_only_twins(&self, command: &Command) -> bool {
+        let graph = &self.album.graph;
+
+        // Only a few images are added again at once, so a large command need not be read.
+        let [op] = command.ops[..] else { return false };
+        if command.undoes.is_none() {
             return false;
         }
 
-        let keys = live::image_keys(&self.graph, fact);
-        self.live.images.of_file(&self.graph, &keys.hash).into_iter().any(|other| {
-            let has_same_name = live::image_keys(&self.graph, other).name == keys.name;
-            other != fact && has_same_name && self.graph.sees(op, other.op)
-        })
+        let mut files = BTreeSet::new();
+        for fact in graph.facts_of(op).chain(self.album.taken_out_by(op)) {
+            let packed = graph.packed(fact);
+            if graph.is_label(fact) || packed.class() == Class::Chat {
+                continue;
+            }
+
+            let Some(keys) = packed.image_keys() else { return false };
+            if files.insert(keys.hash) && !self.shows_the_same(op, &keys.hash) {
+                return false;
+            }
+        }
+        !files.is_empty()
+    }
+
+    /// Whether the author of an op saw a file under the same names before it and after it.
+    pub fn keeps_image(&self, op: &HeaderHash, file: &BlobHash) -> bool {
+        self.album.graph.find(op).is_some_and(|op| self.shows_the_same(op, file))
+    }
+
+    /// The op by which a file has left the album, also if it was purged since. What came with an old album's trash has none.
+    pub fn last_of(&self, file: &BlobHash) -> Option<HeaderHash> {
+        let graph = &self.album.graph;
+        let made_here = self.of_file(file).iter().filter(|removal| removal.op != removal.entry.op);
+        let last = made_here.map(|removal| removal.op).max_by_key(|op| graph.op_order(*op))?;
+
+        Some(self.made_apart_from(&graph.node(last).hash, file).unwrap_or(graph.node(last).hash))
+    }
+
+    /// If the author of an op saw a file stay: the removal of it that they had not seen.
+    pub fn made_apart_from(&self, op: &HeaderHash, file: &BlobHash) -> Option<HeaderHash> {
+        let graph = &self.album.graph;
+        let removals = self.of_file(file);
+        let op = graph.find(op).filter(|op| removals.len() > 1 && self.shows_the_same(*op, file))?;
+
+        let unseen = removals.iter().filter(|other| other.op != other.entry.op && !graph.sees(op, other.op));
+        let real = unseen.map(|other| other.op).filter(|other| !self.shows_the_same(*other, file));
+        real.max_by_key(|other| graph.op_order(*other)).map(|other| graph.node(other).hash)
+    }
+
+    fn shows_the_same(&self, op: OpNumber, file: &BlobHash) -> bool {
+        let graph = &self.album.graph;
+        let removals = self.of_file(file);
+        if removals.len() > REMOVALS_MAX || !graph.node(op).valid {
+            return false;
+        }
+
+        // The op that carries an entry into a successor's trash stands for a real removal.
+        let removed = removals.iter().filter(|removal| removal.op == op).map(|removal| removal.entry);
+        if removed.clone().any(|entry| entry.op == op) {
+            return false;
+        }
+
+        let is_entry =
+            |fact: &FactPosition| graph.packed(*fact).image_keys().is_some_and(|keys| keys.hash == *file);
+        let added = self.names(graph.facts_of(op).filter(is_entry));
+        let removed = self.names(removed);
+
+        // The entries that the author saw and left are still live, or were removed without the author's knowledge.
+        let is_unknown = |removal: &Removal| removal.op != op && !graph.sees(op, removal.op);
+        let by_entry = removals.chunk_by(|one, other| one.entry == other.entry);
+        let removed_since = by_entry.filter(|same| same.iter().all(is_unknown)).map(|same| same[0].entry);
+        let others = removed_since.chain(self.album.live.images.of_file(graph, file));
+        let twins = self.names(others.filter(|entry| graph.sees(op, entry.op)));
+
+        added.symmetric_difference(&removed).all(|name| twins.contains(name))
+    }
+
+    fn names(&self, entries: impl Iterator<Item = FactPosition>) -> BTreeSet<&'a str> {
+        let graph = &self.album.graph;
+        entries.map(|entry| live::image_keys(graph, entry).name).collect()
+    }
+
+    fn of_file(&self, file: &BlobHash) -> &[Removal] {
+        let sorted = self.sorted.get_or_init(|| self.read());
+        let start = sorted.partition_point(|removal| removal.file < *file);
+        let end = sorted.partition_point(|removal| removal.file <= *file);
+        &sorted[start..end]
+    }
+
+    fn read(&self) -> Vec<Removal> {
+        let graph = &self.album.graph;
+        let mut removals = Vec::new();
+
+        for op in graph.numbers().filter(|op| graph.node(*op).valid) {
+            for entry in self.album.taken_out_by(op) {
+                let packed = graph.packed(entry);
+                if packed.class() == Class::Image && graph.node(entry.op).valid {
+                    removals.push(Removal { file: packed.file(), entry, op });
+                }
+            }
+        }
+        removals.sort_unstable();
+        removals
     }
 }

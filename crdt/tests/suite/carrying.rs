@@ -5,6 +5,8 @@ use crdt::fact::{Fact, Role};
 use crdt::history::Deed;
 use crdt::id::AlbumSeed;
 use crdt::note::{Field, Note};
+use crdt::story::SceneAct;
+use crdt::undo::Removals;
 use crdt::{Album, Draft, FactId};
 use rand::{Rng, SeedableRng};
 
@@ -201,6 +203,49 @@ fn what_several_devices_carry_shows_once_and_stays_out_once_it_is_taken_out() {
         assert!(plan(from, to).is_empty());
     }
     assert_eq!(new[CAROL].album.purged_unasked(&user(b'C')).len(), 1);
+}
+
+#[test]
+fn stars_that_are_changed_late_are_not_taken_back_whoever_carries_them() {
+    for first_carrier in [HEIR, CAROL] {
+        let mut old = family();
+        old[CAROL].write(&[image("a"), rating("a", 2)], &[]);
+        let mut new = successor(&mut old, HEIR);
+
+        let stars = old[CAROL].album.rating_ids(&user(b'C'), &blob("a"));
+        old[CAROL].write(&[Fact::Rating { image: blob("a"), stars: 4, at: AT + 1 }], &stars);
+        meet(&mut old);
+        carry(&old[first_carrier], &mut new[first_carrier]);
+        meet(&mut new);
+        carry(&old[CAROL], &mut new[CAROL]);
+
+        let album = &new[CAROL].album;
+        assert_eq!(album.ratings(&blob("a")).collect::<Vec<_>>(), [(user(b'C'), 4)]);
+        let deeds: Vec<Deed> = album.history().flat_map(|command| album.deeds(&command)).collect();
+        assert!(!deeds.iter().any(|deed| matches!(deed, Deed::Rated { stars: None, .. })));
+        let scenes = album.story(&blob("a")).scenes;
+        assert!(!scenes.iter().any(|scene| matches!(scene.act, SceneAct::Unrated { .. })));
+
+        // When she does take them back, the first stars do not return.
+        let stars = old[CAROL].album.rating_ids(&user(b'C'), &blob("a"));
+        old[CAROL].write(&[], &stars);
+        carry(&old[CAROL], &mut new[CAROL]);
+        assert_eq!(new[CAROL].album.ratings(&blob("a")).count(), 0);
+    }
+}
+
+#[test]
+fn a_replaced_entry_is_no_removal_up_to_a_limit() {
+    let mut carol = family().remove(CAROL);
+    carol.say(image("a"));
+
+    for count in 1..=257 {
+        let replaced = entry(&carol, "a");
+        carol.ask(Draft { facts: vec![image("a")], removes: vec![replaced] }).unwrap();
+
+        let op = entry(&carol, "a").header;
+        assert_eq!(Removals::of(&carol.album).keeps_image(&op, &blob("a")), count <= 256);
+    }
 }
 
 #[test]

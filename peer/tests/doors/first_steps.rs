@@ -207,6 +207,13 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
         assert!(!why.contains("removed") && !why.contains("brought"), "{why}");
     }
 
+    // Nor does a redo bring anything back. He undoes that too, so Alice's removal of this image will stand.
+    bob.ok(&["add-image", "card/e.bmp"]);
+    let undo = bob.json(&["undo"]);
+    let redo = bob.json(&["undo", undo["id"].as_str().unwrap()]);
+    assert!(redo["did"].as_array().unwrap().is_empty(), "{redo}");
+    bob.ok(&["undo", redo["id"].as_str().unwrap()]);
+
     // A known file counts beside a new one too. An undo then takes only the new one.
     assert_eq!(bob.json(&["add-image", "known.bmp", "new.bmp"])["added"].as_array().unwrap().len(), 1);
     assert!(bob.ok(&["undo"]).contains("removed new.bmp"));
@@ -226,6 +233,13 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     let mut names = alice.names();
     names.sort();
     assert_eq!(names, ["c.bmp", "cat.jpg", "d.bmp", "hers.bmp", "his.bmp", "known.bmp"]);
+
+    let why = bob.ok(&["why", "e.bmp"]);
+    assert!(why.contains("alice removed it"), "{why}");
+    assert!(!why.contains("bob removed") && !why.contains("brought"), "{why}");
+    let log = bob.ok(&["log", "--by", "bob", "--image", "e.bmp"]);
+    assert!(!log.contains("removed") && !log.contains("brought"), "{log}");
+    assert!(bob.ok(&["trash"]).contains("removed by alice"));
 }
 
 #[test]

@@ -303,6 +303,8 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     assert_eq!(bob.json(&["trash"])["images"], json!([]));
     assert_eq!(alice.json(&["purges"])["successions"], Value::Null);
     assert_ne!(state_of_bob(), "elsewhere");
+    let why = alice.ok(&["why", "old.bmp"]);
+    assert!(why.contains("alice removed") && !why.contains("a member"), "{why}");
 
     // The heir calls it back. A new role makes her computer read the old album again, but it only warns.
     bob.ok(&["restore", "lake.bmp"]);
@@ -340,7 +342,8 @@ fn a_freed_photo_that_is_purged_in_the_successor_is_kept_for_who_stayed_and_not_
 
     bob.ok(&["continue-album", "--yes"]);
     wait_for_note(&alice, "bob continued trip");
-    bob.ok(&["purge", "lake.bmp", "--yes"]);
+    let purged = bob.ok(&["purge", "lake.bmp", "--yes"]);
+    assert!(purged.contains("stayed behind in an earlier one"), "{purged}");
     wait_for("it leaves the store", || (!has_file(&world, "bob", 1)).then_some(()));
     assert_eq!(std::fs::read(world.path("bob/set-aside/trip-purged/lake.bmp")).unwrap(), bmp(1));
 

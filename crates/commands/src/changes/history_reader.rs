@@ -6,6 +6,7 @@
 //! author had no right to it: it is kept, but has no effect.
 
 use crdt::history::{Command, Deed, Entry, Held, HeldReason};
+use crdt::undo::Removals;
 use crdt::{FactId, Found};
 use node::view::ambiguous_name_failure;
 
@@ -22,6 +23,7 @@ const TOMBSTONES: &str = r#"{"kind":"chat","ended":"#;
 pub struct HistoryReader<'a> {
     node: &'a Snapshot,
     pub album: &'a Album,
+    removals: Removals<'a>,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
     /// Whether the ratings of many images are summed up.
@@ -32,7 +34,14 @@ pub struct HistoryReader<'a> {
 
 impl<'a> HistoryReader<'a> {
     pub fn new(node: &'a Snapshot, album: &'a Album) -> Self {
-        HistoryReader { node, album, names: BTreeMap::new(), is_brief: false, new_summaries: Vec::new() }
+        HistoryReader {
+            node,
+            album,
+            removals: Removals::of(album),
+            names: BTreeMap::new(),
+            is_brief: false,
+            new_summaries: Vec::new(),
+        }
     }
 
     /// The name of a user.
@@ -108,7 +117,7 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn effects_of(&mut self, command: &Command) -> Vec<Effect> {
-        if undoes_repeated_add(self.album, command) {
+        if self.removals.undoes_only_twins(command) {
             return Vec::new();
         }
 
@@ -283,34 +292,6 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             Err(ambiguous_name_failure(name, digits.collect()))
         }
     }
-}
-
-/// Whether a command is an undo that has only exchanged or removed entries of images that stayed in the album.
-pub(crate) fn undoes_repeated_add(album: &Album, command: &Command) -> bool {
-    if album.undoes_only_twins(command) {
-        return true;
-    }
-
-    // Only a few images are added again at once, so a large command need not be read.
-    if command.undoes.is_none() || command.op_count() > 1 {
-        return false;
-    }
-    let deeds = album.deeds_in_brief(command);
-    let [Deed::Restored { images: new, count: new_count }, Deed::Removed { images: old, count: old_count }] =
-        &deeds[..]
-    else {
-        return false;
-    };
-
-    let is_among = |entry: &Entry, others: &[Entry]| {
-        others.iter().any(|other| other.hash == entry.hash && other.name == entry.name)
-    };
-    let has_twin =
-        |entry: &Entry| album.images_of_blob(&entry.hash).iter().any(|view| view.image.name == entry.name);
-
-    (new.len(), old.len()) == (*new_count, *old_count)
-        && new.iter().all(|entry| is_among(entry, old))
-        && old.iter().all(|entry| is_among(entry, new) || has_twin(entry))
 }
 
 /// Adding one's own images again replaces their entries. To people that is no removal.

@@ -1,8 +1,7 @@
 //! Names who removed an image. An heir signs the removals in the trash that he carries over, but only the old album knows who made them.
 
-use std::cell::OnceCell;
-
 use crdt::story::GoneView;
+use crdt::undo::Removals;
 
 use crate::prelude::*;
 
@@ -13,40 +12,38 @@ pub(crate) fn is_inherited_removal(view: &GoneView) -> bool {
 
 pub(crate) struct Removers<'a> {
     node: &'a Snapshot,
-    album: AlbumId,
-    /// Read at the first need, since it takes a pass over each archive.
-    in_archives: OnceCell<BTreeMap<BlobHash, UserId>>,
+    album: &'a Album,
+    removals: Removals<'a>,
+    /// The albums that this one continues, the latest first.
+    archives: Vec<(&'a Album, Removals<'a>)>,
 }
 
 impl<'a> Removers<'a> {
-    pub(crate) fn new(node: &'a Snapshot, album: &Album) -> Self {
-        Removers { node, album: album.id(), in_archives: OnceCell::new() }
+    pub(crate) fn new(node: &'a Snapshot, album: &'a Album) -> Self {
+        let mut archives = Vec::new();
+        for id in node.predecessors_of(album.id()) {
+            let Some(archive) = node.engine.album(&id) else { continue };
+            archives.push((archive, Removals::of(archive)));
+        }
+        Removers { node, album, removals: Removals::of(album), archives }
     }
 
     /// Who put this image into the trash.
     pub(crate) fn name(&self, view: &GoneView) -> String {
-        match is_inherited_removal(view) {
-            true => self.name_in_archives(&view.image.hash),
-            false => self.node.name_of(&view.removed_by),
+        if is_inherited_removal(view) {
+            return self.name_in_archives(&view.image.hash);
         }
+
+        // The last entry may have gone by the undo of a repeated add, while somebody else removed the image.
+        let real_removal = self.removals.made_apart_from(&view.removal, &view.image.hash);
+        let remover = real_removal.and_then(|op| self.album.author_of(&op));
+        self.node.name_of(&remover.unwrap_or(view.removed_by))
     }
 
-    /// Who removed a file in the albums that this one continues, as far as this computer has them.
+    /// Who removed a file in the albums that this one continues, as far as this computer has them. The latest album counts.
     pub(crate) fn name_in_archives(&self, file: &BlobHash) -> String {
-        let removers = self.in_archives.get_or_init(|| self.read_archives());
-        removers.get(file).map_or_else(|| "a member".to_owned(), |user| self.node.name_of(user))
-    }
-
-    /// The latest album counts.
-    fn read_archives(&self) -> BTreeMap<BlobHash, UserId> {
-        let mut removers = BTreeMap::new();
-        for id in self.node.predecessors_of(self.album) {
-            let Some(archive) = self.node.engine.album(&id) else { continue };
-
-            for view in archive.gone().into_iter().filter(|view| !is_inherited_removal(view)) {
-                removers.entry(view.image.hash).or_insert(view.removed_by);
-            }
-        }
-        removers
+        let mut archives = self.archives.iter();
+        let remover = archives.find_map(|(archive, removals)| archive.author_of(&removals.last_of(file)?));
+        remover.map_or_else(|| "a member".to_owned(), |user| self.node.name_of(&user))
     }
 }

@@ -7,11 +7,11 @@ use crdt::history::{self, Deed};
 use crdt::id::HeaderHash;
 use crdt::note::Field;
 use crdt::purge::Purge;
-use crdt::undo::{Left, UndoError};
+use crdt::undo::{Left, Removals, UndoError};
 use crdt::{FactId, Revision};
 
 use crate::changes::effects::{Effect, LogEntry, effects_text};
-use crate::changes::history_reader::{HistoryReader, undoes_repeated_add};
+use crate::changes::history_reader::HistoryReader;
 use crate::changes::overruled::later_work::TouchedWork;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::LOST_HINT;
@@ -106,7 +106,7 @@ fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
     let mut keys = AddedKeys::default();
     for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
         let outcome = album.undo_outcome(&undo);
-        let shows_the_same = outcome.shows_the_same || undoes_repeated_add(album, &undo);
+        let shows_the_same = outcome.shows_the_same || Removals::of(album).undoes_only_twins(&undo);
         keys.shows_the_same = shows_the_same && report.also.is_none();
         keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }

@@ -342,6 +342,11 @@ impl Planner<'_> {
                 continue;
             }
 
+            // The heir may have brought the stars that replace these. A removal on its own would then read as taking them back.
+            if packed.rated().is_some_and(|file| self.has_same_stars(from.first_author(fact), file)) {
+                continue;
+            }
+
             let origin = from.origin(fact);
             let is_last_word = self.old.facts(origin).all(|other| {
                 let is_gone = !from.is_live(other) || from.purges.covers(other);
@@ -367,6 +372,17 @@ impl Planner<'_> {
                 |id: &FactId| to.remove_need(id, &writer).is_some_and(|need| to.may(&writer, need));
             self.removes.extend(copies.map(|copy| to.fact_id(copy)).filter(may_remove));
         }
+    }
+
+    /// Whether one and the same rating of a user counts in both albums.
+    fn has_same_stars(&self, user: UserId, file: BlobHash) -> bool {
+        let counting = |album: &Album| {
+            let rating = album.counting_ratings(file).find(|rating| album.first_author(*rating) == user);
+            rating.map(|rating| album.origin(rating))
+        };
+
+        let in_old = counting(self.job.from);
+        in_old.is_some() && in_old == counting(self.job.to)
     }
 
     fn carry(&mut self, fact: FactPosition) {

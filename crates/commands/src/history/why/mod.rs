@@ -154,7 +154,7 @@ impl Why {
 
         let mut events: Vec<StoryEvent> = scenes.map(|scene| event_of_scene(&mut reader, scene)).collect();
         name_first_remover(node, album, hash, &mut events);
-        repeated_adds::retell(album, &mut events);
+        repeated_adds::retell(album, &hash, &mut events);
 
         let writers: BTreeSet<&String> =
             events.iter().filter_map(|event| Some(&event.dot.as_ref()?.0)).collect();

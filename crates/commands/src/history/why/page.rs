@@ -83,8 +83,8 @@ impl Story {
             return "who added it is not known here".to_owned();
         };
         let is_this_add = |dot: &Dot| Some(&dot.dot) == add.dot.as_ref() && dot.header == add.header;
-        let mut events_not_held = self.events.iter().filter(|event| event.held.is_none());
-        match events_not_held.rfind(|event| event.missed.iter().any(is_this_add)) {
+        let mut removals = self.events.iter().filter(|event| event.kind == "removed" && event.held.is_none());
+        match removals.rfind(|event| event.missed.iter().any(is_this_add)) {
             Some(removal) => {
                 let (adder, remover) = (user(add), user(removal));
                 format!("{adder} added it while {remover} removed what was there")

@@ -1,95 +1,58 @@
 //! Adding a known image again replaces its entry or writes a second one, and an undo reverses that. Entries are removed on the way,
 //! but the image never leaves, so the story must not call that a removal.
 
-use super::{Dot, StoryEvent};
+use crdt::id::HeaderHash;
+use crdt::undo::Removals;
+
+use super::StoryEvent;
 use crate::prelude::*;
 
-/// An entry of the image: the op that added it, and its dot.
-type EntryId = (String, (String, u64));
-
-/// Leaves out the removals of replaced entries, and gives the kind `unadded` to undos after which the image stayed.
-pub(super) fn retell(album: &Album, events: &mut Vec<StoryEvent>) {
-    if events.iter().filter_map(added_entry).count() < 2 {
+/// Leaves out the removals of replaced entries. An undo after which the image stayed gets the kind `unadded`, and its redo `added`.
+pub(super) fn retell(album: &Album, file: &BlobHash, events: &mut Vec<StoryEvent>) {
+    if events.iter().filter(|event| is_add(event)).count() < 2 {
         return;
     }
 
-    let undos = album.history().filter(|command| command.undoes.is_some());
-    let undos: BTreeSet<String> = undos.map(|command| command.id.hex()).collect();
-    let names: BTreeMap<EntryId, String> = events.iter().filter_map(added_entry).collect();
+    let removals = Removals::of(album);
+    let kinds = kinds_of_undos(album);
 
-    // The entries that show at this point of the story, by their names.
-    let mut shown: BTreeMap<String, BTreeSet<EntryId>> = BTreeMap::new();
+    // Two undos that are made apart can each count on the other's entry. Then one of them has removed the image after all.
+    let last_removal = removals.last_of(file).filter(|_| album.images_of_blob(file).is_empty());
+    let keeps_image = |op: &HeaderHash| Some(*op) != last_removal && removals.keeps_image(op, file);
 
     for mut event in std::mem::take(events) {
-        if event.held.is_some() {
-            events.push(event);
-            continue;
-        }
+        let is_removal = event.kind == "removed";
 
-        if let Some((entry, name)) = added_entry(&event) {
-            shown.entry(name).or_default().insert(entry);
-        } else if event.kind == "purged" && event.live == Some(true) {
-            shown.clear();
-        } else if event.kind == "removed" && take_out(&mut shown, &names, &event) {
-            let is_undo = undos.contains(&event.header);
-            let is_replacement =
-                |add: &&mut StoryEvent| add.header == event.header && added_entry(add).is_some();
-
-            if let Some(add) = events.last_mut().filter(is_replacement) {
-                if is_undo {
-                    add.kind = "unadded".into();
-                }
+        if (is_removal || is_add(&event))
+            && let Some(op) = HeaderHash::from_hex(&event.header).filter(keeps_image)
+        {
+            // Only an event that writes an entry has a size.
+            let is_replacement = |add: &StoryEvent| add.header == event.header && add.size.is_some();
+            if is_removal && events.last().is_some_and(is_replacement) {
                 continue;
             }
-            if is_undo {
-                event.kind = "unadded".into();
+
+            if let Some(&kind) = kinds.get(&op) {
+                event.kind = if is_removal { "unadded" } else { kind }.into();
             }
         }
         events.push(event);
     }
-
-    // A carried entry can be hidden without a removal. If the image is gone, the last undo may so have removed it after all.
-    let is_here = events.iter().any(|event| event.size.is_some() && event.live == Some(true));
-    let is_ending = |event: &&mut StoryEvent| {
-        event.held.is_none() && matches!(&*event.kind, "removed" | "unadded" | "purged")
-    };
-    if let Some(last) = events.iter_mut().rfind(is_ending)
-        && !is_here
-        && last.dot.is_none()
-    {
-        last.kind = "removed".into();
-    }
 }
 
-/// Takes the entries of a removal out of `shown`. Returns whether each has left a twin behind that the remover knew.
-fn take_out(
-    shown: &mut BTreeMap<String, BTreeSet<EntryId>>,
-    names: &BTreeMap<EntryId, String>,
-    removal: &StoryEvent,
-) -> bool {
-    let missed: BTreeSet<EntryId> = removal.missed.iter().map(entry_of).collect();
+/// For each undo the kind that it has if it goes back to a repeated add. Undos and redos take turns.
+fn kinds_of_undos(album: &Album) -> BTreeMap<HeaderHash, &'static str> {
+    let newest_first: Vec<_> =
+        album.history().filter_map(|command| Some((command.id, command.undoes?))).collect();
 
-    // The op that carries an entry into a successor's trash stands for a real removal.
-    let mut has_twins = removal.saw.iter().all(|add| add.header != removal.header);
-
-    for entry in removal.saw.iter().map(entry_of) {
-        let twins = names.get(&entry).and_then(|name| shown.get_mut(name));
-        has_twins &= twins.is_some_and(|twins| {
-            twins.remove(&entry);
-            !twins.is_subset(&missed)
-        });
+    let mut kinds: BTreeMap<HeaderHash, &'static str> = BTreeMap::new();
+    for (undo, undone) in newest_first.into_iter().rev() {
+        let is_redo = kinds.get(&undone) == Some(&"unadded");
+        kinds.insert(undo, if is_redo { "added" } else { "unadded" });
     }
-    has_twins
+    kinds
 }
 
-fn entry_of(dot: &Dot) -> EntryId {
-    (dot.header.clone(), dot.dot.clone())
-}
-
-/// The entry that an event has added or brought back, with its name.
-fn added_entry(event: &StoryEvent) -> Option<(EntryId, String)> {
-    if !matches!(&*event.kind, "added" | "restored") {
-        return None;
-    }
-    Some(((event.header.clone(), event.dot.clone()?), event.name.clone()?))
+fn is_add(event: &StoryEvent) -> bool {
+    matches!(&*event.kind, "added" | "restored")
 }
