@@ -1,22 +1,24 @@
 //! Shows times in the user's time zone. All times that are stored, sent or printed for scripts are UTC.
 
-use std::sync::OnceLock;
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, civil};
 
-/// The time zone in which times are shown; UTC if it is not set.
-static ZONE: OnceLock<TimeZone> = OnceLock::new();
+static USES_LOCAL_ZONE: AtomicBool = AtomicBool::new(false);
+
+/// Finding it lists the system's whole database of zones, and most commands show no time.
+static LOCAL_ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 
 /// From now on, shows times in the time zone of this machine's user (`TZ`, else `/etc/localtime`). Without this call
 /// they are shown in UTC, so that tests give the same results everywhere.
 pub fn use_local() {
-    // A second call sets the same zone, so its error can be ignored.
-    let _ = ZONE.set(TimeZone::system());
+    USES_LOCAL_ZONE.store(true, Ordering::Relaxed);
 }
 
 fn time_zone() -> TimeZone {
-    ZONE.get().cloned().unwrap_or(TimeZone::UTC)
+    if USES_LOCAL_ZONE.load(Ordering::Relaxed) { LOCAL_ZONE.clone() } else { TimeZone::UTC }
 }
 
 /// A time in RFC 3339 as `2026-11-21 08:30`. Any other text is returned as it is.
