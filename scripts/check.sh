@@ -185,14 +185,12 @@ side_by_side() {
 }
 
 check_browser() {
-  step "the lab's page and the gallery in a browser"
+  step "the lab's page and the gallery in browsers"
+  # The desktop's specs take as long as all the others together.
   side_by_side 2 \
     "scripts/e2e/gallery.sh --project desktop --output target-browser/desktop" \
     "scripts/e2e/gallery.sh --project phone --output target-browser/phone" \
-    scripts/e2e/lab_browser.sh
-
-  step "a short path in Firefox and WebKit"
-  side_by_side 2 \
+    scripts/e2e/lab_browser.sh \
     "ENGINE=firefox scripts/e2e/gallery.sh short_path --output target-browser/firefox" \
     "ENGINE=webkit scripts/e2e/gallery.sh short_path --output target-browser/webkit"
 }
