@@ -27,6 +27,8 @@ jobs:
       CHROMIUM: google-chrome
       # Ubuntu has no firefox-esr.
       FIREFOX: firefox
+      # Each run has a new machine, and rust-cache brings the build.
+      CALOTYPE_KEPT_BUILD: ""
     steps:
       - uses: actions/checkout@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
