@@ -195,6 +195,8 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     wait_for("a photo that only followers have got counts as sent", || {
         (olga.json(&["status"])["to_send"]["bytes"] == 0).then_some(())
     });
+    let status = olga.run(&["status"], "").out;
+    assert!(!(status.contains("only here") && status.contains("you may switch off")), "{status}");
 
     // Alice's archive would go with her album.
     wait_for("the question of a quit names her photo", || {

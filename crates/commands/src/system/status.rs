@@ -422,7 +422,7 @@ impl Show for NodeState {
         }
         // While nobody is there, the line of the photos says enough.
         let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
-        let to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking()));
+        let to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
@@ -520,12 +520,16 @@ impl Show for NodeState {
 }
 
 impl NodeState {
-    fn still_lacking(&self) -> Option<StillLacking> {
+    fn still_lacking(&self, keys: &AddedKeys) -> Option<StillLacking> {
         let only_here = self.safety.as_ref().and_then(|safety| safety.risk(RiskKind::OnlyHere));
+        let is_at_risk = |gone: &GoneOn| only_here.is_some_and(|risk| risk.albums.contains(&gone.album));
+
         if !self.lost.is_empty() {
             Some(StillLacking::LostOriginals)
         } else if only_here.is_some_and(|risk| risk.in_several_homes > 0) {
             Some(StillLacking::OtherComputer)
+        } else if keys.of_keepers.gone_on.iter().any(is_at_risk) {
+            Some(StillLacking::CopyThatCounts)
         } else {
             StillLacking::in_jobs(&self.jobs)
         }
@@ -561,6 +565,8 @@ pub(crate) enum StillLacking {
     LostOriginals,
     /// The other homes that have the images are on this computer.
     OtherComputer,
+    /// Members who have gone on in a successor fetch the images, but a purge there deletes their copies.
+    CopyThatCounts,
     /// A vault or a published link lacks something.
     Storage,
 }
@@ -584,6 +590,9 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
         Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
         Some(StillLacking::OtherComputer) => {
             "some images have not left this computer: the members who have them use it too"
+        }
+        Some(StillLacking::CopyThatCounts) => {
+            "nothing, but the copies of members who went on in another album do not count"
         }
         Some(StillLacking::Storage) => {
             "your images have reached other members, but a vault or a link still lacks something"

@@ -52,9 +52,10 @@ pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mu
         let Some(old) = album.continues() else { return false };
 
         match node.engine.album(&old).filter(|_| node.followed(old) == album.id()) {
-            Some(archive) => archive.may(&home.user, Role::Viewer),
-            // Without the archive its members are unknown, so it takes the home's own word.
-            None => !newcomers.contains(&(home.user, home.device)),
+            Some(archive) if archive.may(&home.user, Role::Viewer) => true,
+            Some(archive) if archive.admission(&home.user).is_none() => false,
+            // A removed member may have only looked, and without the archive anybody may. So it takes the home's own word.
+            _ => !newcomers.contains(&(home.user, home.device)),
         }
     };
 

@@ -7,6 +7,7 @@ use crdt::succession::{Statement, Step};
 use engine::Shelf;
 
 use crate::albums::has_quit;
+use crate::custody::was_removed_from;
 use crate::run::{Snapshot, clock_ms};
 
 /// What this device has yet to say about its use of an album.
@@ -16,12 +17,18 @@ pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
     let me = author.user();
 
     let may_write = album.is_ready() && album.may(&me, Role::Viewer) && !has_quit(node, &id);
-    if !may_write || album.followers().contains_key(&me) || was_brought_along(album, &me) {
+    if !may_write || album.followers().contains_key(&me) {
+        return None;
+    }
+
+    let old_album = node.engine.album(&old);
+    let is_out_of_old_album = has_quit(node, &old) || old_album.is_some_and(|it| was_removed_from(node, it));
+    if !is_out_of_old_album && was_brought_along(album, &me) {
         return None;
     }
 
     let in_use = match node.engine.shelf(&id) {
-        None if node.engine.album(&old).is_none() || has_quit(node, &old) => true,
+        None if old_album.is_none() || is_out_of_old_album => true,
         // A vault may give back a successor before the old album, for which it is then hidden.
         Some(Shelf::Offered { .. }) => false,
         _ => return None,
