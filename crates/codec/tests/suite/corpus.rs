@@ -1,5 +1,5 @@
 //! Reads sound, odd and hostile files of each kind: some that the tests make, and those in the folder `../shared/photos` beside
-//! the workspace. Without that folder, its part is a listed skip.
+//! the workspace, or in the one that `CALOTYPE_CORPUS` names. Without that folder, its part is a listed skip.
 
 use std::path::{Path, PathBuf};
 
@@ -64,7 +64,8 @@ fn folder(name: &str) -> Vec<PathBuf> {
         files.push(own.join(name));
         std::fs::write(files.last().unwrap(), bytes).unwrap();
     }
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/photos");
+    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/photos");
+    let root = std::env::var_os("CALOTYPE_CORPUS").map_or(beside, PathBuf::from);
     if !root.is_dir() {
         crate::skip::skip_optional("no photos from outside, in ../shared/photos");
         return files;
