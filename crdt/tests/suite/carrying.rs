@@ -235,6 +235,29 @@ fn stars_that_are_changed_late_are_not_taken_back_whoever_carries_them() {
 }
 
 #[test]
+fn replaced_stars_do_not_return_when_the_new_ones_are_taken_back_in_a_rival_successor() {
+    let mut old = family();
+    old[CAROL].write(&[image("a"), rating("a", 2)], &[]);
+    let mut new = successor(&mut old, HEIR);
+
+    let stars = old[CAROL].album.rating_ids(&user(b'C'), &blob("a"));
+    old[CAROL].write(&[Fact::Rating { image: blob("a"), stars: 4, at: AT + 1 }], &stars);
+    let mut rival = successor(&mut old, VIEWER);
+    carry(&old[HEIR], &mut new[HEIR]);
+    meet(&mut new);
+    carry(&old[CAROL], &mut new[CAROL]);
+    assert_eq!(new[CAROL].album.ratings(&blob("a")).collect::<Vec<_>>(), [(user(b'C'), 4)]);
+
+    let removes = rival[CAROL].album.rating_ids(&user(b'C'), &blob("a"));
+    rival[CAROL].write(&[], &removes);
+    carry(&rival[CAROL], &mut new[CAROL]);
+    assert_eq!(new[CAROL].album.ratings(&blob("a")).count(), 0);
+
+    carry(&old[CAROL], &mut new[CAROL]);
+    assert_eq!(new[CAROL].album.ratings(&blob("a")).count(), 0);
+}
+
+#[test]
 fn a_replaced_entry_is_no_removal_up_to_a_limit() {
     let mut carol = family().remove(CAROL);
     carol.say(image("a"));

@@ -370,7 +370,11 @@ impl Planner<'_> {
             let copies = self.new.facts(origin).filter(|copy| to.is_live(*copy)).filter(is_carried);
             let may_remove =
                 |id: &FactId| to.remove_need(id, &writer).is_some_and(|need| to.may(&writer, need));
-            self.removes.extend(copies.map(|copy| to.fact_id(copy)).filter(may_remove));
+
+            for copy in copies.filter(|copy| may_remove(&to.fact_id(*copy))) {
+                self.removes.push(to.fact_id(copy));
+                self.removes.extend(earlier_ratings(to, copy).into_iter().filter(may_remove));
+            }
         }
     }
 
@@ -473,4 +477,14 @@ impl Planner<'_> {
 
         !self.is_first_run && self.revoked.contains(&(user, *device)) && !from.device_revoked(&user, device)
     }
+}
+
+/// If a fact is a rating: its user's earlier ratings of that file, which would show again without it.
+fn earlier_ratings(album: &Album, fact: FactPosition) -> Vec<FactId> {
+    let Some(file) = album.graph.packed(fact).rated() else { return Vec::new() };
+    let time_of = |rating: FactPosition| author_clock(&album.said(rating));
+
+    let mut ratings = album.rating_ids(&album.first_author(fact), &file);
+    ratings.retain(|id| album.find_fact(id).is_some_and(|other| time_of(other) < time_of(fact)));
+    ratings
 }
