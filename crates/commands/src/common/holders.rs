@@ -30,6 +30,7 @@ pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
         album_id: album.id().hex(),
         users,
         has_unlocated_images: false,
+        has_photos_only_here: false,
     })
 }
 

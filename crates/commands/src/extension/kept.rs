@@ -33,6 +33,9 @@ pub(crate) struct GoneOn {
     /// Of `status`: whether some of its `unlocated_images` are in this album.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_unlocated_images: bool,
+    /// Of `status`: whether this album has photos of which only this computer's copy counts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_photos_only_here: bool,
 }
 
 impl GoneOn {

@@ -1,6 +1,6 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
-use node::custody::Custody;
+use node::custody::{Custody, Level};
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::refused::{self, RefusedFrom};
@@ -195,6 +195,7 @@ impl CopyCounts {
         let has_vaults = custody.vaults().next().is_some();
         let has_twins = twins.count() > 0;
         let unlocated_before = self.unlocated_images;
+        let mut has_photos_only_here = false;
         safety.begin_album(album);
 
         for entry in album.entry_refs() {
@@ -205,6 +206,7 @@ impl CopyCounts {
             if let Some(losses) = losses {
                 let with_vaults = if has_vaults { custody.verdict(&file) } else { verdict };
                 safety.add(entry, &outline, &with_vaults, losses);
+                has_photos_only_here |= matches!(with_vaults.level(), Level::OnlyHere);
             }
             if has_twins && twins.hides(entry) {
                 continue;
@@ -237,7 +239,7 @@ impl CopyCounts {
 
         if let Some(gone) = crate::common::holders::gone_on_from(node, album) {
             let has_unlocated_images = self.unlocated_images > unlocated_before;
-            self.gone_on.push(GoneOn { has_unlocated_images, ..gone });
+            self.gone_on.push(GoneOn { has_unlocated_images, has_photos_only_here, ..gone });
         }
         if !names.is_empty() {
             let count = names.len() as u64;
@@ -522,7 +524,7 @@ impl Show for NodeState {
 impl NodeState {
     fn still_lacking(&self, keys: &AddedKeys) -> Option<StillLacking> {
         let only_here = self.safety.as_ref().and_then(|safety| safety.risk(RiskKind::OnlyHere));
-        let is_at_risk = |gone: &GoneOn| only_here.is_some_and(|risk| risk.albums.contains(&gone.album));
+        let is_at_risk = |gone: &GoneOn| only_here.is_some() && gone.has_photos_only_here;
 
         if !self.lost.is_empty() {
             Some(StillLacking::LostOriginals)
