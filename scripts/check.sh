@@ -164,7 +164,7 @@ check_demos() {
   python="$(command -v /usr/bin/python3 || echo python3)"
   side_by_side 3 "python3 scripts/vault/apart.py folder minio nginx" "$python scripts/publish/story.py" \
     "$python scripts/publish/outsiders.py" "$python scripts/e2e/finished_files.py" "$python scripts/publish/answers.py minio" \
-    "$python scripts/vault/losses.py" "python3 scripts/vault/family.py" "$python scripts/vault/continued.py library links" \
+    "$python scripts/vault/losses.py" "python3 scripts/vault/family.py" "$python scripts/vault/continued.py library late links" \
     "python3 scripts/vault/outages.py" "python3 scripts/vault/whole_library.py" \
     scripts/e2e/test_package.sh scripts/e2e/demo_*.sh "scripts/e2e/library.sh 50"
 }

@@ -1,6 +1,6 @@
 """An album gets another owner, and its vaults, links, phones and folders go on. The members meet only in a vault.
 
-    python3 scripts/vault/continued.py [folder] [minio] [nginx] [rclone] [no-copy] [library] [links]
+    python3 scripts/vault/continued.py [folder] [minio] [nginx] [rclone] [no-copy] [library] [late] [links]
 
 CALOTYPE names the program. It needs /dev/shm as a second disk, and Python's cryptography for `links`.
 """
@@ -9,6 +9,7 @@ import base64
 import importlib.util
 import json
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -202,6 +203,30 @@ class Story:
         assert not packs_in(Path(former["place"]))
         assert has(self.recover("bob", place), "trip", kept)
 
+    def late(self) -> None:
+        """a member who was let in later, and recovers the successor before the old album, does not claim to use it"""
+        bob = self.bob
+        bob("continue-album", "--without", "alice", "--yes")
+
+        # His own central does not know her. With one that is away, her name is looked up in his albums.
+        with socket.socket() as nobody_listens:
+            nobody_listens.bind(("127.0.0.1", 0))
+            bob("--central", f"127.0.0.1:{nobody_listens.getsockname()[1]}", "add-user", "alice")
+        bob.sync()
+
+        # A recovery reads the vaults that are nearer to the top first.
+        copy = self.disk / "copy"
+        shutil.copytree(self.storage.data / "album", copy / "deeper/old")
+        [new] = (copy / "deeper/old").glob("continued-*")
+        new.rename(copy / "new")
+
+        log_before = set((copy / "new/log").iterdir())
+        recovered = self.recover("alice", copy)
+        assert set((copy / "new/log").iterdir()) == log_before, "she has written into the successor"
+
+        albums = [(album["owner"], album["here"], album["role"]) for album in recovered("list")["albums"]]
+        assert albums == [("alice", True, "owner"), ("bob", False, "contributor")], albums
+
     def links(self) -> None:
         """a published link, its answers, a guest link, a TV, a phone and a watched folder keep their addresses"""
         if not importlib.util.find_spec("cryptography"):
@@ -253,7 +278,7 @@ class Story:
 
 
 def main() -> None:
-    stories = {**dict.fromkeys(STORAGES, Story.shared), "library": Story.library, "links": Story.links}
+    stories = {**dict.fromkeys(STORAGES, Story.shared), "library": Story.library, "late": Story.late, "links": Story.links}
     if set(sys.argv[1:]) - set(stories):
         sys.exit(__doc__)
 

@@ -122,6 +122,7 @@ impl FoundVaults {
         let me = crdt::keys::user_id(&root.public());
         libraries.retain(|(_, marker)| marker.is_used_by(&me));
 
+        let turn = node.successions().turn().await;
         let lent_root = node.vaults.lend_root(root);
         let mut albums = BTreeSet::new();
         let total = sites.len() as u64;
@@ -136,9 +137,12 @@ impl FoundVaults {
                 Err(failure) => report.problems.push(format!("{address}: {}", failure.message)),
             }
             albums.insert(album);
+
+            // An archive must not go on fetching files while the other albums are read.
+            Box::pin(node::succession::switch_albums(node)).await?;
         }
         drop(lent_root);
-        Box::pin(node::succession::sort_recovered(node, albums.iter().copied().collect())).await?;
+        Box::pin(node::succession::sort_recovered(node, albums.iter().copied().collect(), turn)).await?;
 
         for (place, marker) in libraries {
             let id = marker.id;

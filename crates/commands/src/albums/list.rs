@@ -134,11 +134,17 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
     albums.retain(|id, _| node.followed(*id) == *id);
 
     for (old, offer) in open_offers(node).into_iter().filter(|(_, offer)| !leaves_me_out(node, offer)) {
+        // Until the successor is here, the role is the one that an heir gives at first.
+        let role = match node.engine.album(&offer.next).filter(|next| next.is_ready()) {
+            Some(next) => node.my_role(next),
+            None => node.my_role(old).min(Role::Curator),
+        };
+
         albums.entry(offer.next).or_insert_with(|| AlbumEntry {
             name: old.name().to_owned(),
             album_id: offer.next.hex(),
             owner: node.name_of(&offer.by),
-            role: node.my_role(old).min(Role::Curator).to_string(),
+            role: role.to_string(),
             here: false,
             current: false,
             images: None,

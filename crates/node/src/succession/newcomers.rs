@@ -29,7 +29,7 @@ pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
 
     let in_use = match node.engine.shelf(&id) {
         None if old_album.is_none() || is_out_of_old_album => true,
-        // A vault may give back a successor before the old album, for which it is then hidden.
+        // A later recovery may bring the old album, for which the successor is then hidden.
         Some(Shelf::Offered { .. }) => false,
         _ => return None,
     };

@@ -4,13 +4,20 @@ use crdt::fact::Role;
 use crdt::id::AlbumId;
 use engine::Shelf;
 use messages::Failure;
+use tokio::sync::MutexGuard;
 
-use super::{shelve, switch_albums};
+use super::{Moved, shelve, switch_albums};
 use crate::run::{Handle, Node};
 
 /// Hides the archives among these albums, and the successors that the user has never used. Those are then offered as usual.
-pub async fn sort_recovered(handle: &Handle, albums: Vec<AlbumId>) -> Result<(), Failure> {
-    let _turn = handle.successions().turn().await;
+///
+/// The caller has had the turn since before the first album arrived. Otherwise this device could tell the members that it uses a
+/// successor, only because the old album was not read yet.
+pub async fn sort_recovered(
+    handle: &Handle,
+    albums: Vec<AlbumId>,
+    _turn: MutexGuard<'_, Moved>,
+) -> Result<(), Failure> {
     switch_albums(handle).await?;
 
     let hide_offered = move |node: &mut Node| {
