@@ -110,8 +110,9 @@ impl Album {
         new_ops.any(|op| !self.graph.node(op).valid || !self.graph.sees_all_others(op))
     }
 
-    fn overruled_among(&self, ops: impl Iterator<Item = OpNumber>) -> Vec<Overruled> {
-        let is_apart = self.graph.made_apart();
+    fn overruled_among(&self, ops: impl Iterator<Item = OpNumber> + Clone) -> Vec<Overruled> {
+        let Some(first) = ops.clone().min() else { return Vec::new() };
+        let is_apart = self.graph.made_apart(first);
         let mut finder = Finder::new(self);
 
         let mut found = Vec::new();

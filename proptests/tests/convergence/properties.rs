@@ -74,6 +74,10 @@ pub fn no_work_vanishes_silently(group: &Group) -> TestCaseResult {
         let edits = group.edits_at(peer);
         let listed: BTreeSet<_> = album.overruled().iter().map(|work| work.id.header).collect();
 
+        // A page of the log reads only a part of the album, and must find the same.
+        let by_command = album.history().flat_map(|command| album.overruled_in(&[command]));
+        prop_assert_eq!(&by_command.map(|work| work.id.header).collect::<BTreeSet<_>>(), &listed);
+
         for edit in &edits {
             // A version is work on its original.
             let original = edit.photo.strip_suffix("-sepia").filter(|_| edit.kind == EditKind::Add);
