@@ -19,6 +19,8 @@ use crate::shared::Shared;
 pub(crate) struct Purges {
     /// All received purges, by their files.
     pub(super) facts: Shared<BTreeMap<BlobHash, Vec<FactPosition>>>,
+    /// The ops that have a purge by expiry of the trash.
+    pub(super) ops_by_expiry: Shared<BTreeSet<OpNumber>>,
     /// All received facts that let the trash expire, in the order of receipt.
     pub(super) expiries: Vec<FactPosition>,
     /// All received vaults and invitation links, which the same look finds.
@@ -54,7 +56,12 @@ impl Purges {
                 entries.insert(graph, fact);
             }
             match read_other(graph, fact) {
-                Some(Fact::Purge { image, .. }) => self.facts.entry(image).or_default().push(fact),
+                Some(Fact::Purge { image, expired, .. }) => {
+                    self.facts.entry(image).or_default().push(fact);
+                    if expired {
+                        self.ops_by_expiry.insert(fact.op);
+                    }
+                }
                 Some(Fact::Expiry { .. }) => self.expiries.push(fact),
                 Some(Fact::Vault(_) | Fact::Invite(_)) => self.vault_facts.push(fact),
                 _ => {}

@@ -40,7 +40,8 @@ impl Album {
         let graph = &self.graph;
 
         let with_key = |entry: FactPosition| ((graph.packed(entry).file(), self.adder_of(entry)), entry);
-        let covered = self.purges.covered().map(with_key);
+        let covered =
+            self.purges.covered().filter(|entry| !self.is_plainly_given_up(entries, *entry)).map(with_key);
         let by_file: BTreeMap<_, _> = covered.filter(|((_, adder), _)| is_wanted(adder)).collect();
         if by_file.is_empty() {
             return Vec::new();
@@ -65,6 +66,20 @@ impl Album {
             })
         };
         by_file.into_iter().filter_map(describe).collect()
+    }
+
+    /// A quick answer for the usual case, since each start asks about every purge: a file has one entry, and its adder has purged it.
+    fn is_plainly_given_up(&self, entries: &Entries, entry: FactPosition) -> bool {
+        let graph = &self.graph;
+        let file = graph.packed(entry).file();
+
+        let is_adders_word = |purge: FactPosition| {
+            graph.author(purge.op) == self.adder_of(entry)
+                && graph.sees(purge.op, entry.op)
+                && self.is_live(purge)
+                && !self.purges.ops_by_expiry.contains(&purge.op)
+        };
+        self.purges.of_file(&file).any(is_adders_word) && entries.of_file(graph, &file) == [entry]
     }
 
     /// The users who would set some of these files aside if somebody else purged them now, each with those files.
