@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::drawing::{self, PreviewOutput};
 use super::interrupt::Interrupt;
-use super::recipe_names::with_image_names;
+use super::recipe_names::{is_list_without_hashes, with_image_names};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
@@ -352,6 +352,7 @@ pub(super) async fn ask_with_progress(
 
     match ask(request, control, ui, stop).await.and_then(fail_if_incomplete) {
         answer if needs_hashes => answer,
+        Ok(reply) if is_list_without_hashes(&reply) => Ok(reply),
         Ok(reply) => Ok(with_image_names(reply, control).await),
         Err(failure) => Err(with_image_names(failure, control).await),
     }

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use commands::api::{NameRecipes, NamedRecipes};
+use commands::api::{NameRecipes, NamedRecipes, Reply};
 use commands::control::Control;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -17,6 +17,14 @@ const STEP: &str = "background:";
 const RECIPE_KEYS: [&str; 6] = ["recipe", "recipes", "proposed", "mine", "winner", "style"];
 /// The key of the votes on a stage, whose own keys are recipes.
 const BALLOTS_KEY: &str = "ballots";
+
+/// A list of images can be very long. Looking at its recipes is much quicker than making JSON of it.
+pub(super) fn is_list_without_hashes(reply: &Reply) -> bool {
+    let Reply::Images(list) = reply else { return false };
+    let mut recipes = list.images.iter().filter_map(|image| image.recipe.as_deref());
+
+    !recipes.any(|recipe| recipe.contains(STEP))
+}
 
 /// A hash stays if the album has no such image, or if the node is too old to be asked.
 pub(super) async fn with_image_names<T: Serialize + DeserializeOwned>(answer: T, control: &Control) -> T {
