@@ -12,6 +12,9 @@ use crate::blobs::list::ListBuilder;
 use crate::blobs::paths::read_error;
 use crate::blobs::{BlobError, CHUNK_BYTES};
 
+/// A file may be longer than its size says, so even an empty one is read.
+const PIECE_BYTES_MIN: u64 = 4096;
+
 /// Reads a blob in pieces and returns its chunk list. `on_piece` gets the pieces before it is known whether they are
 /// good: the last one decides. After an error the caller must not use any of them.
 pub(super) fn read_pieces(
@@ -22,7 +25,11 @@ pub(super) fn read_pieces(
     let read_failed = read_error(path, hash);
     let mut file = File::open(path).map_err(&read_failed)?;
     let mut builder = ListBuilder::new();
-    let mut piece = vec![0; CHUNK_BYTES];
+
+    // Clearing the room for a whole chunk takes longer than reading a small file.
+    let size = file.metadata().map_err(&read_failed)?.len();
+    let mut piece = vec![0; size.clamp(PIECE_BYTES_MIN, CHUNK_BYTES as u64) as usize];
+
     loop {
         let len = match file.read(&mut piece) {
             Err(e) if e.kind() == io::ErrorKind::Interrupted => continue,
