@@ -220,9 +220,9 @@ class Story:
         [new] = (copy / "deeper/old").glob("continued-*")
         new.rename(copy / "new")
 
-        log_before = set((copy / "new/log").iterdir())
         recovered = self.recover("alice", copy)
-        assert set((copy / "new/log").iterdir()) == log_before, "she has written into the successor"
+        database = b"".join(file.read_bytes() for file in recovered.folder.glob("home/calotype.db*"))
+        assert database and b"newcomer" not in database, "she has written a record of a newcomer"
 
         albums = [(album["owner"], album["here"], album["role"]) for album in recovered("list")["albums"]]
         assert albums == [("alice", True, "owner"), ("bob", False, "contributor")], albums
