@@ -316,6 +316,13 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
     let short_id = |command: &history::Command| command.id.hex()[..8].to_owned();
     let log_hint = "/undo ID takes back an earlier command; /log shows them".to_owned();
     let (code, message, hint) = match error {
+        UndoError::Nothing if album.continues().is_some() => {
+            let message = format!(
+                "this device has nothing to undo in {}; what came along from the old album cannot be undone",
+                album.name()
+            );
+            (Code::NotFound, message, log_hint)
+        }
         UndoError::Nothing => {
             let message = format!("nothing is left in {} that you did on this device", album.name());
             (Code::NotFound, message, log_hint)
