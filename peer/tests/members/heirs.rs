@@ -198,6 +198,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     let status = olga.run(&["status"], "").out;
     assert!(!(status.contains("only here") && status.contains("you may switch off")), "{status}");
     assert_eq!(olga.json(&["status"])["gone_on"][0]["has_photos_only_here"], true);
+    assert!(status.contains("members have left trip for another album"), "{status}");
 
     // Alice's archive would go with her album.
     wait_for("the question of a quit names her photo", || {

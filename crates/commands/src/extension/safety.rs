@@ -73,6 +73,8 @@ pub enum SafetyCautionKind {
     SilentVault,
     /// Photos that are not safe have more copies in an album that theirs continues.
     OldAlbum,
+    /// An album has photos that are not safe, and members who have left it for another one may have them.
+    GoneOn,
 }
 
 impl SafetyCaution {
@@ -92,6 +94,11 @@ impl SafetyCaution {
             ),
             SafetyCautionKind::Removed => {
                 format!("removed from {name}, so the copies of its members do not count")
+            }
+            SafetyCautionKind::GoneOn => {
+                format!(
+                    "members have left {name} for another album; they may have its photos, but their copies do not count"
+                )
             }
             SafetyCautionKind::OldAlbum => {
                 format!(

@@ -3,6 +3,7 @@
 use node::custody::{Archives, Custody, HomePlace, Place, was_removed_from};
 
 use super::jobs::album_flag;
+use crate::common::holders::gone_on_from;
 use crate::extension::{SafetyCaution, SafetyCautionKind as Kind};
 use crate::prelude::*;
 use crate::vaults::words::unconfirmed_words;
@@ -30,6 +31,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SafetyCaution> {
 
         let custody = Custody::of(node, album);
         cautions.extend(old_album(node, album, &custody));
+        cautions.extend(gone_on(node, album, &custody));
 
         let silent = custody.silent_places();
         cautions.extend(silent.into_iter().filter_map(|place| silent_place(node, album, place)));
@@ -55,6 +57,19 @@ fn old_album(node: &Snapshot, album: &Album, custody: &Custody<'_>) -> Option<Sa
         human::short_id(&archive.hex())
     );
     Some(SafetyCaution { kind: Kind::OldAlbum, name: album.name().to_owned(), date: None, fix })
+}
+
+fn gone_on(node: &Snapshot, album: &Album, custody: &Custody<'_>) -> Option<SafetyCaution> {
+    let gone = gone_on_from(node, album)?;
+    if album.entry_refs().all(|entry| custody.verdict(&entry.file()).is_safe()) {
+        return None;
+    }
+
+    let fix = format!(
+        "the copies of {} count again once you use the same album",
+        human::list_names(&gone.users, 5)
+    );
+    Some(SafetyCaution { kind: Kind::GoneOn, name: gone.album, date: None, fix })
 }
 
 /// The command that brings all photos of an album into another one.
