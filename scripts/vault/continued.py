@@ -170,7 +170,7 @@ class Story:
         bob("storage", "trust", "disk", "--all-albums")
 
         own = self.photos.pop()
-        bob.script(["/createAlbum later", f"/addImage {own}", "/storage distrust disk", "/enterAlbum trip"])
+        bob.script(["/createAlbum later", "/storage distrust disk", f"/addImage {own}", "/enterAlbum trip"])
         assert own.name in refused(7, bob, "free-space", "--all-albums") and copies_of(own, bob.folder)
         bob("storage", "trust", "disk", "--all-albums")
         assert bob("free-space", "--all-albums")["freed"] == [own.name]

@@ -111,6 +111,9 @@ impl NamedVault {
 
     async fn find(node: &Handle, album: Option<String>, name: &str) -> Result<Self> {
         let album = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
+
+        // An album that is a moment old has yet to get its vault in a place for all albums.
+        node::vaults::refresh(node).await?;
         let (all, normal) =
             (statuses(node, album).await?, crdt::name::album_name(name).unwrap_or(name.to_owned()));
         let Some(&(id, _)) = all.iter().find(|(_, it)| it.name == normal) else {
