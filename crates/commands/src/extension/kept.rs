@@ -78,6 +78,9 @@ pub struct KeptByAdder {
     /// Those of which this computer may have the last copy, and which it sets aside for them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub here: Vec<String>,
+    /// Those of which they have confirmed a sound copy while the command waited.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub confirmed: Vec<String>,
     /// Whether they have left the album, or one of their computers may run a release that deletes them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_delete: bool,
@@ -87,6 +90,10 @@ impl KeptByAdder {
     pub(super) fn line(&self) -> String {
         let user = shorten(&self.user, NAME_COLUMNS);
         let images = human::list_names(&self.images, 5);
+        if self.confirmed.len() == self.images.len() {
+            return format!("{user} first added {images}, and has confirmed that they keep a copy\n");
+        }
+
         let mut text = if self.may_delete {
             format!(
                 "{user} first added {images}, and may keep no copy: they have left the album or stayed behind in an earlier one, or their computer has never connected to this one or runs calotype 0.1.0\n"
@@ -104,8 +111,14 @@ impl KeptByAdder {
             );
         }
 
-        if self.here.len() < self.images.len() {
-            let which = if self.here.is_empty() { "that" } else { "the rest" };
+        if !self.confirmed.is_empty() {
+            let names = human::list_names(&self.confirmed, 5);
+            text += &format!("{user} has confirmed that they keep a copy of {names}\n");
+        }
+
+        let kept_count = self.here.len() + self.confirmed.len();
+        if kept_count < self.images.len() {
+            let which = if kept_count == 0 { "that" } else { "the rest" };
             text += &format!("unless {user} keeps a sound copy, {which} may be gone for good\n");
         }
         text
@@ -173,7 +186,10 @@ impl FormerVault {
     pub(super) fn line(&self) -> String {
         let purged = match self.purged_files {
             0 => String::new(),
-            count => format!(", with {} purged since", human::count(count, "file", "files")),
+            count => format!(
+                ", with {} purged since (previews are counted too)",
+                human::count(count, "file", "files")
+            ),
         };
         format!(
             "{} also has {} from before the album was continued{purged}; once nobody uses the old album: {}\n",

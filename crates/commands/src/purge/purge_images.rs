@@ -220,6 +220,7 @@ impl Command for Purge {
             crate::phones::sent_files::delete_purged(node, album, files.collect()).await?;
             node::find::faces::tidy(node).await;
             purged.devices = delete_and_ask(node, album, command).await?;
+            note_confirmed(node, album, &purged.purged, &mut keys.set_aside_by).await?;
             keys.former_vaults = crate::vaults::continued::with_purged_files(node, album).await?;
         }
         Ok(reply.with_keys(keys))
@@ -255,6 +256,30 @@ async fn delete_and_ask(node: &Handle, album: AlbumId, command: CommandId) -> Re
         }
         tokio::time::sleep(CONFIRM_INTERVAL).await;
     }
+}
+
+/// Corrects what was planned by what the first adders have answered meanwhile.
+async fn note_confirmed(
+    node: &Handle,
+    album: AlbumId,
+    images: &[PurgedImage],
+    adders: &mut [KeptByAdder],
+) -> Result<()> {
+    let read = move |node: &Snapshot| {
+        let confirmed = for_adders::confirmed_in(node, album).into_iter();
+        confirmed.map(|(user, file)| (node.name_of(&user), file.hex())).collect::<BTreeSet<_>>()
+    };
+    let confirmed = node.read_snapshot(read).await?;
+
+    for adder in adders {
+        // Two files may have one name, which counts as confirmed only if both are.
+        let is_open = |image: &&PurgedImage| !confirmed.contains(&(adder.user.clone(), image.hash.clone()));
+        let open_names: BTreeSet<&String> = images.iter().filter(is_open).map(|image| &image.name).collect();
+
+        adder.confirmed = adder.images.iter().filter(|name| !open_names.contains(name)).cloned().collect();
+        adder.here.retain(|name| open_names.contains(name));
+    }
+    Ok(())
 }
 
 /// Finds the chosen images in the album and in its trash, and checks that the user may purge them all.
@@ -426,6 +451,7 @@ fn kept_by_adders(
             user: node.name_of(&user),
             images: sorted_names(&files),
             here: sorted_names(&owed),
+            confirmed: Vec::new(),
             may_delete: !for_adders::is_known_to_set_aside(node, album, user),
         });
     }

@@ -155,6 +155,14 @@ pub async fn wait_for_word(handle: &Handle, album: AlbumId, wait: Duration) {
     }
 }
 
+/// The purged files of an album whose first adders have confirmed a copy of their own, each with its adder.
+pub fn confirmed_in(node: &Snapshot, album: AlbumId) -> Vec<(UserId, BlobHash)> {
+    let photos = node.purging.purger.others_photos_in(&album);
+    let confirmed = photos.iter().filter(|photo| node.purging.confirmations.has(photo));
+
+    confirmed.map(|photo| (photo.adder, photo.image.hash)).collect()
+}
+
 /// What has to be set aside before these files leave the store.
 pub(super) fn owed_among(node: &Snapshot, files: &[BlobHash]) -> Vec<KeptPhoto> {
     let mut by_album = BTreeMap::new();
