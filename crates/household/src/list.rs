@@ -51,8 +51,11 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
 
 async fn ask_state(control: &Control, person: &mut HouseholdPerson) -> Result<LibraryHealth> {
     let connections: ConnectionList = control.get(Connections::default()).await?;
-    let health: LibraryHealth = control.get(Request::Health).await?;
-    person.note_state(connections, &health);
+    let reply = control.reading_keys().ask_at_once(Request::Health).await?;
+    let cautions = reply.added_keys().cautions;
+    let health = LibraryHealth::try_from(reply)?;
+
+    person.note_state_with(connections, &health, &cautions);
     Ok(health)
 }
 

@@ -1,6 +1,6 @@
 // An album gets another owner: by a hand-over, and when the owner is gone.
 import { Album } from "./harness/albums.js";
-import { PASSWORD, checkAccessible, expect, shot, test } from "./harness/index.js";
+import { PASSWORD, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 import { inWorld } from "./harness/world.js";
 
 test("albums are handed over, continued and followed, and open pages go on in them", async ({ page, open, newPage, newHome }) => {
@@ -62,6 +62,23 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await thirds.getByRole("button", { name: "Become the owner" }).click();
 
   await expect(page.getByRole("main").getByText(`${third.name} has continued Lake and Rome.`)).toBeVisible();
+
+  // Only the third member can fetch a new photo of the old album, and that copy does not count there.
+  await owner.run("--no-sync", "add-image", ...(await makePhotos([{ name: "late.jpg" }])), "--album", "Rome");
+  const rome = (await owner.run("list")).albums.find(({ here, name }) => here && name === "Rome");
+  const [late] = (await owner.run("get-images", "--album", "Rome")).images;
+  const overview = await newPage();
+  await open(owner, "#/albums", overview);
+  await expect(overview.getByText("Members have left Rome for another album")).toBeVisible();
+  await expect(overview.getByText("only one copy that counts")).toContainText("Rome");
+  await open(owner, `#/album/${rome.album_id}/storage`, overview);
+  await expect(overview.getByRole("heading", { name: "1 file has only one copy that counts" })).toBeVisible();
+  await shot(overview, "succession-stayed");
+  await open(owner, `#/album/${rome.album_id}/photo/${late.hash}`, overview);
+  await overview.getByRole("button", { name: "Details" }).click();
+  await expect(overview.getByText("Members who use another album instead may have copies")).toBeVisible();
+  await overview.close();
+
   const addressBefore = page.url();
   await page.getByRole("button", { name: "See the offer" }).click();
   await expect(page.getByText(`${third.name} would own it in place of ${heir.name}.`)).toHaveCount(2);

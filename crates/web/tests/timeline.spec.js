@@ -103,7 +103,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
     await expect(page.getByText(/^Undone/)).toBeVisible();
   };
   await open(alice, `#/album/${album.id}`);
-  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/only on this computer/);
+  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/only the copy on this computer counts/);
   await tile(page, "b.jpg").click({ position: { x: 18, y: 18 } });
   await tile(page, "e.jpg").click({ modifiers: ["Shift"] });
   await expect(chosen(page)).toContainText("4 chosen");

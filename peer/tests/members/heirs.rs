@@ -89,6 +89,7 @@ fn members_follow_two_hand_overs_and_the_first_owner_quits() {
 
     assert!(!has_file(&world, "carol", 1), "a freed original has come again");
     assert_eq!(alice.json(&["status"])["role"], "curator");
+    assert!(refused(&alice, &["undo"], "not_found").contains("from the old album cannot be undone"));
     assert_eq!(alice.json(&["get-images", "--all-albums"])["images"].as_array().unwrap().len(), 3);
     assert!(carol.ok(&["log"]).contains("alice added lake.bmp"));
     assert!(carol.ok(&["why", "lake.bmp"]).contains("before that: lake.bmp is in trip@alice"));
@@ -196,7 +197,8 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
         (olga.json(&["status"])["to_send"]["bytes"] == 0).then_some(())
     });
     let status = olga.run(&["status"], "").out;
-    assert!(!(status.contains("only here") && status.contains("you may switch off")), "{status}");
+    assert!(status.contains("only one copy that counts, here"), "{status}");
+    assert!(!status.contains("you may switch off"), "{status}");
     assert_eq!(olga.json(&["status"])["gone_on"][0]["has_photos_only_here"], true);
     assert!(status.contains("members have left trip for another album"), "{status}");
 

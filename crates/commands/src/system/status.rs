@@ -424,7 +424,14 @@ impl Show for NodeState {
         }
         // While nobody is there, the line of the photos says enough.
         let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
-        let to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
+        let may_stay_unsent =
+            to_send.is_some_and(|unsent| unsent.bytes > 0) && !keys.of_keepers.gone_on.is_empty();
+        let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
+        if let Some(text) = to_send.as_mut().filter(|_| may_stay_unsent) {
+            text.push_str(
+                ", but members who went on in another album never fetch what they have purged there",
+            );
+        }
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),

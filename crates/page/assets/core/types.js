@@ -53,7 +53,7 @@
  *   "invite-tv": Rust.TvAddress,
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,
- *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts">,
+ *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts"> & {gone_on?: unknown[]},
  *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household">,
  *   "publish": Rust.PublishedLink,
  *   "web-space": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,

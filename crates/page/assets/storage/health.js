@@ -31,12 +31,16 @@ function safeText({ photos, computers, in_vault: inVault }) {
   return tn(photos, "{n} file: on {computers} computers", "{n} files: all on {computers} computers", values);
 }
 
-/** @param {Risk} risk */
-function riskText({ kind, photos, albums: names }) {
+/** @type {(risk: Risk, cautions: Caution[]) => string} */
+function riskText({ kind, photos, albums: names }, cautions) {
   const values = { albums: someOf(names) };
   if (kind === "lost") return tn(photos, "{n} file of {albums} is lost", "{n} files of {albums} are lost", values);
-  if (kind === "only_here") return tn(photos, "{n} file of {albums} exists only here", "{n} files of {albums} exist only here", values);
   if (kind === "unlocated") return tn(photos, "{n} file of {albums} has no known copy that counts", "{n} files of {albums} have no known copy that counts", values);
+
+  const mayHaveMoreCopies = cautions.some((caution) => ["gone_on", "old_album"].includes(caution.kind) && names.includes(caution.name));
+  if (mayHaveMoreCopies) return tn(photos, "{n} file of {albums} has only one copy that counts", "{n} files of {albums} have only one copy that counts", values);
+
+  if (kind === "only_here") return tn(photos, "{n} file of {albums} exists only here", "{n} files of {albums} exist only here", values);
   if (kind === "only_in_vault") return tn(photos, "{n} file of {albums} exists only in a vault", "{n} files of {albums} exist only in a vault", values);
   return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
 }
@@ -119,7 +123,7 @@ function cautionTexts({ kind, name, date: time }) {
  */
 function personRows({ name, safety, error, problems = [], cautions = [] }) {
   const about = (/** @type {string} */ text) => `${name}: ${text}`;
-  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk))));
+  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk, cautions))));
 
   if (safety && !rows.length) rows.push(row("safe", about(safeText(safety))));
   if (error || problems.length) rows.push(row("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
@@ -138,7 +142,7 @@ export async function libraryHealth(signal) {
 
   async function load() {
     const { safety, jobs, cautions = [], household = [] } = await home.run("health", {}, null, { signal });
-    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk), riskAdvice(risk)));
+    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk, cautions), riskAdvice(risk)));
     const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
     const warnings = cautions.map((caution) => row("warning", ...cautionTexts(caution)));
     const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems, ...warnings, ...household.flatMap(personRows)];

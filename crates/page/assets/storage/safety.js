@@ -92,16 +92,17 @@ export function safety(context) {
   const photo = (image) =>
     h("li", null, h("a", { class: "choice", href: `#/album/${api.id}/photo/${image.hash}` }, thumbnail(api, image), h("span", null, h("bdi", null, image.name), h("small", { class: "muted" }, image.place))));
 
-  /** @type {(image: Held, isInOldAlbum?: boolean) => string} */
-  function placeOf({ local, holders: [holder], vaults }, isInOldAlbum) {
+  /** @type {(image: Held, isInOldAlbum?: boolean, haveMembersLeft?: boolean) => string} */
+  function placeOf({ local, holders: [holder], vaults }, isInOldAlbum, haveMembersLeft) {
     if (isInOldAlbum) return local || holder || vaults ? t("Also in the old album") : t("Only in the old album");
+    if (haveMembersLeft && (local || holder || vaults)) return t("Only one copy that counts");
     if (vaults) return local || holder ? t("Also in the vault {name}", vaults[0]) : t("Only in the vault {name}", vaults[0]);
     if (local) return t("Only on this computer");
     return holder ? t("Only on {computer}", { computer: machineName(holder.user, holder.label) }) : t("Nobody is known to have it");
   }
 
   async function load() {
-    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, verdicts?: {in_old_album?: boolean}[]}>} */
+    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, gone_on?: unknown[], verdicts?: {in_old_album?: boolean}[]}>} */
     const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
     /** @type {Promise<import("../core/types.js").Home>} */
     const asked = home.get("api/home", {}, signal);
@@ -125,10 +126,16 @@ export function safety(context) {
     [heading.textContent, advice.textContent] = hasVault ? verdictWithVaults(counts) : verdict(counts, areAllHere, isComputerShared);
     const hasOldCopies = [none, one].some(({ verdicts }) => verdicts?.some((image) => image.in_old_album));
     if (hasOldCopies) advice.textContent = t("Copies in the old album are not counted, because members who stayed there can delete them for good.");
+    const haveMembersLeft = one.total > 0 && Boolean(one.gone_on);
+    if (haveMembersLeft) advice.textContent = t("Members who use another album instead may have copies, which are not counted.");
+    const mayHaveMoreCopies = hasOldCopies || haveMembersLeft;
+    if (mayHaveMoreCopies && !none.total) heading.textContent = tn(one.total, "{n} file has only one copy that counts", "{n} files have only one copy that counts");
+    const singleCopies = levels.find(({ colour }) => colour === LEVELS[1].colour);
+    if (mayHaveMoreCopies && singleCopies) singleCopies.label = t("Only one copy that counts");
     if (one.total > 1) advice.append(" ", t("Edited versions are counted too."));
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);
-    fillList(atRisk, one.images.map((image, position) => ({ name: image.name, hash: image.hash, place: placeOf(image, one.verdicts?.[position].in_old_album) })), photo);
+    fillList(atRisk, one.images.map((image, position) => ({ name: image.name, hash: image.hash, place: placeOf(image, one.verdicts?.[position].in_old_album, haveMembersLeft) })), photo);
     invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
     atRiskPart.hidden = !one.total;
     more.hidden = one.images.length >= one.total;

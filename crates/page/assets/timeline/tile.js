@@ -24,7 +24,7 @@ function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, cop
     mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },
     lost && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },
-    local && copies === 1 && { place: "safety", icon: "laptop", says: t("only on this computer") },
+    local && copies === 1 && { place: "safety", icon: "laptop", says: t("only the copy on this computer counts") },
   ].flatMap((mark) => (mark ? [mark] : []));
 }
 

@@ -60,7 +60,7 @@ function placeFact(api, place, source) {
  * @param {import("./holders.js").Holders} known
  * @param {import("./image.js").Me} me
  */
-function safety({ local, copies: homes, computers, verdict, lost, holders, vaults }, me) {
+function safety({ local, copies: homes, computers, verdict, lost, holders, vaults, mayHaveMoreCopies }, me) {
   const copies = computers ?? homes;
   // An older node sends no verdict.
   const { places, safe } = verdict ?? { places: copies, safe: copies > 1 };
@@ -70,6 +70,10 @@ function safety({ local, copies: homes, computers, verdict, lost, holders, vault
   if (safe) {
     const title = places > copies ? tn(places, "Safe in {n} place", "Safe in {n} places") : tn(copies, "Safe on {n} computer", "Safe on {n} computers");
     return fact("safe", title, [where, !local && t("The original is not on this computer")]);
+  }
+  if (mayHaveMoreCopies) {
+    const title = places ? t("Only one copy that counts") : t("No known copy that counts");
+    return fact("unsafe", title, [where, t("Members who use another album instead may have copies, which are not counted.")]);
   }
   if (places > copies && vaults) return fact("unsafe", t("Only in the vault {name}", vaults[0]), [t("The original is not on this computer")]);
   if (local) return fact("unsafe", t("Only on this computer"), [t("No other computer has a copy yet")]);

@@ -4,7 +4,7 @@ import { t } from "../core/language.js";
 import { machineName } from "../core/people.js";
 
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
-/** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean}, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
+/** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean}, mayHaveMoreCopies?: boolean, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
 
 /**
  * @param {import("./image.js").Api} api
@@ -13,9 +13,10 @@ import { machineName } from "../core/people.js";
  * @returns {Promise<Holders>}
  */
 export async function loadHolders(api, image, signal) {
-  const { images, verdicts } = await api.run("holders", {}, [image], { signal });
+  const { images, verdicts, gone_on: goneOn } = await api.run("holders", {}, [image], { signal });
   const position = Math.max(0, images.findIndex(({ hash }) => hash === image.hash));
-  return images[position] && { ...images[position], verdict: verdicts?.[position] };
+  const verdict = verdicts?.[position];
+  return images[position] && { ...images[position], verdict, mayHaveMoreCopies: Boolean(goneOn || verdict?.in_old_album) };
 }
 
 /**

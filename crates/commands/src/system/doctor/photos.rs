@@ -12,7 +12,7 @@ pub(super) fn add_findings(diagnosis: &mut Diagnosis, own: &Safety, household: &
             check: "photos".to_owned(),
             kind: "loss".to_owned(),
             about: None,
-            what: lost.text(),
+            what: lost.text(&[]),
             why: "no member has the original".to_owned(),
             next: "/status names what is lost, and says how to put it back".to_owned(),
         });
@@ -26,7 +26,7 @@ pub(super) fn add_findings(diagnosis: &mut Diagnosis, own: &Safety, household: &
 fn add_person(diagnosis: &mut Diagnosis, person: &PersonsReport) {
     let lost = person.safety.as_ref().and_then(|safety| safety.risk(RiskKind::Lost));
 
-    let mut troubles = Vec::from_iter(lost.map(|risk| ("loss", risk.text())));
+    let mut troubles = Vec::from_iter(lost.map(|risk| ("loss", risk.text(&[]))));
     troubles.extend(person.error.iter().chain(&person.problems).map(|why| ("failing", why.clone())));
 
     if troubles.is_empty() {

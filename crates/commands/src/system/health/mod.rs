@@ -43,7 +43,7 @@ impl Command for Health {
 impl LibraryHealth {
     /// The rows at the top of `status`, each with its label.
     pub(crate) fn rows(safety: &Safety, jobs: &[JobStatus], keys: &AddedKeys) -> Vec<(&'static str, String)> {
-        let mut rows = vec![("photos", safety.line())];
+        let mut rows = vec![("photos", safety.line(&keys.cautions))];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
 
         for group in jobs::needing_attention(jobs) {

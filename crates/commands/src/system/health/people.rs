@@ -82,7 +82,11 @@ pub(crate) async fn add_reports(node: &Handle, reply: Reply) -> Reply {
             person.cautions.retain(|caution| {
                 let is_told =
                     keys.cautions.iter().any(|own| own.kind == caution.kind && own.name == caution.name);
-                !is_told || caution.kind == SafetyCautionKind::Removed
+                let is_personal = matches!(
+                    caution.kind,
+                    SafetyCautionKind::Removed | SafetyCautionKind::GoneOn | SafetyCautionKind::OldAlbum
+                );
+                !is_told || is_personal
             });
         }
         keys.household = household;
@@ -107,7 +111,7 @@ impl PersonsReport {
         };
 
         let mut rows = Vec::new();
-        rows.extend(self.safety.iter().map(|safety| row("household", &safety.line())));
+        rows.extend(self.safety.iter().map(|safety| row("household", &safety.line(&self.cautions))));
         rows.extend(
             self.error
                 .iter()

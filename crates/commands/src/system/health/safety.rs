@@ -6,7 +6,7 @@ use node::loading::WholeHome;
 use node::view::Losses;
 
 use super::jobs::album_flag;
-use crate::extension::safety::{Risk, RiskKind, Safety};
+use crate::extension::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
 /// Most albums that a line names.
@@ -152,9 +152,9 @@ impl Safety {
     }
 
     /// `41,200 photos: all on 2 computers and in a vault`, or `312 photos of camera exist only here`.
-    pub(crate) fn line(&self) -> String {
+    pub(crate) fn line(&self, cautions: &[SafetyCaution]) -> String {
         if !self.risks.is_empty() {
-            return self.risks.iter().map(Risk::text).collect::<Vec<_>>().join("; ");
+            return self.risks.iter().map(|risk| risk.text(cautions)).collect::<Vec<_>>().join("; ");
         }
         if self.photos == 0 {
             return "none yet".to_owned();
@@ -203,18 +203,33 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album) -> String {
 }
 
 impl Risk {
+    /// Whether members who use an earlier or a later album instead may have some of these photos.
+    fn may_have_more_copies(&self, cautions: &[SafetyCaution]) -> bool {
+        cautions.iter().any(|caution| {
+            matches!(caution.kind, SafetyCautionKind::GoneOn | SafetyCautionKind::OldAlbum)
+                && self.albums.contains(&caution.name)
+        })
+    }
+
     /// `312 photos of camera exist only here`
-    pub(crate) fn text(&self) -> String {
+    pub(crate) fn text(&self, cautions: &[SafetyCaution]) -> String {
         let photos = human::count(self.photos, "photo", "photos");
         let albums = human::list_names(&self.albums, ALBUMS_NAMED);
         let (are, exist, have) =
             if self.photos == 1 { ("is", "exists", "has") } else { ("are", "exist", "have") };
+        let only = |place: &str| {
+            if self.may_have_more_copies(cautions) {
+                format!("{have} only one copy that counts, {place}")
+            } else {
+                format!("{exist} only {place}")
+            }
+        };
         let state = match self.kind {
             RiskKind::Lost => format!("{are} lost"),
-            RiskKind::OnlyHere => format!("{exist} only here"),
+            RiskKind::OnlyHere => only("here"),
             RiskKind::Unlocated => format!("{have} no known copy that counts"),
-            RiskKind::OnlyInVault => format!("{exist} only in a vault"),
-            RiskKind::OnlyElsewhere => format!("{exist} only on one other computer"),
+            RiskKind::OnlyInVault => only("in a vault"),
+            RiskKind::OnlyElsewhere => only("on one other computer"),
         };
 
         let mut text = format!("{photos} of {albums} {state}");

@@ -3,6 +3,7 @@
 use node::jobs::JobKind;
 
 use crate::account::recovery_words_text;
+use crate::extension::SafetyCaution;
 use crate::phones::connections::ConnectionList;
 use crate::prelude::*;
 use crate::system::health::{LibraryHealth, jobs};
@@ -38,6 +39,17 @@ pub struct HouseholdPerson {
 impl HouseholdPerson {
     /// Takes in what the person's own node has answered.
     pub fn note_state(&mut self, list: ConnectionList, health: &LibraryHealth) {
+        self.note_state_with(list, health, &[]);
+    }
+
+    /// The same, with the cautions that came with the health.
+    #[doc(hidden)]
+    pub fn note_state_with(
+        &mut self,
+        list: ConnectionList,
+        health: &LibraryHealth,
+        cautions: &[SafetyCaution],
+    ) {
         for connection in list.connections {
             // Times in RFC 3339 and UTC sort as their texts do.
             self.last_upload = self.last_upload.take().max(connection.last_file);
@@ -55,7 +67,7 @@ impl HouseholdPerson {
         self.warnings.extend(problems.map(|group| group.line()));
 
         if !health.safety.risks.is_empty() {
-            self.warnings.push(health.safety.line());
+            self.warnings.push(health.safety.line(cautions));
         }
     }
 
