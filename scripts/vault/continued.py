@@ -203,6 +203,9 @@ class Story:
         assert not packs_in(Path(former["place"]))
         assert has(self.recover("bob", place), "trip", kept)
 
+        # A new album has its vault at once. A single try might meet the timer that also makes it.
+        bob.script(f"/createAlbum new{number}\n/storage distrust disk" for number in range(10))
+
     def late(self) -> None:
         """a member who was let in later, and recovers the successor before the old album, does not claim to use it"""
         bob = self.bob
