@@ -229,6 +229,24 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
 }
 
 #[test]
+fn a_member_who_stays_is_told_that_a_photo_may_never_be_fetched() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+    add(&world, "alice", "lake.bmp", 1);
+    world.sync(&users);
+
+    bob.ok(&["continue-album", "--yes"]);
+    bob.ok(&["purge", "lake.bmp", "--yes"]);
+
+    wait_for("the reason why her photo is not sent", || {
+        alice.ok(&["status"]).contains("never fetch what they have purged there").then_some(())
+    });
+    assert!(has_file(&world, "alice", 1));
+}
+
+#[test]
 fn a_command_that_is_killed_again_and_again_makes_one_successor() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
