@@ -157,6 +157,7 @@ def make_up(home: str, hashes_file: str, model: str) -> bool:
     index.mkdir(mode=0o700)
     write_table(index / "fingerprints", 32, zip(files, (bits.to_bytes(32, "little") for bits in fingerprints), strict=True))
     write_table(index / "cameras", 72, ((file, camera()) for file in files))
+    write_table(index / "lenses", 65, ((file, b"\0") for file in files))
     if model:
         name = re.sub("[^A-Za-z0-9]", "-", model)
         write_table(index / f"vectors-{name}", 768, ((file, chance.randbytes(768)) for file in files))
