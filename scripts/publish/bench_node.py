@@ -13,7 +13,8 @@ from PIL import Image
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
-from storages import Machine, Nginx, make_photos, until
+from storages import Machine, Nginx, free_port, make_photos, until
+from web_server import start_nginx
 
 
 def megabytes(pid: int, field: str) -> float:
@@ -26,12 +27,17 @@ def main(stack: ExitStack, count: int) -> None:
     new = make_photos(world / "photos", count + 1, pixels=(96, 64))[0].rename(world / "new.jpg")
     for number, size in enumerate([(4000, 3000)] * 6 + [(8000, 6000)]):
         Image.effect_noise((1000, 750), 40 + number).convert("RGB").resize(size).save(world / f"photos/camera{number}.jpg")
+
+    # The share asks for a login, and a link that visitors cannot open never counts as current.
+    port = free_port()
+    stack.enter_context(start_nginx(world, str(share.data), port, ""))
+
     alice.register()
     alice("create-album", "bench")
     alice("add-image", world / "photos")
     node = stack.enter_context(alice.up())
     before, begun = megabytes(node.pid, "VmRSS"), time.monotonic()
-    link = alice("publish", share.place(alice), "--url", share.place(alice), *share.secret_flags)
+    link = alice("publish", share.place(alice), "--url", f"http://127.0.0.1:{port}/album/", *share.secret_flags)
     print(f"| | measured | goal |\n|---|---|---|\n| publishing {link['images']:,} photos | {time.monotonic() - begun:.1f} s | |", flush=True)
 
     def change(what: str, images: int, *words: str | Path) -> None:
