@@ -47,6 +47,15 @@ pub(super) fn draft_for_files(node: &Snapshot, album: &Album, files: &[ToldFile]
 ///
 /// This is a command of its own, so that the log and the undo of the next one name just the photos that are new.
 pub(super) async fn renew_first(node: &Handle, id: AlbumId, files: Vec<ToldFile>) -> Result<Vec<ToldFile>> {
+    // Usually all are new, and asking that is cheaper than planning an edit.
+    let hashes: Vec<BlobHash> = files.iter().take(NAMED_MAX).map(|file| file.hash).collect();
+    let is_any_known = move |node: &mut Node| {
+        node.engine.album(&id).is_some_and(|album| hashes.iter().any(|hash| album.names_blob(hash)))
+    };
+    if !node.with(is_any_known).await? {
+        return Ok(files);
+    }
+
     let plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::refuse_if_deleted(node, album)?;

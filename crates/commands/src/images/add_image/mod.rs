@@ -113,13 +113,17 @@ impl Command for AddImage {
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_each_meant = again::is_each_meant(&self.paths) && self.name.is_none();
+        let has_name = self.name.is_some();
+        let is_each_meant = again::is_each_meant(&self.paths) && !has_name;
         let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
 
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
+
+        // Without `--as`, a file that counts as added is new to the album.
+        let may_be_known = has_name || report.added.is_empty();
         let added_again = match command {
-            Some(command) => again::name_if_added_again(node, &report, command).await?,
-            None => None,
+            Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
+            _ => None,
         };
         Ok(report.into_result()?.with_keys(AddedKeys { added_again, ..AddedKeys::default() }))
     }
@@ -223,6 +227,11 @@ impl AddImage {
 
 /// Ends an earlier `free-space` of these files, which would otherwise delete them again as soon as others have them.
 async fn keep_again(node: &Handle, files: BTreeSet<BlobHash>) -> Result<()> {
+    // Most homes have freed nothing, and asking that is cheaper than a snapshot.
+    if node.with(|node| node.engine.policy().freed.is_empty()).await? {
+        return Ok(());
+    }
+
     let find_freed = move |node: &Snapshot| {
         let freed = node.engine.policy().freed.iter().map(|(_, file)| *file);
         freed.filter(|file| files.contains(file)).collect::<BTreeSet<BlobHash>>()
