@@ -291,15 +291,15 @@ impl Status {
                 let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
                 counts.add(node, album, losses, &mut safety);
             }
-            (
-                Transfers::of(node, node.engine.albums()),
-                counts,
-                safety.finish(node, whole_home),
-                cautions::of(node),
-            )
+            (counts, safety.finish(node, whole_home), cautions::of(node))
         };
-        let (Transfers { missing, coming, unsent, has_new_images }, counts, safety, cautions) =
-            node.read_snapshot(count).await?;
+
+        // Both pass over every entry, so each gets a thread.
+        let count_transfers = |node: &Snapshot| Transfers::of(node, node.engine.albums());
+        let (transfers, counted) =
+            tokio::join!(node.read_snapshot(count_transfers), node.read_snapshot(count));
+        let Transfers { missing, coming, unsent, has_new_images } = transfers?;
+        let (counts, safety, cautions) = counted?;
         let CopyCounts {
             only_copies,
             safe_images,
