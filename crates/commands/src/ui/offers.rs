@@ -15,12 +15,13 @@ use crate::cli::names::{CommandName, commands_in};
 use crate::registry::DoorTask;
 
 /// The commands that get no `--album`: they are about no album or about all, or they always name theirs. Any other command gets the
-/// flag, which does no harm where it is not needed.
+/// flag, which does no harm where it is not needed. To `connect` it would mean that a phone's photos go into that album, which others
+/// may see.
 const WITHOUT_ALBUM: &[&str] = &[
     "approve-device", "block", "browsers", "central", "change-password", "config", "confirm-words",
-    "connections", "create-album", "delete-set-aside", "devices", "doctor", "enter-album", "escrow",
-    "filters", "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album", "link",
-    "list", "login", "logout", "more", "net", "notices", "offline", "online", "peers", "published",
+    "connect", "connections", "create-album", "delete-set-aside", "devices", "doctor", "enter-album",
+    "escrow", "filters", "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album",
+    "link", "list", "login", "logout", "more", "net", "notices", "offline", "online", "peers", "published",
     "recover", "recovery-words", "register", "revoke-device", "set-name", "status", "storage", "unblock",
     "verify-user", "watch", "web-space",
 ];
@@ -148,6 +149,11 @@ mod tests {
         assert_eq!(in_album("old", "/log --album new, /undo"), "/log --album new, /undo --album old");
         assert_eq!(in_album("old", "/undo, /log --album new"), "/undo --album old, /log --album new");
         assert_eq!(in_album("frees", "/quitAlbum frees it"), "/quitAlbum --album frees frees it");
+    }
+
+    #[test]
+    fn a_phone_is_not_sent_to_the_album_that_happened_to_be_named() {
+        assert_eq!(in_album("trip", "/connect phone connects it again"), "/connect phone connects it again");
     }
 
     #[test]
