@@ -10,7 +10,6 @@ mod wording;
 
 use clap::ValueEnum;
 use remote::ntfy::Topic;
-use store::Db;
 
 pub(crate) use self::job_notices::JobNotices;
 pub use self::notifier::start_notifier;
@@ -83,8 +82,13 @@ pub struct NoticeSwitch {
     pub on: bool,
 }
 
-fn are_on(db: &Db, album: AlbumId) -> bool {
-    db.get(SPACE, &album.0).ok().flatten().is_none_or(|value| value != b"false")
+/// An album that was never switched itself goes by the albums that the user has left for it, the latest first.
+fn are_on(node: &Snapshot, album: AlbumId) -> bool {
+    let stored = |id: AlbumId| node.db().get(SPACE, &id.0).ok().flatten();
+    let inherited =
+        || node.predecessors_of(album).into_iter().chain(node.archives_of(album)).find_map(stored);
+
+    stored(album).or_else(inherited).is_none_or(|value| value != b"false")
 }
 
 impl Command for Notices {
@@ -108,7 +112,7 @@ impl Command for Notices {
             let switch = |album: &Album| NoticeSwitch {
                 album: album.name().to_owned(),
                 album_id: album.id().hex(),
-                on: are_on(node.db(), album.id()),
+                on: are_on(node, album.id()),
             };
             let mut albums: Vec<_> = node.engine.albums().filter(|it| it.has_genesis()).map(switch).collect();
             albums.sort_by_key(|it| it.album.to_lowercase());

@@ -142,7 +142,7 @@ impl Notifier {
                 for (subject, bursts) in &mut followed.subjects {
                     let Some(op_count_before) = bursts.look(album.received()) else { continue };
                     followed.came_ms = 0;
-                    if super::are_on(node.db(), album.id()) {
+                    if super::are_on(node, album.id()) {
                         due.push(Due {
                             album: album.clone(),
                             subject: *subject,
@@ -174,7 +174,7 @@ fn overruled_texts(node: &mut Node) -> Vec<String> {
     let albums: Vec<AlbumId> = node.engine.albums().map(Album::id).collect();
     let text_for = |album| {
         let work = node::overruled::take_untold(node, album, node::overruled::Channel::Notice)?;
-        super::are_on(node.db(), album).then(|| work.text("calotype "))
+        super::are_on(node, album).then(|| work.text("calotype "))
     };
     albums.into_iter().filter_map(text_for).collect()
 }
