@@ -65,7 +65,7 @@ fn an_own_photo_is_not_lost_if_a_machine_that_is_off_may_have_got_it_from_a_thir
 
     let _alices = alice.up(&[]);
     wait_for_copies(&alice, 0);
-    assert!(!is_lost(&alice) && alice.ok(&["get-images"]).contains("no copy known"));
+    assert!(!is_lost(&alice) && alice.ok(&["get-images"]).contains("on no known computer"));
     assert_eq!(peers.pop().unwrap().end(), 0);
     assert!(!is_lost(&alice));
 }

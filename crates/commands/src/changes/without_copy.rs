@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct WithoutCopy {
     pub lost: Vec<String>,
-    /// A machine that has not answered may have these.
+    /// A vault, or a computer that has not answered, may have these.
     pub unlocated: Vec<String>,
 }
 
@@ -31,7 +31,7 @@ impl WithoutCopy {
     pub(crate) fn text(&self) -> String {
         let kinds = [
             ("lost, as no member has the original", &self.lost),
-            ("no copy known, though not all machines have answered", &self.unlocated),
+            ("on no known computer (a vault or an absent member may have it)", &self.unlocated),
         ];
         let kinds = kinds.iter().filter(|(_, names)| !names.is_empty());
         kinds

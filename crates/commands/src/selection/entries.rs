@@ -102,7 +102,10 @@ pub fn remarks(image: &ImageEntry) -> String {
         "ready" => {}
         "fetching" => remarks.push("downloading".to_owned()),
         "missing" if image.lost => remarks.push("lost: no member has the original".to_owned()),
-        "missing" if image.preview_only && image.lacks_copy() => remarks.push("no copy known".to_owned()),
+        // An entry counts only computers, and a vault may have the file.
+        "missing" if image.preview_only && image.lacks_copy() => {
+            remarks.push("preview only, on no known computer".to_owned())
+        }
         "missing" if image.preview_only => remarks.push("preview only".to_owned()),
         "missing" => remarks.push("not downloaded yet".to_owned()),
         other => remarks.push(shorten(other, 20)),
