@@ -105,8 +105,16 @@ pub fn is_answer(error: &clap::Error) -> bool {
 
 /// The failure for an unknown command, with the one that was probably meant, or a note that only the shell has it.
 pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
-    let name = names::to_kebab_case(typed);
+    let name = names::to_kebab_case(typed.strip_prefix('/').unwrap_or(typed));
     let is_shell_command = parser_for(Spelling::Shell).find_subcommand(&name).is_some();
+    if spelling == Spelling::Shell && is_shell_command && typed.starts_with('/') {
+        return Failure::new(
+            Code::Usage,
+            "in the shell a command has no slash",
+            format!("type calotype {name}"),
+        );
+    }
+
     let hint = if spelling == Spelling::Slash && is_shell_command {
         format!("it is a command of the shell: calotype {name} --help explains it")
     } else {
