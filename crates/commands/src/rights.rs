@@ -55,7 +55,7 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
             let mut failure = removal_failure(album, remover);
             failure.message = format!("the central server says: {}", failure.message);
             failure.hint =
-                "no member is online who could confirm it; the images that you have stay: /getImages, /export".into();
+                "no member has confirmed it; the images that you have stay: /getImages, /export".into();
             Err(failure)
         }
         _ if own_role >= needed_role => Ok(()),
