@@ -71,6 +71,8 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await open(owner, "#/albums", overview);
   await expect(overview.getByText("Members have left Rome for another album")).toBeVisible();
   await expect(overview.getByText("only one copy that counts")).toContainText("Rome");
+  await expect(overview.getByRole("button", { name: "See the offer" })).toBeVisible();
+  await expect(overview.getByText("You were let into")).toHaveCount(0);
   await open(owner, `#/album/${rome.album_id}/storage`, overview);
   await expect(overview.getByRole("heading", { name: "1 file has only one copy that counts" })).toBeVisible();
   await shot(overview, "succession-stayed");

@@ -406,3 +406,76 @@ fn a_newcomer_counts_another_newcomer_but_no_old_member_who_was_let_in_later_and
     alice.ok(&["enter-album", "trip@bob", "--yes"]);
     wait_for("her copy counts", || counts("alice").then_some(()));
 }
+
+#[test]
+fn a_removed_members_successor_is_listed_and_entered_with_a_warning() {
+    let world = World::new();
+    let users = ["alice", "bob", "dave"];
+    let _peers = world.trip(&users);
+    let [alice, bob, dave] = users.map(|user| world.home(user));
+    world.sync(&users);
+
+    dave.ok(&["offline"]);
+    dave.ok(&["continue-album"]);
+    alice.ok(&["remove-user", "dave", "--yes"]);
+    world.sync(&["alice", "bob"]);
+    dave.ok(&["online"]);
+
+    wait_for("the warning in the list", || {
+        bob.run(&["list"], "").err.contains("dave is no longer a member of trip").then_some(())
+    });
+    assert_eq!(bob.json(&["status"])["successions"], Value::Null);
+
+    let entered = bob.json(&["enter-album", "trip@dave"]);
+    assert!(entered["not_followed"].as_str().unwrap().contains("shut out"), "{entered}");
+    assert_eq!(owners(&bob), ["alice", "dave"]);
+}
+
+#[test]
+fn an_heir_who_inherits_the_rival_album_is_not_credited_with_its_followers() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    alice.ok(&["notices", "off"]);
+    world.sync(&users);
+
+    let abandoned = carol.json(&["continue-album"])["albums"][0]["album_id"].as_str().unwrap().to_owned();
+    bob.ok(&["continue-album"]);
+    wait_for_note(&alice, "bob continued trip");
+    wait_for("the rival", || carol.run(&["list"], "").err.contains("bob continued trip").then_some(()));
+    alice.ok(&["enter-album", "trip@bob", "--yes"]);
+
+    carol.ok(&["enter-album", "trip@bob", "--yes"]);
+    bob.ok(&["set-role", "carol", "owner", "--password-file", "pw"]);
+    wait_for_note(&carol, "bob has handed trip over to you");
+    carol.ok(&["continue-album"]);
+    wait_for_owner(&alice, "carol");
+
+    let note = wait_for("all three have gone on", || {
+        let note = alice.json(&["list"])["successions"][0].clone();
+        note["text"].as_str()?.contains("and 3 went on to another album").then_some(note)
+    });
+    assert_eq!((&note["next_id"], &note["followers"]), (&json!(abandoned), &json!(0)));
+    assert!(note["fix"].as_str().unwrap().contains(&abandoned[..8]), "{note}");
+
+    assert_eq!(alice.json(&["notices"])["albums"][0]["on"], false, "her choice outlasts two successions");
+}
+
+#[test]
+fn the_question_says_that_the_owner_has_deleted_the_album() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let [alice, bob] = ["alice", "bob"].map(|user| world.home(user));
+    alice.ok(&["delete-album", "--yes"]);
+    world.sync(&["alice", "bob"]);
+
+    bob.ok(&["continue-album"]);
+    wait_for("the question", || {
+        alice.run(&["enter-album", "trip@bob"], "").out.contains("alice has deleted it").then_some(())
+    });
+
+    // The offered command names its album, since `--all-albums` may have been typed with another one.
+    let refusal = refused(&bob, &["continue-album", "--without", "alice"], "exists");
+    assert!(refusal.contains("--album trip alice"), "{refusal}");
+}

@@ -50,13 +50,15 @@ pub(crate) fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
         notes.extend(of_hand_over(node, album));
         notes.extend(of_removals(node, album));
     }
+
+    notes.extend(of_namesakes(node));
     notes
 }
 
 /// The notes of `status`. It belongs in `Handle::read_snapshot`.
 pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
     let mut notes = quick(node);
-    notes.retain(|note| note.kind != Kind::Rival);
+    notes.retain(|note| !note.kind.is_only_for_list());
 
     for album in node.engine.albums() {
         let archives = node.archives_of(album.id());
@@ -76,7 +78,7 @@ fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> S
 fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
     let in_use = node.engine.album(&node.followed(old.id())).unwrap_or(old);
     let (heir, name) = (node.name_of(&offer.by), old.name());
-    let (followers, elsewhere) = count_followers(old, offer);
+    let (followers, elsewhere) = count_followers(node, old, offer);
     let members = old.roles().len() as u64;
 
     let went = match elsewhere {
@@ -90,7 +92,11 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
             "your album stays as it is".to_owned(),
         )
     } else {
-        let fix = format!("/enterAlbum {} follows", as_argument(&format!("{name}@{heir}")));
+        // An heir may own two successors, and then the name means the one that is in use.
+        let is_name_taken = in_use.owner() == Some(offer.by);
+        let label = if is_name_taken { human::short_id(&offer.next.hex()) } else { format!("{name}@{heir}") };
+
+        let fix = format!("/enterAlbum {} follows", as_argument(&label));
         (Kind::Offered, format!("{heir} continued {name}; {went}"), fix)
     };
 
@@ -107,21 +113,57 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
 }
 
 /// How many members went with an heir, also through later successions, and how many others use an album that is not offered here.
-fn count_followers(old: &Album, offer: &Offer) -> (u64, u64) {
+fn count_followers(node: &Snapshot, old: &Album, offer: &Offer) -> (u64, u64) {
     let followed = old.followers();
-    let offered: BTreeSet<AlbumId> = old.offers().iter().map(|it| it.next).collect();
+    let offers = old.offers();
+    let offered: BTreeSet<AlbumId> = offers.iter().map(|it| it.next).collect();
+
+    // Where the albums in between are not here, a later album is taken for that of the only heir who uses it.
+    let comes_from_offer =
+        |later: AlbumId| match node.engine.forerunners(later).find(|id| offered.contains(id)) {
+            Some(first) => first == offer.next,
+            None => offers.iter().filter(|it| followed.get(&it.by) == Some(&later)).eq([offer]),
+        };
 
     let (mut along, mut elsewhere) = (0, 0);
     for album in followed.values() {
         let is_later = *album != old.id() && !offered.contains(album);
 
-        if *album == offer.next || (is_later && followed.get(&offer.by) == Some(album)) {
+        if *album == offer.next || (is_later && comes_from_offer(*album)) {
             along += 1;
         } else if is_later {
             elsewhere += 1;
         }
     }
     (along, elsewhere)
+}
+
+/// Whoever was removed while offline can still continue an album. That is never offered, but it is listed like any invitation.
+fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
+    let offered: BTreeSet<AlbumId> = open_offers(node).iter().map(|(_, offer)| offer.next).collect();
+    let is_invitation = |id: &AlbumId| {
+        !node.entered_albums.contains(id) && !offered.contains(id) && !node::albums::is_hidden(node, id)
+    };
+
+    let listed = node::returning::offered::albums(node).chain(&node.central.listed_albums);
+    let invitations: BTreeMap<_, _> =
+        listed.filter(|listed| is_invitation(&listed.album)).map(|listed| (listed.album, listed)).collect();
+
+    let mut notes = Vec::new();
+    for listed in invitations.into_values() {
+        let has_lost_them = |album: &&Album| {
+            album.name() == listed.name
+                && album.members().any(|member| member.user == listed.owner_id && member.role == Role::None)
+        };
+        let Some(album) = node.engine.albums().find(has_lost_them) else { continue };
+
+        let (user, name) = (node.name_of(&listed.owner_id), album.name());
+        let text = format!("{user} is no longer a member of {name}, and has another album of that name");
+        let fix = format!("what you add to {name}@{user} goes to {user}");
+        let next_id = Some(listed.album.hex());
+        notes.push(SuccessionNote { next_id, ..note(Kind::Namesake, album, user, text, fix) });
+    }
+    notes
 }
 
 fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {

@@ -52,6 +52,15 @@ pub enum SuccessionKind {
     PurgedBehind,
     /// Members use another album instead, and keep there what is purged in this one.
     PurgeOutOfReach,
+    /// A former member has let this user into an album of the same name, which could pass for the one that they share.
+    Namesake,
+}
+
+impl SuccessionKind {
+    /// Whether such a note only explains a line of the list of albums. `status` and the notices leave it out.
+    pub(crate) fn is_only_for_list(self) -> bool {
+        matches!(self, SuccessionKind::Rival | SuccessionKind::Namesake)
+    }
 }
 
 impl SuccessionNote {
@@ -82,6 +91,9 @@ pub struct FollowedAlbum {
     /// Whether the user returns to an album that the present one continues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_back: bool,
+    /// Whether the former owner has deleted the album that is left.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_deleted: bool,
 }
 
 impl FollowedAlbum {
@@ -95,6 +107,7 @@ impl FollowedAlbum {
 
         let word = match (self.handed_over, &self.owner_heard) {
             _ if self.goes_back => "keeps the later album, and you go back to an earlier one".to_owned(),
+            _ if self.was_deleted => "has deleted it".to_owned(),
             (true, _) => "has handed it over".to_owned(),
             (false, None) => "has not handed it over".to_owned(),
             (false, Some(time)) => {

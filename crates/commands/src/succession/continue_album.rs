@@ -261,7 +261,9 @@ fn write_members(
     {
         let name = node.name_of(member);
         let message = format!("you have continued {} with {name} already", successor.name());
-        return Err(Failure::new(Code::Exists, message, format!("/removeUser {}", as_argument(&name))));
+        let hint =
+            format!("/removeUser --album {} {}", quote_if_needed(successor.name()), as_argument(&name));
+        return Err(Failure::new(Code::Exists, message, hint));
     }
 
     let statement = successor.inherit_members(album_here(node, old)?, without, clock_ms());

@@ -32,8 +32,13 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
     if !replaces_another || is_shown {
         let entered = request.open(node, id).await?;
         let (replaces_another, _) = node.with(read).await?;
-        if !replaces_another || consent == FollowConsent::CannotAsk {
+        if !replaces_another {
             return Ok(entered);
+        }
+
+        if consent == FollowConsent::CannotAsk {
+            let is_disowned = node.with(move |node| check_fit(node, id) == Err(Unfit::Disowned)).await?;
+            return Ok(if is_disowned { warn_of_disowned(entered) } else { entered });
         }
     }
 
@@ -41,10 +46,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
     match node.with(move |node| check_fit(node, id)).await? {
         // Anybody may let the user into an album, so it is entered like any other.
         Err(Unfit::Unrelated) => return request.open(node, id).await,
-        Err(Unfit::Disowned) => {
-            let why = explain(Unfit::Disowned).message;
-            return Ok(request.open(node, id).await?.change_keys(|keys| keys.not_followed = Some(why)));
-        }
+        Err(Unfit::Disowned) => return request.open(node, id).await.map(warn_of_disowned),
         _ => {}
     }
 
@@ -54,6 +56,12 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
         }
         question => Ok(question),
     }
+}
+
+/// Adds that the album looks like one of the user's, but belongs to somebody who was shut out of that.
+fn warn_of_disowned(entered: Reply) -> Reply {
+    let why = explain(Unfit::Disowned).message;
+    entered.change_keys(|keys| keys.not_followed = Some(why))
 }
 
 /// If an album is not here: those here that have its name.

@@ -244,6 +244,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         owner_heard: old.owner().and_then(|owner| last_heard(node, owner)).map(rfc3339),
         lacks: (!missing.is_empty()).then_some(missing.len() as u64),
         goes_back: node.predecessors_of(from).contains(&id),
+        was_deleted: old.is_deleted(),
     };
     Ok(Some((from, album)))
 }

@@ -27,7 +27,7 @@ function explain(title, text) {
 }
 
 /** Its class keeps the dialog open when the page moves to the first successor. Closing it would stop the work on the other albums. */
-const whatComesAlong = () => h("p", { class: "outlasts-view" }, t("Photos, stars, comments and chat all come along."));
+const whatComesAlong = (text = t("Photos, stars, comments and chat all come along.")) => h("p", { class: "outlasts-view" }, text);
 
 /** @param {string[]} failures */
 function showFailures(failures) {
@@ -136,6 +136,7 @@ function offerCard(offer, isChoice) {
     { class: "succession-offer" },
     h("h3", null, isChoice ? checkbox(offer.album_id, offer.album, true) : h("bdi", null, offer.album)),
     h("p", null, t("{who} would own it in place of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
+    Boolean(offer.was_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: formerOwner })),
     !offer.handed_over && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
@@ -155,9 +156,12 @@ export async function goAlong(albumIds) {
   if (!question.albums.length) return void refreshViews();
 
   const isChoice = question.albums.length > 1;
+  const lacksPhotos = question.albums.some(({ lacks }) => lacks);
+  const promise = lacksPhotos ? whatComesAlong(t("The missing photos stay in the old album. Everything else comes along.")) : whatComesAlong();
+
   const answer = await formDialog({
     title: t("Go along?"),
-    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), whatComesAlong()],
+    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), promise],
     yes: t("Go along"),
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.

@@ -14,6 +14,9 @@ import { listed } from "../core/text.js";
 
 const ALBUMS_NAMED_MAX = 3;
 
+/** A rival is an offer against which the user has decided already, and a namesake explains an invitation. */
+const ONLY_WITH_ALBUMS = ["rival", "namesake"];
+
 const dialogs = () => import("./dialogs.js");
 
 /** @param {Note} note */
@@ -53,6 +56,8 @@ function describe(group) {
       return { text: t("{who} has continued {albums}.", { who, albums }), label: t("See the offer"), run: async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? [])) };
     case "left-out":
       return { text: t("{who} has continued {albums} without you. Your photos stay.", { who, albums }) };
+    case "namesake":
+      return { text: t("{who} is no longer a member of {albums}. The invitation below is to another album of that name.", { who, albums }) };
     case "removed":
       return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
     default:
@@ -84,8 +89,7 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
 
   async function load() {
     const { notes } = await home.get("api/successions", {}, signal);
-    // A rival is an offer against which the user has decided already.
-    const wanted = notes.filter((note) => !isAbovePhotos || (note.kind !== "rival" && !recall(closedKey(note))));
+    const wanted = notes.filter((note) => !isAbovePhotos || (!ONLY_WITH_ALBUMS.includes(note.kind) && !recall(closedKey(note))));
     const groups = grouped(wanted).filter((group) => !albumId || group.some((note) => note.album_id === albumId));
     // A button that acts on one album takes the first of its group.
     for (const group of groups) group.sort((one, other) => Number(other.album_id === albumId) - Number(one.album_id === albumId));
@@ -96,7 +100,7 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
   }
 
   // An offer or a hand-over comes with a line of chat, and following with a warning.
-  keepCurrent(load, ({ kind }) => /^(chat|warning|member-|more-)/.test(kind), signal);
+  keepCurrent(load, ({ kind }) => /^(chat|warning|invited|member-|more-)/.test(kind), signal);
   // If this fails, the next news or the reconnection loads it.
   load().catch(() => {});
   return list;

@@ -57,7 +57,7 @@ impl Alarms {
         let mut before = std::mem::take(&mut self.successions);
 
         for note in crate::albums::succession_notes::quick(node) {
-            if matches!(note.kind, SuccessionKind::AwaitsHeir | SuccessionKind::Rival) {
+            if note.kind == SuccessionKind::AwaitsHeir || note.kind.is_only_for_list() {
                 continue;
             }
             let key = format!("{:?} {}", note.kind, note.user);

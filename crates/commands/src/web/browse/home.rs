@@ -5,6 +5,7 @@ use node::timeline;
 
 use super::day_text;
 use crate::albums::list::{AlbumEntry, known_albums};
+use crate::albums::succession_notes::open_offers;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 
@@ -84,7 +85,13 @@ impl Command for HomeAlbums {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read = |node: &Snapshot| {
             let account = node.account.as_ref().filter(|it| it.confirmed).map(|it| it.name.clone());
-            let (here, elsewhere): (Vec<_>, Vec<_>) = known_albums(node).into_iter().partition(|it| it.here);
+            let (here, mut elsewhere): (Vec<_>, Vec<_>) =
+                known_albums(node).into_iter().partition(|it| it.here);
+
+            // An offer has a note of its own on the page, whose button asks before it follows.
+            let offered: Vec<String> = open_offers(node).iter().map(|(_, offer)| offer.next.hex()).collect();
+            elsewhere.retain(|entry| !offered.contains(&entry.album_id));
+
             let invited = |it: AlbumEntry| InvitedAlbum { id: it.album_id, name: it.name, owner: it.owner };
             Reply::AlbumCards(AlbumCards {
                 user: account.clone().filter(|_| node.signed_in),
