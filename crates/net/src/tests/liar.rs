@@ -78,6 +78,22 @@ impl Liar {
         liar
     }
 
+    /// Returns the reason of the node's goodbye. It skips heartbeats: they follow the machine's clock, so the first may come at once.
+    pub(super) async fn read_goodbye(&mut self) -> String {
+        let start = Instant::now();
+        loop {
+            assert!(start.elapsed() < DEADLINE, "no goodbye came");
+
+            let item = frame::read(&mut self.control, 4096, DEADLINE).await.unwrap();
+            let frame::ReadItem::Frame(json) = item else { panic!("{item:?}") };
+            match serde_json::from_slice(&json).unwrap() {
+                ControlMessage::Beat(_) => {}
+                ControlMessage::Bye(reason) => return reason,
+                other => panic!("{other:?}"),
+            }
+        }
+    }
+
     /// Opens a stream that begins with these bytes.
     pub(super) async fn open(&self, bytes: &[u8]) -> Stream {
         let mut stream = self.link.opener.open().await.unwrap();

@@ -147,18 +147,17 @@ async fn drip(io: &mut (impl tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpi
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn gossip_that_never_begins_ends_the_link() {
     use super::zmtp::{greeting, shake};
-    let times = Times { gossip_setup: Duration::from_millis(300), ..times() };
+
+    // With so short a period, heartbeats come before the goodbye in every run.
+    let heartbeat = Duration::from_millis(50);
+    let times = Times { gossip_setup: Duration::from_millis(300), heartbeat, ..times() };
     let mut node = Node::start_with(1, times).await;
     for said in [vec![], vec![0xff], greeting(b"NULL"), shake("PUB")] {
         let mut liar = Liar::join(2, &node).await;
         let _to_pub = liar.be_sub().await;
         let mut to_sub = liar.link.incoming.recv().await.unwrap();
         to_sub.write_all(&said).await.unwrap();
-        let bye = frame::read(&mut liar.control, CONTROL_FRAME_BYTES_MAX, DEADLINE).await;
-        assert_eq!(
-            bye.unwrap(),
-            frame::ReadItem::Frame(encode(&ControlMessage::Bye("gossip did not start".to_owned())))
-        );
+        assert_eq!(liar.read_goodbye().await, "gossip did not start");
     }
     assert!(!node.seen.iter().any(|event| matches!(event, Event::LinkUp { .. })));
     assert!(node.events.try_recv().is_err(), "nothing to tell");
