@@ -1,7 +1,7 @@
 // An album gets another owner: by a hand-over, and when the owner is gone.
 import { Album } from "./harness/albums.js";
 import { PASSWORD, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
-import { inWorld } from "./harness/world.js";
+import { inWorld, until } from "./harness/world.js";
 
 test("albums are handed over, continued and followed, and open pages go on in them", async ({ page, open, newPage, newHome }) => {
   test.slow();
@@ -101,4 +101,51 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await expect(page.getByRole("dialog")).toContainText("The vault attic keeps its copies");
   await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
   await expect(page.getByRole("main").getByText("The vault attic keeps its copies")).toBeVisible();
+});
+
+test("the page warns of a removed member's album, of missing photos and of a deletion @desktop", async ({ page, open, newHome }) => {
+  test.slow();
+  const members = [await newHome(), await newHome(), await newHome(), await newHome()];
+  const [owner, heir, removed, reader] = members;
+  await Promise.all(members.map((member) => member.start("--register", "--user", member.name, "--password-file", inWorld("password"))));
+
+  const album = await Album.make(owner, { name: "Lake", photos: 2 });
+  for (const member of [heir, removed, reader]) {
+    await album.run(owner, "--no-sync", "add-user", member.name);
+    await until(`${member.name} has entered`, async () => (await member.attempt("enter-album", album.id)).code === 0);
+    album.members.push(member);
+  }
+  await album.sync();
+
+  // One member continues the album without having heard of being removed.
+  await removed.run("offline");
+  await album.run(removed, "--no-sync", "continue-album");
+  await album.run(owner, "--no-sync", "--yes", "remove-user", removed.name);
+  album.members = [owner, heir, reader];
+  await album.sync();
+  await removed.run("online");
+
+  await open(reader, "#/albums");
+  await expect(page.getByText(`${removed.name} is no longer a member of Lake.`)).toBeVisible();
+  await expect(page.getByRole("button", { name: "See the offer" })).toHaveCount(0);
+
+  // The heir's album lacks a photo that the owner adds later.
+  await album.run(heir, "continue-album");
+  await album.run(owner, "--no-sync", "add-image", ...(await makePhotos([{ name: "later.jpg" }])));
+  await expect.poll(async () => (await album.run(reader, "get-images")).images.length).toBe(3);
+
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "See the offer" }).click();
+  await expect(dialog).toContainText("Photos that it lacks: 1");
+  await expect(dialog).toContainText("The missing photos stay in the old album.");
+  await expect(dialog).not.toContainText("all come along");
+  await expect(dialog).not.toContainText("has deleted it");
+  await page.keyboard.press("Escape");
+
+  await owner.run("--no-sync", "--yes", "delete-album", album.id);
+  const isDeleted = async () => (await reader.run("list")).albums.find(({ album_id: id }) => id === album.id).deleted;
+  await expect.poll(isDeleted).toBe(true);
+
+  await page.getByRole("button", { name: "See the offer" }).click();
+  await expect(dialog).toContainText(`${owner.name} has deleted it.`);
 });

@@ -158,6 +158,21 @@ fn a_backup_gives_back_what_was_lost_names_what_it_lacks_and_restores_nothing_de
 }
 
 #[test]
+fn a_lacking_photo_of_two_albums_counts_as_one_original() {
+    let world = World::new();
+    let alice = alone(&world);
+    add(&world, &alice, 3);
+    alice.ok(&["create-album", "best"]);
+    add(&world, &alice, 3);
+    fs::remove_file(blob(&world.path("alice"), &bmp(3))).unwrap();
+
+    let told = ends_with(7, &alice, &["backup", "stick"]);
+
+    assert_eq!(told["lacking"].as_array().unwrap().len(), 2, "{told}");
+    assert_eq!(told["error"]["message"], "the backup lacks 1 original");
+}
+
+#[test]
 fn wrong_folders_are_refused_and_not_changed() {
     let world = World::new();
     let alice = alone(&world);
