@@ -137,6 +137,32 @@ fn words_and_dates_go_along_and_come_back_without_doubles() {
 }
 
 #[test]
+fn comments_are_not_doubled_when_several_members_copy_a_photo() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|name| world.home(name));
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["comment", "a.bmp", "nice"]);
+    alice.ok(&["comment", "a.bmp", &"ä".repeat(1000)]);
+    world.sync(&users);
+
+    bob.ok(&["create-album", "best"]);
+    bob.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best"]);
+    bob.ok(&["comment", "a.bmp", "nice"]);
+    bob.ok(&["add-user", "carol"]);
+    carol.ok(&["enter-album", "best"]);
+    world.sync(&["bob", "carol"]);
+
+    carol.ok(&["copy-image", "a.bmp", "--album", "best", "--to", "trip"]);
+    carol.ok(&["copy-image", "a.bmp", "--album", "trip", "--to", "best"]);
+
+    assert_eq!(words(&carol, "trip").1[2..], ["carol: bob wrote: nice"]);
+    assert_eq!(words(&carol, "best").1[2..], ["bob: nice"]);
+}
+
+#[test]
 fn no_undo_and_no_former_name_sends_an_image_astray() {
     let world = World::new();
     let home = world.home("alice");

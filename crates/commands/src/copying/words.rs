@@ -78,13 +78,45 @@ impl Words<'_> {
     /// The comments that `to` lacks, with their times.
     fn comments(&self) -> Vec<Note> {
         let present = self.to.comments(&self.file);
+        let origins: BTreeSet<_> =
+            present.iter().map(|comment| CommentOrigin::of(self.node, comment)).collect();
         let present: BTreeSet<String> =
             present.iter().filter_map(|comment| as_own(self.node, comment)).collect();
         let copy = |comment: &NoteView| {
             let text = as_own(self.node, comment).filter(|text| !present.contains(text))?;
             Some(Note::of_file(self.file, Field::Comment, Some(text), comment.note.at))
         };
-        self.from.comments(&self.file).iter().filter_map(copy).collect()
+
+        let is_new = |comment: &&NoteView| !origins.contains(&CommentOrigin::of(self.node, comment));
+        self.from.comments(&self.file).iter().filter(is_new).filter_map(copy).collect()
+    }
+}
+
+/// What stays the same in a comment, however many members have quoted it on its way between albums.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CommentOrigin {
+    at: u64,
+    author: String,
+    /// Quoting can cut off the end of a long text, so only its beginning is compared.
+    beginning: String,
+}
+
+impl CommentOrigin {
+    const COMPARED_CHARACTERS: usize = 300;
+
+    fn of(node: &Snapshot, comment: &NoteView) -> Self {
+        let mut author = node.name_of(&comment.user);
+        let mut text = comment.note.value.as_deref().unwrap_or_default();
+
+        while let Some((name, quoted)) = text.split_once(" wrote: ")
+            && !name.contains(char::is_whitespace)
+        {
+            author = name.to_owned();
+            text = quoted;
+        }
+
+        let beginning = text.chars().take(Self::COMPARED_CHARACTERS).collect();
+        CommentOrigin { at: comment.note.at, author, beginning }
     }
 }
 
