@@ -157,3 +157,17 @@ fn the_setting_keeps_the_tree_current_and_waits_for_its_disk() {
     wait_for_job(json!(["fine", 0, null]));
     assert_eq!(fs::read(world.path("out/trip/undated/b.bmp")).unwrap(), bmp(2));
 }
+
+#[test]
+fn an_export_without_a_running_node_names_an_album_that_was_never_entered() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    drop(peers.pop());
+
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    alice.ok(&["create-album", "later"]);
+    alice.ok(&["add-user", "bob"]);
+    wait_for("the invitation", || bob.json(&["list"]).to_string().contains("later").then_some(()));
+
+    assert_eq!(bob.json(&["export", "tree", "--all-albums"])["not_entered"], json!(["later"]));
+}

@@ -26,7 +26,8 @@ pub use self::report::TreeReport;
 use self::root::{Root, Starter};
 use self::wanted::WantedAlbum;
 use super::export::Export;
-use crate::albums::list::known_albums;
+use crate::albums::entering::refresh_album_list;
+use crate::albums::list::{AlbumEntry, known_albums};
 use crate::albums::succession_notes::open_offers;
 use crate::prelude::*;
 
@@ -52,6 +53,9 @@ impl Command for ExportTree {
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        // A node that has started for this command has not heard yet which albums it lacks.
+        refresh_album_list(node).await?;
+
         let (has_albums, not_entered) = node.read_snapshot(survey).await?;
         if !has_albums {
             let hint = "/list shows your albums, and /enterAlbum NAME fetches one";
@@ -68,10 +72,14 @@ impl Command for ExportTree {
 fn survey(node: &Snapshot) -> (bool, Vec<String>) {
     // A successor that the user does not follow is none of their albums.
     let offered: BTreeSet<String> = open_offers(node).iter().map(|(_, offer)| offer.next.hex()).collect();
-    let elsewhere =
-        known_albums(node).into_iter().filter(|album| !album.here && !offered.contains(&album.album_id));
+    let known = known_albums(node);
+    let elsewhere = known.iter().filter(|album| !album.here && !offered.contains(&album.album_id));
 
-    (!WantedAlbum::all(node).is_empty(), elsewhere.map(|album| album.name).collect())
+    let label = |album: &AlbumEntry| {
+        let is_name_shared = known.iter().filter(|other| other.name == album.name).count() > 1;
+        if is_name_shared { format!("{}@{}", album.name, album.owner) } else { album.name.clone() }
+    };
+    (!WantedAlbum::all(node).is_empty(), elsewhere.map(label).collect())
 }
 
 /// Brings a tree up to date. An album that fails does not stop the others, unless the disk is full or gone.
