@@ -73,6 +73,26 @@ fn a_computer_and_a_vault_stop_counting_after_180_silent_days_and_are_named() {
 }
 
 #[test]
+fn a_removed_member_is_told_that_waiting_sends_nothing() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+
+    // A second album keeps the two linked.
+    alice.ok(&["create-album", "pets"]);
+    alice.ok(&["add-user", "bob"]);
+    bob.ok(&["enter-album", "pets"]);
+
+    bob.ok(&["offline"]);
+    world.image("late.bmp", 1);
+    bob.ok(&["add-image", "late.bmp"]);
+    alice.ok(&["remove-user", "bob"]);
+    bob.ok(&["online"]);
+
+    wait_for("the remark", || bob.ok(&["status"]).contains("nothing is sent in an album").then_some(()));
+}
+
+#[test]
 fn a_removed_member_counts_only_their_own_places_and_can_copy_what_is_here() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);

@@ -432,6 +432,13 @@ impl Show for NodeState {
                 ", but members who went on in another album never fetch what they have purged there",
             );
         }
+
+        let was_removed = keys.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
+        let has_unsent = self.to_send.is_some_and(|unsent| unsent.bytes > 0);
+        if let Some(text) = to_send.as_mut().filter(|_| was_removed && has_unsent) {
+            text.push_str("; nothing is sent in an album from which you were removed");
+        }
+
         let central = match &self.central_address {
             Some(address) => format!("{} {address}", self.central),
             None => self.central.clone(),
