@@ -13,8 +13,40 @@ fn find_move(node: &Snapshot, undo: &Undo) -> Option<(Half, Link)> {
     let link: Link = serde_json::from_slice(&node.db().get(SPACE, &key_of(half)).ok()??).ok()?;
     let other_album = node.album(Some(&link.album.hex())).ok()?;
     let other = other_album.history().find(|command| command.id == link.command)?;
-    (other.undone_by.is_none() && rights::require_role(node, other_album, Role::Contributor).is_ok())
-        .then_some((half, link))
+
+    let may_write = rights::require_role(node, other_album, Role::Contributor).is_ok();
+    let is_continued = successor_name(node, link.album).is_some();
+    (other.undone_by.is_none() && (may_write || is_continued)).then_some((half, link))
+}
+
+/// The name of the album that the user follows instead of this one.
+fn successor_name(node: &Snapshot, album: AlbumId) -> Option<String> {
+    let in_use = node.engine.album(&node.followed(album))?;
+    (in_use.id() != album).then(|| in_use.name().to_owned())
+}
+
+/// What came along into a successor cannot be undone there. So images may come back, but their copies are never taken out: that
+/// would leave them in no album.
+async fn undo_beside_successor(
+    node: &Handle,
+    undo: Undo,
+    link: &Link,
+    successor: &str,
+) -> Result<UndoReport> {
+    let argument = quote_if_needed(successor);
+    if link.is_removal {
+        let message = format!("the move is not undone, as {successor} has changed its owner since");
+        let hint = format!("/moveImage NAME --to {argument} moves an image back");
+        return Err(Failure::new(Code::Denied, message, hint));
+    }
+
+    let brought_back = undo.carry_out(node).await?;
+    let message = format!("the copies are not taken out of {successor}, as it has changed its owner since");
+    let hint = format!("/removeImage --album {argument} NAME takes one out");
+    Err(Failure {
+        reply: Reply::Undone(brought_back).for_failure(),
+        ..Failure::new(Code::Partial, message, hint)
+    })
 }
 
 /// Takes a command back, and if it is half of a move, the other half too. The images come back first, so that they are in one
@@ -22,6 +54,12 @@ fn find_move(node: &Snapshot, undo: &Undo) -> Option<(Half, Link)> {
 pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<UndoReport> {
     let (found, undo) = node.read_snapshot(move |node| (find_move(node, &undo), undo)).await?;
     let Some((half, link)) = found else { return undo.carry_out(node).await };
+
+    let other_album = link.album;
+    if let Some(successor) = node.with(move |node| successor_name(node, other_album)).await? {
+        return Box::pin(undo_beside_successor(node, undo, &link, &successor)).await;
+    }
+
     let other_half = (link.album, link.command);
     let (removal, adding) = if link.is_removal { (other_half, half) } else { (half, other_half) };
     let undo_of = |(album, command): Half| Undo { album: Some(album.hex()), command: Some(command.hex()) };
