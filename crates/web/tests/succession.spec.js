@@ -103,19 +103,26 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await expect(page.getByRole("main").getByText("The vault attic keeps its copies")).toBeVisible();
 });
 
-test("the page warns of a removed member's album, of missing photos and of a deletion @desktop", async ({ page, open, newHome }) => {
-  test.slow();
-  const members = [await newHome(), await newHome(), await newHome(), await newHome()];
-  const [owner, heir, removed, reader] = members;
+/** Starts new members, of whom the first shares an album with the others. */
+async function shareLake(members) {
+  const [owner, ...others] = members;
   await Promise.all(members.map((member) => member.start("--register", "--user", member.name, "--password-file", inWorld("password"))));
 
   const album = await Album.make(owner, { name: "Lake", photos: 2 });
-  for (const member of [heir, removed, reader]) {
+  for (const member of others) {
     await album.run(owner, "--no-sync", "add-user", member.name);
     await until(`${member.name} has entered`, async () => (await member.attempt("enter-album", album.id)).code === 0);
     album.members.push(member);
   }
   await album.sync();
+  return album;
+}
+
+test("the page warns of a removed member's album, of missing photos and of a deletion @desktop", async ({ page, open, newHome }) => {
+  test.slow();
+  const members = [await newHome(), await newHome(), await newHome(), await newHome()];
+  const [owner, heir, removed, reader] = members;
+  const album = await shareLake(members);
 
   // One member continues the album without having heard of being removed.
   await removed.run("offline");
@@ -148,4 +155,25 @@ test("the page warns of a removed member's album, of missing photos and of a del
 
   await page.getByRole("button", { name: "See the offer" }).click();
   await expect(dialog).toContainText(`${owner.name} has deleted it.`);
+});
+
+test("a follower hears that the heir was removed, and goes back @desktop", async ({ page, open, newHome }) => {
+  const members = [await newHome(), await newHome(), await newHome()];
+  const [owner, heir, follower] = members;
+  const album = await shareLake(members);
+  const { albums: [successor] } = await album.run(heir, "continue-album");
+  await expect.poll(async () => (await follower.run("status")).successions?.[0].kind).toBe("offered");
+  await follower.run("--yes", "enter-album", successor.album_id);
+  await open(follower, `#/album/${successor.album_id}`);
+
+  await album.run(owner, "--no-sync", "--yes", "remove-user", heir.name);
+  const warning = page.getByRole("main").getByText(`${heir.name} is no longer a member under the former owner`);
+  await expect(warning).toBeVisible();
+  await shot(page, "succession-heir-removed");
+
+  await page.getByRole("button", { name: "Go back" }).click();
+  await shot(page, "succession-going-back");
+  await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+  await expect(page).toHaveURL(new RegExp(album.id));
+  await expect(warning).toHaveCount(0);
 });

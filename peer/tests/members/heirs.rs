@@ -426,9 +426,77 @@ fn a_removed_members_successor_is_listed_and_entered_with_a_warning() {
     });
     assert_eq!(bob.json(&["status"])["successions"], Value::Null);
 
+    // Only the archive knows of the removal then.
+    alice.ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
+    bob.ok(&["continue-album"]);
+    assert!(bob.run(&["list"], "").err.contains("dave is no longer a member of trip"));
+    assert_eq!(bob.json(&["export", "tree", "--all-albums"])["not_entered"], json!(["trip@dave"]));
+
     let entered = bob.json(&["enter-album", "trip@dave"]);
     assert!(entered["not_followed"].as_str().unwrap().contains("shut out"), "{entered}");
-    assert_eq!(owners(&bob), ["alice", "dave"]);
+    assert_eq!(owners(&bob), ["bob", "dave"]);
+}
+
+#[test]
+fn followers_who_hear_of_the_heirs_removal_are_warned_until_they_choose() {
+    const WARNING: &str = "dave is no longer a member of trip@alice, but gets what you add to trip@dave";
+
+    let world = World::new();
+    let users = ["alice", "bob", "carol", "dave"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol, dave] = users.map(|user| world.home(user));
+    world.sync(&users);
+
+    alice.ok(&["offline"]);
+    alice.ok(&["remove-user", "dave", "--yes"]);
+    dave.ok(&["continue-album"]);
+    for follower in [&bob, &carol] {
+        wait_for_note(follower, "dave continued trip");
+        follower.ok(&["enter-album", "trip@dave", "--yes"]);
+        assert_eq!(follower.json(&["status"])["successions"], Value::Null);
+    }
+
+    alice.ok(&["online"]);
+    wait_for_note(&bob, WARNING);
+    wait_for_note(&carol, WARNING);
+    world.image("a.bmp", 1);
+    for command in [&["enter-album", "trip", "--yes"][..], &["list"], &["add-image", "a.bmp"]] {
+        let run = carol.run(command, "");
+        assert!(run.code == 0 && run.err.contains(WARNING), "{run:?}");
+    }
+
+    carol.ok(&["enter-album", "trip@alice", "--yes"]);
+    wait_for_names(&alice, &["a.bmp"]);
+    assert!(bob.run(&["enter-album", "trip@dave", "--yes"], "").err.contains("you stay"));
+
+    for (follower, owner) in [(&carol, "alice"), (&bob, "dave")] {
+        assert_eq!(owners(follower), [owner]);
+        assert!(!follower.json(&["status"]).to_string().contains("heir-removed"));
+    }
+}
+
+#[test]
+fn undoing_a_move_after_a_succession_leaves_no_photo_without_an_album() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let bob = world.home("bob");
+    add(&world, "bob", "out.bmp", 1);
+    bob.ok(&["create-album", "best"]);
+    add(&world, "bob", "in.bmp", 2);
+    bob.ok(&["move-image", "out.bmp", "--album", "trip", "--to", "best"]);
+    bob.ok(&["move-image", "in.bmp", "--to", "trip"]);
+    bob.ok(&["continue-album", "--album", "trip"]);
+    bob.ok(&["enter-album", "best"]);
+
+    let run = bob.run(&["undo"], "");
+    assert!(run.code == 7 && run.err.contains("the copies are not taken out of trip"), "{run:?}");
+
+    assert!(refused(&bob, &["undo"], "denied").contains("the move is not undone"));
+    wait_for_names(&bob, &["in.bmp", "out.bmp"]);
+
+    bob.ok(&["move-image", "out.bmp", "--to", "trip"]);
+    bob.ok(&["enter-album", "trip"]);
+    wait_for_names(&bob, &["in.bmp", "out.bmp"]);
 }
 
 #[test]

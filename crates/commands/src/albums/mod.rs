@@ -8,6 +8,7 @@ pub(crate) mod enter_album;
 pub(crate) mod entering;
 pub(crate) mod leave_album;
 pub(crate) mod list;
+pub(crate) mod removed_heir;
 pub(crate) mod rename_album;
 pub(crate) mod set_cover;
 pub(crate) mod succession_notes;

@@ -49,6 +49,7 @@ pub(crate) fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
     for album in node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id())) {
         notes.extend(of_hand_over(node, album));
         notes.extend(of_removals(node, album));
+        notes.extend(super::removed_heir::warning(node, album));
     }
 
     notes.extend(of_namesakes(node));
@@ -70,7 +71,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SuccessionNote> {
     notes
 }
 
-fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> SuccessionNote {
+pub(super) fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> SuccessionNote {
     let (album, album_id) = (album.name().to_owned(), album.id().hex());
     SuccessionNote { kind, album, album_id, user, next_id: None, followers: 0, members: 0, text, fix }
 }
@@ -151,19 +152,25 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
 
     let mut notes = Vec::new();
     for listed in invitations.into_values() {
-        let has_lost_them = |album: &&Album| {
-            album.name() == listed.name
-                && album.members().any(|member| member.user == listed.owner_id && member.role == Role::None)
-        };
-        let Some(album) = node.engine.albums().find(has_lost_them) else { continue };
+        // After a succession only the archive knows of the removal, and the heir may have let them in again.
+        let has_lost_them =
+            |album: &&Album| album.name() == listed.name && is_former_member(album, listed.owner_id);
+        let knowing = node.engine.albums_and_archives().filter(has_lost_them);
+        let mut in_use = knowing.filter_map(|album| node.engine.album(&node.followed(album.id())));
+        let Some(album) = in_use.find(|album| !album.may(&listed.owner_id, Role::Viewer)) else { continue };
 
-        let (user, name) = (node.name_of(&listed.owner_id), album.name());
+        let (user, name) = (node.name_of(&listed.owner_id), &listed.name);
         let text = format!("{user} is no longer a member of {name}, and has another album of that name");
         let fix = format!("what you add to {name}@{user} goes to {user}");
         let next_id = Some(listed.album.hex());
         notes.push(SuccessionNote { next_id, ..note(Kind::Namesake, album, user, text, fix) });
     }
     notes
+}
+
+/// Whether a user has quit the album or was removed from it.
+pub(super) fn is_former_member(album: &Album, user: UserId) -> bool {
+    album.role_of(&user) == Role::None && album.members().any(|member| member.user == user)
 }
 
 fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {

@@ -47,6 +47,9 @@ pub struct AddedKeys {
     /// Of the same: why it has only entered an album that claims to be a successor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_followed: Option<String>,
+    /// Of `enter-album` and `add-image`: the warning that an heir of the album is no member of the old one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heir_removed: Option<String>,
     /// Of `log`: the position of the first entry that is from an album which this one continues.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub archived_from: Option<usize>,
@@ -156,6 +159,9 @@ impl AddedKeys {
         page.out.extend(self.followed.iter().map(FollowedAlbum::lines));
         if let Some(why) = &self.not_followed {
             page.notes += &format!("warning: it replaces no album, because {}\n", terminal::clean(why));
+        }
+        if let Some(warning) = &self.heir_removed {
+            page.notes += &format!("warning: {}\n", terminal::clean::clean_uncut(warning));
         }
         for reply in &self.earlier {
             page.out += &format!("before that: {}", reply.as_show().page(Paint::Plain, None).out);

@@ -54,6 +54,8 @@ pub enum SuccessionKind {
     PurgeOutOfReach,
     /// A former member has let this user into an album of the same name, which could pass for the one that they share.
     Namesake,
+    /// This user has followed somebody who is no member of the old album now. `next_id` is that album.
+    HeirRemoved,
 }
 
 impl SuccessionKind {
@@ -64,6 +66,11 @@ impl SuccessionKind {
 }
 
 impl SuccessionNote {
+    /// The text with its fix. Whoever prints it must clean it.
+    pub(crate) fn sentence(&self) -> String {
+        format!("{}; {}", self.text, self.fix)
+    }
+
     pub(crate) fn line(&self) -> String {
         format!("{}; {}\n", clean(&self.text), clean(&self.fix))
     }

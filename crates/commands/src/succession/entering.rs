@@ -6,6 +6,7 @@ use super::exchange;
 use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
 use crate::albums::enter_album::EnterAlbum;
 use crate::albums::list::known_albums;
+use crate::albums::removed_heir;
 use crate::prelude::*;
 
 /// Carries out each `enter-album`.
@@ -33,7 +34,13 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
         let entered = request.open(node, id).await?;
         let (replaces_another, _) = node.with(read).await?;
         if !replaces_another {
-            return Ok(entered);
+            // A script may say yes to everything, so staying also takes the owner's name.
+            let stays = says_yes && request.may_return && request.album.contains('@');
+            let warning = match stays {
+                true => removed_heir::stay(node, id).await?,
+                false => removed_heir::warning_for(node, Some(id.hex())).await?,
+            };
+            return Ok(entered.change_keys(|keys| keys.heir_removed = warning));
         }
 
         if consent == FollowConsent::CannotAsk {
@@ -60,7 +67,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
 
 /// Adds that the album looks like one of the user's, but belongs to somebody who was shut out of that.
 fn warn_of_disowned(entered: Reply) -> Reply {
-    let why = explain(Unfit::Disowned).message;
+    let why = format!("{}; what you add to it goes to them", explain(Unfit::Disowned).message);
     entered.change_keys(|keys| keys.not_followed = Some(why))
 }
 

@@ -4,6 +4,7 @@
 use node::succession::{self, Moved};
 
 use super::{carrying, moves};
+use crate::albums::removed_heir;
 use crate::prelude::*;
 
 /// Most rounds of one turn. Following takes two, and a computer that was away for years may follow several times.
@@ -23,10 +24,16 @@ async fn run(node: &Handle) {
     if node.wait_for_whole_home().await.is_err() {
         return;
     }
+
+    let mut warnings = BTreeSet::new();
     loop {
         if let Err(failure) = settle(node).await {
             tracing::info!("a succession goes on later: {}", failure.message);
         }
+
+        let announce = move |node: &mut Node| removed_heir::announce(node, &warnings);
+        warnings = node.with(announce).await.unwrap_or_default();
+
         node.successions().changed().await;
     }
 }

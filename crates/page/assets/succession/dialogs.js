@@ -137,7 +137,7 @@ function offerCard(offer, isChoice) {
     h("h3", null, isChoice ? checkbox(offer.album_id, offer.album, true) : h("bdi", null, offer.album)),
     h("p", null, t("{who} would own it in place of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
     Boolean(offer.was_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: formerOwner })),
-    !offer.handed_over && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
+    !offer.handed_over && !offer.goes_back && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
     offer.new.length > 0 && h("p", { class: "problem" }, t("New members: {names}", { names: namesOf(offer.new) })),
@@ -159,10 +159,11 @@ export async function goAlong(albumIds) {
   const lacksPhotos = question.albums.some(({ lacks }) => lacks);
   const promise = lacksPhotos ? whatComesAlong(t("The missing photos stay in the old album. Everything else comes along.")) : whatComesAlong();
 
+  const goesBack = question.albums.every((offer) => offer.goes_back);
   const answer = await formDialog({
-    title: t("Go along?"),
+    title: goesBack ? t("Go back") : t("Go along?"),
     fields: [question.albums.map((offer) => offerCard(offer, isChoice)), promise],
-    yes: t("Go along"),
+    yes: goesBack ? t("Go back") : t("Go along"),
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.
       const albums = question.albums.map(({ album_id }) => album_id).filter((id) => !isChoice || values[id]);

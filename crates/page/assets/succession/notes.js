@@ -58,6 +58,8 @@ function describe(group) {
       return { text: t("{who} has continued {albums} without you. Your photos stay.", { who, albums }) };
     case "namesake":
       return { text: t("{who} is no longer a member of {albums}. The invitation below is to another album of that name.", { who, albums }) };
+    case "heir-removed":
+      return { text: t("{who} is no longer a member under the former owner, but gets what you add to {albums}.", { who, albums }), label: t("Go back"), run: async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? [])) };
     case "removed":
       return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
     default:
