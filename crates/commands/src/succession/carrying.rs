@@ -25,13 +25,19 @@ struct Mark {
 /// Carries what `to` lacks. Returns the number of photos.
 pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scope) -> Result<u64> {
     let plan = move |node: &Snapshot| {
+        // What the user has written after going back to `from` must not reach the members of `to`. It arrives behind that choice,
+        // so the check has to read the same snapshot as the plan.
+        if scope == Scope::Own && !node::succession::is_still_chosen(node, to) {
+            return Ok(((0, None), to, Wish::Draft(crdt::Draft::default())));
+        }
+
         let writer = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (old, successor) = (album_here(node, from)?, album_here(node, to)?);
         let skips_line = &|line: &str| line == QUIT_LINE || line == OWNERS_QUIT_LINE;
 
         let plan = Carrying { from: old, to: successor, writer, scope, now: clock_ms(), skips_line }.plan();
         let mark = Mark { to, role: node.my_role(successor), received: old.received() };
-        Ok(((plan.photos as u64, mark), to, Wish::Draft(plan.draft)))
+        Ok(((plan.photos as u64, Some(mark)), to, Wish::Draft(plan.draft)))
     };
 
     let mut carried = 0;

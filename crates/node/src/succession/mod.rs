@@ -19,7 +19,9 @@ use crate::albums::has_quit;
 use crate::run::{Node, Snapshot};
 
 pub use recovered::sort_recovered;
-pub use steps::{begin_successor, choose, fetch, quit_archives, switch_albums, take_steps, write};
+pub use steps::{
+    begin_successor, choose, fetch, is_still_chosen, quit_archives, switch_albums, take_steps, write,
+};
 
 /// The database's space for the shelves, by album.
 pub(crate) const SPACE: &str = "shelves";

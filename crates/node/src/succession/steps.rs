@@ -22,6 +22,12 @@ fn following(node: &Snapshot) -> Option<Following<'_>> {
     Some(Following::of(albums, node.user()?))
 }
 
+/// False if a choice against this album has arrived from the user's other computer, even before [`switch_albums`] has acted on it.
+pub fn is_still_chosen(node: &Snapshot, album: AlbumId) -> bool {
+    let Some(following) = following(node) else { return false };
+    following.followed().get(&album).is_none_or(|chosen| *chosen == album)
+}
+
 /// Writes a statement, unless it is empty.
 pub fn write(node: &mut Node, album: AlbumId, statement: &Statement) -> Result<Option<Durable>, EditError> {
     if statement.is_empty() {
