@@ -476,6 +476,90 @@ fn followers_who_hear_of_the_heirs_removal_are_warned_until_they_choose() {
 }
 
 #[test]
+fn a_member_whom_the_heir_has_removed_takes_nobody_along_from_the_old_album() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol", "dave"];
+    let _peers = world.trip(&users);
+    let [alice, bob, carol, dave] = users.map(|user| world.home(user));
+    world.sync(&users);
+
+    carol.ok(&["offline"]);
+    dave.ok(&["offline"]);
+    alice.ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
+    bob.ok(&["continue-album"]);
+    wait_for_owner(&alice, "bob");
+    bob.ok(&["remove-user", "dave", "--yes"]);
+    world.sync(&["alice", "bob"]);
+
+    for (home, command) in [(&alice, "offline"), (&bob, "offline"), (&carol, "online"), (&dave, "online")] {
+        home.ok(&[command]);
+    }
+    dave.ok(&["continue-album"]);
+    wait_for_note(&carol, "dave continued trip");
+    carol.ok(&["enter-album", "trip@dave", "--yes"]);
+
+    // Carol cannot know of the removal, but she hears of the hand-over.
+    alice.ok(&["online"]);
+    bob.ok(&["online"]);
+    wait_for_note(&carol, "trip@alice was handed over to bob, not to dave");
+    carol.ok(&["enter-album", "trip@bob", "--yes"]);
+    assert_eq!(owners(&carol), ["bob"]);
+    assert!(!carol.json(&["status"]).to_string().contains("other-heir-named"));
+
+    let list = wait_for("the warning in the list", || {
+        Some(alice.run(&["list"], "").err)
+            .filter(|notes| notes.contains("dave is no longer a member of trip"))
+    });
+    assert!(!list.contains("follows"), "{list}");
+    let entered = alice.json(&["enter-album", "trip@dave", "--yes"]);
+    assert!(entered["not_followed"].is_string(), "{entered}");
+    assert_eq!(owners(&alice), ["bob", "dave"]);
+}
+
+/// The choice and the new lines arrive together, while the laptop still uses the later albums. Each album is one try of that race.
+#[test]
+fn a_laptop_that_was_off_passes_on_nothing_that_was_written_after_going_back() {
+    let world = World::new();
+    let _peers = world.trip(&["olga", "alice", "dave"]);
+    let [olga, alice, dave] = ["olga", "alice", "dave"].map(|user| world.home(user));
+    let albums = ["trip", "two", "three", "four", "five", "six"];
+    for album in &albums[1..] {
+        olga.ok(&["create-album", album]);
+        for (user, home) in [("alice", &alice), ("dave", &dave)] {
+            olga.ok(&["add-user", user]);
+            home.ok(&["enter-album", album]);
+        }
+    }
+
+    words(&world, &alice);
+    let laptop = recover(&world, "laptop");
+    let running = laptop.up(&[]);
+    let wait_for_laptop = |owner: &str| wait_for(owner, || (owners(&laptop) == [owner; 6]).then_some(()));
+    wait_for_laptop("olga");
+
+    dave.ok(&["continue-album", "--all-albums"]);
+    for album in albums {
+        wait_for_note(&alice, &format!("dave continued {album}"));
+    }
+    alice.ok(&["enter-album", "--all-albums", "--yes"]);
+    wait_for_laptop("dave");
+    drop(running);
+
+    for album in albums {
+        alice.ok(&["enter-album", &format!("{album}@olga"), "--yes"]);
+        alice.ok(&["say", "secret"]);
+    }
+    let _running = laptop.up(&[]);
+    wait_for_laptop("olga");
+
+    for album in albums {
+        let chat = |owner: &str| laptop.ok(&["chat", "--album", &format!("{album}@{owner}")]);
+        wait_for("the line", || chat("olga").contains("secret").then_some(()));
+        assert!(!chat("dave").contains("secret"), "{album}");
+    }
+}
+
+#[test]
 fn undoing_a_move_after_a_succession_leaves_no_photo_without_an_album() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);

@@ -26,7 +26,10 @@ pub(crate) fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
 
         let taken = node.predecessors_of(in_use);
         let is_open = |offer: &Offer| {
-            offer.next != in_use && !taken.contains(&offer.next) && !node::albums::has_quit(node, &offer.next)
+            let is_settled = offer.next == in_use
+                || taken.contains(&offer.next)
+                || node::albums::has_quit(node, &offer.next);
+            !is_settled && !has_lost_member(node, in_use, offer.by)
         };
         offers.extend(album.offers().into_iter().filter(is_open).map(|offer| (album, offer)));
     }
@@ -49,7 +52,12 @@ pub(crate) fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
     for album in node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id())) {
         notes.extend(of_hand_over(node, album));
         notes.extend(of_removals(node, album));
-        notes.extend(super::removed_heir::warning(node, album));
+
+        // It takes the place of the note about the same offer.
+        if let Some(warning) = super::heir_warning::warning(node, album) {
+            notes.retain(|note| note.next_id != warning.next_id);
+            notes.push(warning);
+        }
     }
 
     notes.extend(of_namesakes(node));
@@ -171,6 +179,18 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
 /// Whether a user has quit the album or was removed from it.
 pub(super) fn is_former_member(album: &Album, user: UserId) -> bool {
     album.role_of(&user) == Role::None && album.members().any(|member| member.user == user)
+}
+
+/// The same for an album together with those that it continues. Whoever is removed from a successor stays a member of the old album,
+/// and could continue that.
+pub(crate) fn has_lost_member(node: &Snapshot, in_use: AlbumId, user: UserId) -> bool {
+    let Some(album) = node.engine.album(&in_use) else { return false };
+    if album.may(&user, Role::Viewer) {
+        return false;
+    }
+
+    let earlier = node.predecessors_of(in_use).into_iter().filter_map(|id| node.engine.album(&id));
+    earlier.chain([album]).any(|album| is_former_member(album, user))
 }
 
 fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {

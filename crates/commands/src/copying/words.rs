@@ -78,7 +78,7 @@ impl Words<'_> {
     /// The comments that `to` lacks, with their times.
     fn comments(&self) -> Vec<Note> {
         let present = self.to.comments(&self.file);
-        let origins: BTreeSet<_> =
+        let mut origins: BTreeSet<_> =
             present.iter().map(|comment| CommentOrigin::of(self.node, comment)).collect();
         let present: BTreeSet<String> =
             present.iter().filter_map(|comment| as_own(self.node, comment)).collect();
@@ -87,7 +87,7 @@ impl Words<'_> {
             Some(Note::of_file(self.file, Field::Comment, Some(text), comment.note.at))
         };
 
-        let is_new = |comment: &&NoteView| !origins.contains(&CommentOrigin::of(self.node, comment));
+        let is_new = |comment: &&NoteView| origins.insert(CommentOrigin::of(self.node, comment));
         self.from.comments(&self.file).iter().filter(is_new).filter_map(copy).collect()
     }
 }

@@ -47,9 +47,9 @@ pub struct AddedKeys {
     /// Of the same: why it has only entered an album that claims to be a successor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_followed: Option<String>,
-    /// Of `enter-album` and `add-image`: the warning that an heir of the album is no member of the old one.
+    /// Of `enter-album` and `add-image`: that the user has followed an heir who was removed, or whom the owner did not name.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub heir_removed: Option<String>,
+    pub heir_warning: Option<String>,
     /// Of `log`: the position of the first entry that is from an album which this one continues.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub archived_from: Option<usize>,
@@ -160,7 +160,7 @@ impl AddedKeys {
         if let Some(why) = &self.not_followed {
             page.notes += &format!("warning: it replaces no album, because {}\n", terminal::clean(why));
         }
-        if let Some(warning) = &self.heir_removed {
+        if let Some(warning) = &self.heir_warning {
             page.notes += &format!("warning: {}\n", terminal::clean::clean_uncut(warning));
         }
         for reply in &self.earlier {

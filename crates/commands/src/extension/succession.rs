@@ -56,6 +56,8 @@ pub enum SuccessionKind {
     Namesake,
     /// This user has followed somebody who is no member of the old album now. `next_id` is that album.
     HeirRemoved,
+    /// This user has followed one heir, but the owner has named `user`, whose album is `next_id`.
+    OtherHeirNamed,
 }
 
 impl SuccessionKind {

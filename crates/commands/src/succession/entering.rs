@@ -5,8 +5,8 @@ use crdt::succession::Unfit;
 use super::exchange;
 use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
 use crate::albums::enter_album::EnterAlbum;
+use crate::albums::heir_warning;
 use crate::albums::list::known_albums;
-use crate::albums::removed_heir;
 use crate::prelude::*;
 
 /// Carries out each `enter-album`.
@@ -37,10 +37,10 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
             // A script may say yes to everything, so staying also takes the owner's name.
             let stays = says_yes && request.may_return && request.album.contains('@');
             let warning = match stays {
-                true => removed_heir::stay(node, id).await?,
-                false => removed_heir::warning_for(node, Some(id.hex())).await?,
+                true => heir_warning::stay(node, id).await?,
+                false => heir_warning::warning_for(node, Some(id.hex())).await?,
             };
-            return Ok(entered.change_keys(|keys| keys.heir_removed = warning));
+            return Ok(entered.change_keys(|keys| keys.heir_warning = warning));
         }
 
         if consent == FollowConsent::CannotAsk {
@@ -67,7 +67,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
 
 /// Adds that the album looks like one of the user's, but belongs to somebody who was shut out of that.
 fn warn_of_disowned(entered: Reply) -> Reply {
-    let why = format!("{}; what you add to it goes to them", explain(Unfit::Disowned).message);
+    let why = format!("{}; what you add to it goes to its owner", explain(Unfit::Disowned).message);
     entered.change_keys(|keys| keys.not_followed = Some(why))
 }
 

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use super::{exchange, keeper, names_of};
 use crate::albums::entering::ENTER_WAIT;
 use crate::albums::list::pick_known_album;
-use crate::albums::succession_notes::{leaves_me_out, open_offers};
+use crate::albums::succession_notes::{has_lost_member, leaves_me_out, open_offers};
 use crate::extension::succession::FollowedAlbum;
 use crate::prelude::*;
 
@@ -149,7 +149,12 @@ pub(super) fn check_fit(node: &Snapshot, id: AlbumId) -> Result<AlbumId, Unfit> 
 
     let old =
         album.continues().filter(|old| node.followed(*old) == from).and_then(|old| node.engine.album(&old));
-    old.ok_or(Unfit::Unrelated)?.check_successor(album, &me).map(|()| from)
+    let old = old.ok_or(Unfit::Unrelated)?;
+
+    if album.owner().is_some_and(|heir| has_lost_member(node, from, heir)) {
+        return Err(Unfit::Disowned);
+    }
+    old.check_successor(album, &me).map(|()| from)
 }
 
 /// Fetches albums, hidden, and waits for as long as more of them arrives.

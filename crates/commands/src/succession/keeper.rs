@@ -4,7 +4,7 @@
 use node::succession::{self, Moved};
 
 use super::{carrying, moves};
-use crate::albums::removed_heir;
+use crate::albums::heir_warning;
 use crate::prelude::*;
 
 /// Most rounds of one turn. Following takes two, and a computer that was away for years may follow several times.
@@ -31,7 +31,7 @@ async fn run(node: &Handle) {
             tracing::info!("a succession goes on later: {}", failure.message);
         }
 
-        let announce = move |node: &mut Node| removed_heir::announce(node, &warnings);
+        let announce = move |node: &mut Node| heir_warning::announce(node, &warnings);
         warnings = node.with(announce).await.unwrap_or_default();
 
         node.successions().changed().await;
@@ -77,7 +77,9 @@ pub(super) async fn settle_in_turn(node: &Handle, moved: &mut Moved) -> Result<(
         // This comes first, or a link could show a photo that the user has removed.
         if let Err(failure) = carrying::carry_late_changes(node, archive, followed).await {
             outcome = Err(failure);
-        } else if !moved.contains(&(archive, followed)) {
+        } else if !moved.contains(&(archive, followed))
+            && node.with(move |node| succession::is_still_chosen(node, followed)).await?
+        {
             let result = Box::pin(moves::move_attachments(node, archive, followed)).await;
             moved.extend(result.is_ok().then_some((archive, followed)));
             outcome = outcome.and(result);

@@ -162,7 +162,7 @@ export async function goAlong(albumIds) {
   const goesBack = question.albums.every((offer) => offer.goes_back);
   const answer = await formDialog({
     title: goesBack ? t("Go back") : t("Go along?"),
-    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), promise],
+    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), goesBack ? whatComesAlong(t("What you have added comes along.")) : promise],
     yes: goesBack ? t("Go back") : t("Go along"),
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.

@@ -45,6 +45,7 @@ function describe(group) {
   const who = nameOf(first.user);
   const albums = group.length > ALBUMS_NAMED_MAX ? tn(group.length, "{n} album", "{n} albums") : listed(group.map(({ album }) => album));
   const target = { api: albumApi(first.album_id), me: { album: first.album } };
+  const goAlong = async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? []));
 
   switch (first.kind) {
     case "handed-over":
@@ -53,13 +54,15 @@ function describe(group) {
       return { text: t("{who} has yet to accept {albums}.", { who, albums }), label: t("Stay the owner"), run: async () => (await dialogs()).takeBack(group.map(({ album_id }) => album_id)) };
     case "offered":
     case "rival":
-      return { text: t("{who} has continued {albums}.", { who, albums }), label: t("See the offer"), run: async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? [])) };
+      return { text: t("{who} has continued {albums}.", { who, albums }), label: t("See the offer"), run: goAlong };
     case "left-out":
       return { text: t("{who} has continued {albums} without you. Your photos stay.", { who, albums }) };
     case "namesake":
       return { text: t("{who} is no longer a member of {albums}. The invitation below is to another album of that name.", { who, albums }) };
     case "heir-removed":
-      return { text: t("{who} is no longer a member under the former owner, but gets what you add to {albums}.", { who, albums }), label: t("Go back"), run: async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? [])) };
+      return { text: t("{who} is no longer a member under the former owner, but gets what you add to {albums}.", { who, albums }), label: t("Go back"), run: goAlong };
+    case "other-heir-named":
+      return { text: t("You went along with somebody else, but {who} was named as the new owner of {albums}.", { who, albums }), label: t("See the offer"), run: goAlong };
     case "removed":
       return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
     default:

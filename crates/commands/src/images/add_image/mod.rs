@@ -117,7 +117,7 @@ impl Command for AddImage {
         let is_each_meant = again::is_each_meant(&self.paths) && !has_name;
         let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
 
-        let heir_removed = crate::albums::removed_heir::warning_for(node, self.album.clone()).await?;
+        let heir_warning = crate::albums::heir_warning::warning_for(node, self.album.clone()).await?;
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
 
         // Without `--as`, a file that counts as added is new to the album.
@@ -126,7 +126,7 @@ impl Command for AddImage {
             Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
             _ => None,
         };
-        Ok(report.into_result()?.with_keys(AddedKeys { added_again, heir_removed, ..AddedKeys::default() }))
+        Ok(report.into_result()?.with_keys(AddedKeys { added_again, heir_warning, ..AddedKeys::default() }))
     }
 }
 
