@@ -177,3 +177,23 @@ test("a follower hears that the heir was removed, and goes back @desktop", async
   await expect(page).toHaveURL(new RegExp(album.id));
   await expect(warning).toHaveCount(0);
 });
+
+test("a follower hears that the owner has named another heir, and changes over @desktop", async ({ page, open, newHome }) => {
+  const members = [await newHome(), await newHome(), await newHome(), await newHome()];
+  const [owner, named, rival, follower] = members;
+  const album = await shareLake(members);
+  const { albums: [ofRival] } = await album.run(rival, "continue-album");
+  await expect.poll(async () => (await follower.run("status")).successions?.[0].kind).toBe("offered");
+  await follower.run("--yes", "enter-album", ofRival.album_id);
+  await open(follower, `#/album/${ofRival.album_id}`);
+
+  await album.run(owner, "set-role", named.name, "owner", "--password-file", inWorld("password"));
+  const { albums: [ofNamed] } = await album.run(named, "continue-album");
+  const warning = page.getByRole("main").getByText(`${named.name} was named as the new owner of Lake`);
+  await expect(warning).toBeVisible();
+
+  await page.getByRole("button", { name: "See the offer" }).click();
+  await page.getByRole("button", { name: "Go along" }).click();
+  await expect(page).toHaveURL(new RegExp(ofNamed.album_id));
+  await expect(warning).toHaveCount(0);
+});
