@@ -56,7 +56,7 @@ part phones 15 "byte for byte" "FILES={1500} bash scripts/e2e/phone_folder.sh"
 part connections 15 "ok:" "bash scripts/phone/connections.sh"
 part firefox 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=firefox bash scripts/e2e/gallery.sh --output target-browser/firefox"
 part webkit 60 "^ +[0-9]+ (passed|skipped)" "ENGINE=webkit bash scripts/e2e/gallery.sh --output target-browser/webkit"
-part old-browser 10 "all held" "python3 scripts/publish/old_browser.py"
+part old-browser 15 "all held" "python3 scripts/publish/old_browser.py"
 part answers 20 "all held|^ +[0-9]+ passed" "$SYSTEM_PYTHON scripts/publish/answers.py nginx folder && ANSWERS_SPACE=nginx bash scripts/e2e/gallery.sh answers"
 part vaults 20 "all held" "python3 scripts/vault/apart.py"
 part vaults-continued 20 "ok:" "$SYSTEM_PYTHON scripts/vault/continued.py"
@@ -77,7 +77,8 @@ part frozen 10 "$PASSED" "PEER_FROZEN_S={60} $TESTS calotype a_frozen_peer"
 part peer-floods 15 "(replays|do not read): .*KiB" "PEER_FLOOD={3000000} $TESTS calotype faults::floods"
 part machines 15 "alice grew|all held" "bash scripts/net/three_machines.sh"
 part narrow 40 "kB were|waited|whole" "bash scripts/net/narrow_lines.sh {12} 5mbit 8 900 && bash scripts/net/narrow_lines.sh 2 300kbit 2 900"
-part routers 15 "album was open|all held" 'for by in pcp nat-pmp upnp; do bash scripts/net/mapped_port.sh "$by" long || exit; done'
+part routers 15 "album was open|all held" 'for by in pcp nat-pmp upnp; do CALOTYPE_JUDGE_SPEED=1 bash scripts/net/mapped_port.sh "$by" long || exit; done'
+part speed-limits 30 "^speed: " "bash scripts/bench/speed_limits.sh"
 part released 60 "all held" "bash scripts/e2e/with_release.sh"
 part owner-gone 60 "ok:|all held" "bash scripts/e2e/owner_gone.sh && SERVER=gone bash scripts/e2e/owner_gone.sh"
 part last-copy 60 "seeds, .* failed" 'python3 scripts/faults/last_copy "$CALOTYPE" "$(bash scripts/lib/build_release.sh)" --seeds {30}'

@@ -17,4 +17,4 @@ source scripts/lib/large_album.sh
 make_album "${1:-100000}"
 
 serve
-python3 scripts/bench/browse_terminal.py "$CALOTYPE" "$kept/home" "${PID[node]}" "${@:2}" || fail "a goal was missed"
+python3 scripts/bench/browse_terminal.py "$CALOTYPE" "$kept/home" "$(tracked_pid node)" "${@:2}" || fail "a goal was missed"

@@ -61,7 +61,7 @@ figures make-up "$kept/home" "$WORLD/hashes" "$model"
 # resting_memory: starts the node, and sets `memory` to what it has in kB once its processor time has stood still.
 resting_memory() {
   serve
-  memory="$(figures rest "${PID[node]}")"
+  memory="$(figures rest "$(tracked_pid node)")"
 }
 if [ -n "${BEFORE:-}" ]; then
   CALOTYPE="$BEFORE" resting_memory

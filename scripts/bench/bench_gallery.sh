@@ -24,7 +24,7 @@ make_album "${1:-100000}" "${2:-10}"
 serve
 in_home gallery >"$WORLD/gallery.json" 2>>"$WORLD/node.log" &
 has_link() { grep -qs '"url"' "$WORLD/gallery.json"; }
-until_true 120 "the gallery gives a link" has_link
+until_true "the gallery gives a link" has_link
 # The reminder of the recovery words would lie where the finger scrolls.
 touch "$kept/home/gallery/words-kept"
 node crates/web/tests/benchmark.js "$(text url <"$WORLD/gallery.json")" || fail "a goal was missed"

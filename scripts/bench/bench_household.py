@@ -25,6 +25,7 @@ from loopback import Peers
 PEOPLE = ("ann", "ben", "cy", "dee")
 # The homes have indexed and checked their files once they have read no more than their records for this long.
 QUIET_SECONDS = 35
+# A large household can need longer than the deadline of the checks to become quiet.
 QUIET_WAIT_SECONDS = 3600
 # An idle home reads its small records, about 4 kB a second. The check of tiny photos reads five times that.
 IDLE_BYTES_A_SECOND = 8000

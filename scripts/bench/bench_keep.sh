@@ -39,10 +39,9 @@ small() {
     { cat "$WORLD/photos/picture-00000.jpg" && echo "$n"; } >"$WORLD/photos/$n.jpg"
   done
   while sleep 0.1; do df -B1 --output=used "$WORLD/bob" | tail -n 1; done >"$WORLD/used" &
-  # shellcheck disable=SC2034 # read by lib/peers.sh
-  PID["watcher"]=$!
+  track watcher $!
   does alice add-image "$WORLD/photos"
-  does bob sync --timeout 10min
+  does bob sync --timeout "${DEADLINE_SECONDS}s"
   held "an album of $(du -s -B1MB "$WORLD/photos" | cut -f 1) MB; bob has $(as bob storage | grep -o '"originals_here":[0-9]*' | cut -d : -f 2) originals"
   does bob rate-image '*' 4
   does bob filter 1.jpg resize:1024
@@ -66,6 +65,7 @@ for number in range(int(sys.argv[3])):
     (folder / f"{number}.bmp").write_bytes(seed[:54] + number.to_bytes(4, "big") + seed[58:])
 END
   does alice add-image "$WORLD/photos"
+  # With this many photos it can take longer than the deadline.
   does bob sync --timeout 20min
   held "storage: $(best_ms storage) ms"
   held "holders --limit 40: $(best_ms holders --limit 40) ms"
@@ -73,6 +73,7 @@ END
   does alice caption '*' "A caption of the usual length, for each"
   does alice tag beach '*'
   does alice tag rome '1*'
+  # With this many photos it can take longer than the deadline.
   does bob sync --timeout 20min
   local flags
   for flags in "--taken 2024" "--taken none" "--tag beach" "--tag rome" "--taken 2024-07 --tag rome"; do

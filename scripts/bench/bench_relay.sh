@@ -20,14 +20,14 @@ if [ -n "$RATE" ]; then
 fi
 ip netns exec relay "$CALOTYPE" --relay --relay-rate 100000 --listen 10.9.0.1:7440 --no-mdns --data "$WORLD/relay" \
   --ready-file "$WORLD/relay.ready" </dev/null 2>>"$WORLD/relay.log" &
-PID[relay]=$!
-until_true 20 "the relay serves" is_ready relay
+track relay $!
+until_true "the relay serves" is_ready relay
 
 listens() { [ -s "$WORLD/direct" ]; }
 for _ in 1 2 3 4 5; do
   : >"$WORLD/direct"
   ip netns exec receiver "$BENCH" receive 10.9.0.3:9000 >"$WORLD/direct" &
-  until_true 5 "the receiver listens" listens
+  until_true "the receiver listens" listens
   ip netns exec sender "$BENCH" send 10.9.0.3:9000 "$MEGABYTES"
   wait $!
   ticket="$(ip netns exec sender "$BENCH" ticket 10.9.0.1:7440)"

@@ -26,7 +26,7 @@ gather() {
     home "$n"
     if [ -n "$OLDER" ] && ((n % 3 == 0)); then CALOTYPE="$OLDER" joins "$n"; else joins "$n"; fi
   done
-  until_true 120 "all are online" sees 1 "$2"
+  until_true "all are online" sees 1 "$2"
 }
 
 photos() {

@@ -23,7 +23,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
 
-from driver import Driver, stop
+from driver import DEADLINE_SECONDS, Driver, stop
 from turns import Job, time_in_turns
 
 # With three, the members who share work are stopped for 1.5 s at a time. After 3 s a helper would count as lost.
@@ -31,7 +31,7 @@ PROCESSORS = sorted(os.sched_getaffinity(0))[:3]
 
 
 def wait_until(condition, what):
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + DEADLINE_SECONDS
     while not condition():
         if time.monotonic() > deadline:
             sys.exit(f"gave up waiting until {what}")

@@ -12,6 +12,7 @@ import json
 import os
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.request
@@ -20,8 +21,11 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, NamedTuple
 
+sys.path.append(str(Path(__file__).resolve().parent.parent / "lib"))
+
+from driver import DEADLINE_SECONDS
+
 PICTURES = 100
-PATIENCE_SECONDS = 300
 # The options of each kind of worker. The sound one waits as for a graphics processor.
 SOUND = ["--algorithm", """dream=sh -c 'sleep 0.25; cp "$1" "$2"' sh"""]
 BROKEN = ["--algorithm", "dream=sh -c 'echo CUDA out of memory >&2; exit 1'"]
@@ -43,12 +47,12 @@ class Client:
 
     def ask(self, path: str, body: bytes | None = None, media: str = "application/json") -> dict[str, Any]:
         request = urllib.request.Request(f"http://{self.address}{path}", body, {"Authorization": self.authorization, "Content-Type": media})
-        with self.opener.open(request, timeout=PATIENCE_SECONDS) as answer:
+        with self.opener.open(request, timeout=DEADLINE_SECONDS) as answer:
             return json.load(answer)
 
 
 def wait_until(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + DEADLINE_SECONDS
     while not condition():
         assert time.monotonic() < deadline, "the service takes too long"
         time.sleep(0.1)

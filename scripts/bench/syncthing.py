@@ -6,8 +6,13 @@ import pathlib
 import re
 import socket
 import subprocess
+import sys
 import time
 import urllib.request
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
+
+from driver import DEADLINE_SECONDS
 
 KEY = "benchmark"
 
@@ -63,7 +68,7 @@ class Device:
             f"http://127.0.0.1:{self.api}/rest/{what}", method="POST" if post else "GET", headers={"X-API-Key": KEY}
         )
         try:
-            with urllib.request.urlopen(request, timeout=300) as answer:
+            with urllib.request.urlopen(request, timeout=DEADLINE_SECONDS) as answer:
                 return json.loads(answer.read() or "{}") or True
         except OSError:
             return None
@@ -84,8 +89,8 @@ class Device:
         self.process.wait()
 
 
-def until(there, patience=600):
-    deadline = time.monotonic() + patience
+def until(there):
+    deadline = time.monotonic() + DEADLINE_SECONDS
     while not there():
         if time.monotonic() > deadline:
             raise TimeoutError

@@ -22,7 +22,7 @@ say "mia's home is made after the proxy was set up"
 mkdir -m 700 "$WORLD/ann/household" "$WORLD/$mia"
 touch "$WORLD/ann/household/.household"
 up "$mia" --register --user mia --password-file "$WORLD/password" --no-lan --no-mdns
-until_true 20 "mia's home follows the proxy" answers 200 nobody "$PUBLIC/mia/status.php"
+until_true "mia's home follows the proxy" answers 200 nobody "$PUBLIC/mia/status.php"
 album="$(as "$mia" create-album trip | text album_id)"
 does "$mia" add-image "$(picture sea.bmp 0 0 200)"
 photo="[{\"hash\":\"$(as "$mia" get-images | text hash)\",\"name\":\"sea.bmp\"}]"
@@ -59,14 +59,14 @@ down "$mia"
 answers 503 nobody -u "$account" "${files}sun.bmp" || fail "a home that is down must answer 503"
 answers 200 anns "$anns_page" || fail "ann's page went down with mia's"
 up "$mia" --no-lan --no-mdns
-until_true 20 "mia's page is back" answers 200 mias "$page"
+until_true "mia's page is back" answers 200 mias "$page"
 held "mia's app and guests come through too, also after a restart"
 
 does "$mia" browsers --end all
 answers 403 mias "$page" || fail "the outer cookie outlasts the pairing"
 does ann guest-proxy "$PUBLIC" --phones
 answers 404 anns "$anns_page" || fail "browsers come through without --browsers"
-until_true 20 "mia's home turns browsers off" answers 404 mias "$page"
+until_true "mia's home turns browsers off" answers 404 mias "$page"
 does ann guest-proxy "$PUBLIC" --phones --browsers
 answers 403 anns "$anns_page" || fail "an old cookie holds again"
 held "ending the pairing, or leaving out --browsers, ends the way in"

@@ -51,7 +51,7 @@ for person in "${PEOPLE[@]}"; do
   app "$person" copy "$(picture "$person.bmp" "$colour" 0 0)" :webdav: || fail "$person cannot upload"
 done
 for person in "${PEOPLE[@]}"; do
-  until_true 30 "the photo of $person arrives" has_photo "$person" "$person.bmp"
+  until_true "the photo of $person arrives" has_photo "$person" "$person.bmp"
   [ "$(camera_of "$person" | text author)" = "$person" ] || fail "the photo of $person has another name on it"
   HASH[$person]="$(camera_of "$person" | text hash)"
   answers 200 "$person" "${PAGE[$person]}albums/${CAMERA[$person]}/original/${HASH[$person]}" || fail "$person lacks their own photo"
@@ -76,28 +76,28 @@ held "no phone reads another's camera"
 say "ann shares a photo, and ben comments on it through Caddy"
 photo="[{\"hash\":\"${HASH[ann]}\",\"name\":\"ann.bmp\"}]"
 page_post ann "${PAGE[ann]}" "albums/${CAMERA[ann]}/api/command" "{\"command\":\"copy-image\",\"fields\":{\"to\":\"$family\"},\"images\":$photo}" >/dev/null
-until_true 30 "ben gets the photo" answers 200 ben "${PAGE[ben]}albums/$family/original/${HASH[ann]}"
+until_true "ben gets the photo" answers 200 ben "${PAGE[ben]}albums/$family/original/${HASH[ann]}"
 caddy_before attic
-until_true 20 "ben's home follows the proxy" answers 200 nobody "$PUBLIC/ben/status.php"
+until_true "ben's home follows the proxy" answers 200 nobody "$PUBLIC/ben/status.php"
 away="$(leave_home ben "${PAGE[ben]}")"
 page_post ben "$away" "albums/$family/api/command" "{\"command\":\"comment\",\"fields\":{\"words\":[\"lovely\"]},\"images\":$photo}" >/dev/null
 has_comment() { as attic comments ann.bmp --album family | grep lovely | grep -q '"ben"'; }
-until_true 30 "ben's comment arrives" has_comment
+until_true "ben's comment arrives" has_comment
 as attic status | grep -q '"computers":1' || fail "five homes count as more than one computer"
 held "the comment carries ben's name, and all counts as one computer"
 
 say "the service is killed"
 crash attic
 for person in "${PEOPLE[@]}"; do
-  until_true 20 "the home of $person ends with it" is_closed "$person"
+  until_true "the home of $person ends with it" is_closed "$person"
 done
 up attic
 for person in "${PEOPLE[@]}"; do
-  until_true 60 "the page of $person is back" has_photo "$person" "$person.bmp"
-  until_true 20 "the app of $person is let in" answers 200 nobody -u "${APP_USER[$person]}:${APP_PASSWORD[$person]}" "${DAV[$person]}$person.bmp"
+  until_true "the page of $person is back" has_photo "$person" "$person.bmp"
+  until_true "the app of $person is let in" answers 200 nobody -u "${APP_USER[$person]}:${APP_PASSWORD[$person]}" "${DAV[$person]}$person.bmp"
   app "$person" cat ":webdav:$person.bmp" | cmp - "$WORLD/pictures/$person.bmp" || fail "the photo of $person has changed"
 done
 has_comment || fail "ben's comment is gone"
-until_true 20 "ben's page is back behind Caddy" answers 200 ben "${away}api/home"
+until_true "ben's page is back behind Caddy" answers 200 ben "${away}api/home"
 held "all is there again, at the same addresses"
 down attic

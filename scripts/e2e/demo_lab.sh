@@ -12,6 +12,7 @@ CALOTYPE_LAB="$(realpath "${CALOTYPE_LAB:-$target/calotype-lab}")"
 
 postgres="$(find /usr/lib/postgresql/*/bin "${PATH//:/ }" -maxdepth 1 -name initdb -printf '%h\n' 2>/dev/null | head -n 1 || true)"
 source scripts/lib/skip.sh
+source scripts/lib/waiting.sh
 [ -n "$postgres" ] || skip "PostgreSQL is not installed"
 
 work="$(mktemp -d)"
@@ -38,12 +39,16 @@ fi
 database=$!
 url="postgres://lab@${work//\//%2F}%2Fdb/postgres"
 
+is_ready() {
+  kill -0 "$server" || fail "$1 does not start"
+  [ -e "$work/$1" ]
+}
 # Starts a server and prints its address.
 serve() {
   "$CALOTYPE_LAB" serve --http 127.0.0.1:0 --workers 0 --database "$url" --ready-file "$work/$1" >/dev/null &
   pids+=($!)
   server=$!
-  until [ -e "$work/$1" ]; do sleep 0.05; kill -0 "$server" || fail "$1 does not start"; done
+  until_true "$1 gets ready" is_ready "$1"
   address="$(sed 's/.*"http":"\([^"]*\)".*/\1/' "$work/$1")"
 }
 worker() {
@@ -80,10 +85,11 @@ for ((number = 1; number <= count; number++)); do
 done
 echo "a worker and a server were killed; the other server has the rest"
 
-for ((tries = 0; ; tries++)); do
+deadline=$((SECONDS + DEADLINE_SECONDS))
+while true; do
   state="$(ask "http://$at_second/workloads/$order")"
   [ "$(field status <<<"$state")" != completed ] || break
-  [ "$tries" -lt 600 ] || fail "not done: $state"
+  [ "$SECONDS" -lt "$deadline" ] || fail "not done: $state"
   sleep 0.1
 done
 

@@ -33,7 +33,7 @@ held "the digests differ: $(digest alice | cut -c -8) and $(digest bob | cut -c 
 say "both come back; the central does not"
 up alice
 up bob
-until_true 20 "alice and bob find each other without the central" linked alice bob
+until_true "alice and bob find each other without the central" linked alice bob
 in_sync alice bob
 for name in alice bob; do
   [ "$(names "$name")" = "alices.bmp bobs.bmp first.bmp " ] || fail "$name has: $(names "$name")"

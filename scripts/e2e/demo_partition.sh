@@ -14,15 +14,15 @@ for name in bob carol; do
   does alice add-user "$name"
   does "$name" enter-album trip
 done
-until_true 20 "bob and carol find each other" linked bob carol
+until_true "bob and carol find each other" linked bob carol
 does carol add-image "$(picture shared.bmp 90 90 10)"
 in_sync alice bob carol
 
 say "carol blocks alice and bob; both sides edit"
 does carol block alice
 does carol block bob
-until_true 20 "alice and carol are apart" apart alice carol
-until_true 20 "bob and carol are apart" apart bob carol
+until_true "alice and carol are apart" apart alice carol
+until_true "bob and carol are apart" apart bob carol
 does carol remove-image shared.bmp
 does carol add-image "$(picture same.bmp 1 2 3)"
 does alice add-image "$WORLD/pictures/shared.bmp"
@@ -36,8 +36,8 @@ held "carol's digest is $(digest carol | cut -c -8)"
 say "carol unblocks them"
 does carol unblock alice
 does carol unblock bob
-until_true 20 "alice and carol meet" linked carol alice
-until_true 20 "bob and carol meet" linked carol bob
+until_true "alice and carol meet" linked carol alice
+until_true "bob and carol meet" linked carol bob
 in_sync alice bob carol
 names="$(names alice)"
 for name in bob carol; do
@@ -54,12 +54,12 @@ does alice add-image "$(picture meanwhile.bmp 60 60 60)"
 up bob
 as bob get-images | grep -q '"name":"last.bmp"' || fail "bob lost what he had acknowledged"
 held "bob has last.bmp"
-until_true 20 "bob and alice meet" linked bob alice
-until_true 20 "bob and carol meet" linked bob carol
+until_true "bob and alice meet" linked bob alice
+until_true "bob and carol meet" linked bob carol
 in_sync alice bob carol
 for name in alice bob carol; do
   does "$name" export "$WORLD/export-$name"
   diff -r "$WORLD/export-alice" "$WORLD/export-$name" || fail "the bytes at alice's and $name's differ"
 done
 cmp "$WORLD/pictures/last.bmp" "$WORLD/export-carol/last.bmp" || fail "bob's last image came changed"
-held "all three exported the same $(find "$WORLD/export-carol" -type f | wc -l) files"
+held "all three exported the same $(find "$WORLD/export-carol" -type f | wc -l | tr -d ' ') files"

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # A song taken apart by three workers of which two crash: every part must be, byte for byte, what one steady worker makes of it. Then a reset ends
-# what runs on all workers within a second.
+# what runs on all workers. bench/speed_limits.sh allows a second for that.
 #
 # The song is made here. CALOTYPE_LAB names the program (default: that of target/debug).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+source scripts/lib/waiting.sh
 CALOTYPE_LAB="$(realpath "${CALOTYPE_LAB:-${CARGO_TARGET_DIR:-target}/debug/calotype-lab}")"
 # Three blocks. The song is made of pieces of two seconds.
 SECONDS_OF_SONG=22
@@ -46,7 +47,11 @@ size=$((SECONDS_OF_SONG * 176400))
 "$CALOTYPE_LAB" serve --http 127.0.0.1:0 --workers 0 --data "$work/data" --ready-file "$work/ready" >/dev/null &
 server=$!
 pids+=("$server")
-until [ -e "$work/ready" ]; do sleep 0.05; kill -0 "$server" || fail "the service does not start"; done
+is_ready() {
+  kill -0 "$server" || fail "the service does not start"
+  [ -e "$work/ready" ]
+}
+until_true "the service gets ready" is_ready
 at="http://$(sed 's/.*"http":"\([^"]*\)".*/\1/' "$work/ready")"
 worker() {
   "$CALOTYPE_LAB" worker --controller "${at#http://}" --worker-name "$1" --jobs 1 "${@:2}" >/dev/null 2>&1 &
@@ -62,15 +67,15 @@ bring() { ask -F "body=@$work/The Testers - Song.wav" "$at/music" | number music
 
 # Watches a song to its end and fetches its parts.
 await() {
-  local song=$1 last=0 state progress part
-  for ((tries = 0; ; tries++)); do
+  local song=$1 last=0 state progress part deadline=$((SECONDS + DEADLINE_SECONDS))
+  while true; do
     state="$(ask "$at/music/$song")"
     progress="$(number progress <<<"$state")"
     [ "$progress" -ge "$last" ] || fail "the progress went back: $last, $progress"
     last=$progress
     [ "$progress" != 100 ] || break
     grep -q '"status":"running"' <<<"$state" || fail "$state"
-    [ "$tries" -lt 1200 ] || fail "not done: $state"
+    [ "$SECONDS" -lt "$deadline" ] || fail "not done: $state"
     sleep 0.1
   done
   mkdir "$work/$song"
@@ -95,20 +100,23 @@ worker healthy
 healthy=$worker
 await "$second"
 # On a quick machine the song may be done before the second crash.
+has_ended() { ! kill -0 "$1" 2>/dev/null; }
 for pid in "${crashed[@]}"; do
-  for ((tries = 0; tries < 50; tries++)); do kill -0 "$pid" 2>/dev/null && sleep 0.1 || continue 2; done
-  fail "a worker did not crash"
+  until_true "a worker crashes" has_ended "$pid"
 done
 for part in vocals drums bass other mix; do
   cmp "$work/$first/$part.wav" "$work/$second/$part.wav" || fail "$part differs"
 done
 echo "three workers, two of them crashed: the same bytes"
 
-# Whether a process that a worker has started computes.
+# Whether a process that a worker has started computes. Sets `computing` to its PID.
 busy() {
   local child
   for child in $(cat /proc/{"$healthy","$another"}/task/*/children 2>/dev/null); do
-    ! grep -qs ') R ' /proc/"$child"/task/*/stat || return 0
+    if grep -qs ') R ' /proc/"$child"/task/*/stat; then
+      computing=$child
+      return 0
+    fi
   done
   return 1
 }
@@ -116,18 +124,29 @@ worker another
 another=$worker
 third="$(bring)"
 ask -d '' "$at/music/$third" >/dev/null
-for ((tries = 0; ; tries++)); do
-  ! ask "$at/music/$third" | grep -q '"blocks":0' && busy && break
-  [ "$tries" -lt 600 ] || fail "the third song does not begin"
-  sleep 0.05
-done
+# A block that is simply finished would end the work too. So one process is stopped in its block, and only a kill can end that one.
+stop_a_block() {
+  ! ask "$at/music/$third" | grep -q '"blocks":0' || return 1
+  busy || return 1
+
+  # A worker has other children too, and one that is stopped before its `exec` would block the worker.
+  grep -qszx separate "/proc/$computing/cmdline" && kill -STOP "$computing" 2>/dev/null
+}
+until_true "the third song begins" stop_a_block
+stopped=$computing
+pids+=("$stopped")
+
+# A killed process is a zombie until its worker has waited for it.
+is_killed() { [ ! -e "/proc/$stopped" ] || grep -qs ') Z ' "/proc/$stopped/stat"; }
+# It looks twice, because a process that computes may wait for a moment.
+is_idle() { ! busy && sleep 0.01 && ! busy; }
 begun="$(now)"
 ask -d '' "$at/reset" >/dev/null
-for ((idle = 0; idle < 2; idle++)); do
-  ! busy || idle=0
-  [ $(($(now) - begun)) -lt 1000 ] || fail "work goes on a second after the reset"
-  sleep 0.01
-done
-echo "a reset ended the work on both workers in $(($(now) - begun)) ms"
+# After ten minutes a worker gives a block up by itself, so this wait has to end before that.
+until_true_within 300 "the reset kills the stopped process" is_killed
+until_true "the work ends" is_idle
+took=$(($(now) - begun))
+echo "a reset ended the work on both workers in $took ms"
+judge_speed "$took" 1
 ask "$at/music/$third" | grep -q '"status":"cancelled"' || fail "the song was not cancelled"
 echo "all held"

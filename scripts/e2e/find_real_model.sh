@@ -49,7 +49,7 @@ if [ $# -gt 0 ]; then
 else
   as alice index --yes >"$WORLD/cut.json" 2>&1 &
   door=$!
-  until_true 300 "the download begins" has_begun
+  until_true "the download begins" has_begun
   crash alice
   wait "$door" || true
   [ ! -e "$WEIGHTS" ] || fail "the download was whole before the crash"
@@ -70,5 +70,5 @@ held "the real model finds 4 of 4 drawings, and nothing for 3 absent things"
 say "alice adds another circle"
 does alice add-image "$WORLD/pictures/e.png"
 is_similar() { [[ "$(best similar a.png)" == e.png* ]]; }
-until_true 300 "it is indexed in spare time, and most similar to the first" is_similar
+until_true "it is indexed in spare time, and most similar to the first" is_similar
 held "it is indexed in spare time"

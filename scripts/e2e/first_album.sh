@@ -7,6 +7,7 @@
 # Needs tmux. CALOTYPE names another binary than the release build.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+source scripts/lib/waiting.sh
 LIMIT=60
 KEY=0.125
 command -v tmux >/dev/null || { echo "first_album.sh needs tmux" >&2; exit 2; }
@@ -48,8 +49,8 @@ screen() { "${T[@]}" capture-pane -p -J -t "$1"; }
 
 # Waits until a text is on somebody's screen.
 sees() {
-  local i
-  for i in $(seq 600); do
+  local deadline=$((SECONDS + DEADLINE_SECONDS))
+  while [ "$SECONDS" -lt "$deadline" ]; do
     screen "$1" | grep -qF -- "$2" && return 0
     sleep 0.05
   done

@@ -7,6 +7,7 @@
 # Needs chromium (or CHROMIUM=…), python3 and ffmpeg. CALOTYPE_LAB names the program.
 set -euo pipefail
 source "$(dirname "$0")/../lib/skip.sh"
+source "$(dirname "$0")/../lib/waiting.sh"
 for name in "${CHROMIUM:-chromium}" chromium-browser google-chrome; do
   BROWSER="$(command -v "$name")" && break
 done || skip "no chromium here"
@@ -21,7 +22,11 @@ work="$(mktemp -d)"
 "$CALOTYPE_LAB" serve --http 127.0.0.1:0 --data "$work/data" --ready-file "$work/ready" &
 server=$!
 trap 'kill "$server"; wait "$server" || true; rm -rf "$work"' EXIT
-until [ -e "$work/ready" ]; do sleep 0.05; kill -0 "$server"; done
+is_ready() {
+  kill -0 "$server" || exit 1
+  [ -e "$work/ready" ]
+}
+until_true "the service gets ready" is_ready
 address="$(sed 's/.*"http":"\([^"]*\)".*/\1/' "$work/ready")"
 python3 "$here/lib/gallery.py" paint "$work/pictures" 5 >/dev/null
 song="$work/Cats - Nine Lives.wav"

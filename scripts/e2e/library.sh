@@ -27,11 +27,11 @@ library brought "$WORLD/expected.json" "$WORLD/brought.json" || fail "not all ca
 held "$FILES files came in $took s, with their captions, tags, stars and dates"
 does alice add-user bob
 does bob enter-album years
-until_true 300 "bob has the album" same_digest
+until_true "bob has the album" same_digest
 
 say "alice and bob edit apart"
 does bob block alice
-until_true 20 "they are apart" apart alice bob
+until_true "they are apart" apart alice bob
 edit() { does "$1" --no-sync "${@:2}"; }
 edit alice filter IMG_00000.jpg sepia
 edit alice caption 'IMG_????0.jpg' "by alice"
@@ -50,7 +50,7 @@ for name in alice bob; do
 done
 ! same_digest || fail "they were not apart"
 does bob unblock alice
-until_true 300 "they have each other's edits" same_digest
+until_true "they have each other's edits" same_digest
 album alice edited
 library edited "$WORLD/expected.json" "$WORLD/edited.json" || fail "an edit is lost"
 held "the edits of both stand"

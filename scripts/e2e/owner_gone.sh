@@ -44,8 +44,8 @@ agree() {
 # meet ALBUM NAME…: until all have its ops and files.
 meet() {
   local name
-  until_true 120 "${*:2} have one digest" agree "$@"
-  for name in "${@:2}"; do types "$name" --album "$1" sync --timeout 120s; done
+  until_true "${*:2} have one digest" agree "$@"
+  for name in "${@:2}"; do types "$name" --album "$1" sync --timeout "${DEADLINE_SECONDS}s"; done
 }
 
 # lets_in HOST GUEST
@@ -105,7 +105,7 @@ say "her computer is gone, and Bob goes on"
 kill -9 "$(pid_of alice)"
 ip link set to-alice down
 new="$(reads '.albums[0].album_id' bob continue-album)"
-until_true 120 "the offer arrives" agree "$old" bob carol dave
+until_true "the offer arrives" agree "$old" bob carol dave
 
 owners='[.albums[] | select(.here).owner] | join(" ")'
 expect "Carol's albums before her yes" alice "$(reads "$owners" carol list)"
@@ -126,7 +126,7 @@ expect "Dave's role" contributor "$(reads .role dave status)"
 types carol remove-image withdrawn.jpg
 has_four() { [ "$(photos_of "$1")" = "alice.jpg bob.jpg carol.jpg dave.jpg" ]; }
 for name in bob carol dave; do
-  until_true 120 "$name has the four photos that were not taken out" has_four "$name"
+  until_true "$name has the four photos that were not taken out" has_four "$name"
   expect "bytes of files that $name got again" 0 "$(file_bytes_of "$name")"
 done
 held "all three are in Bob's album, and no file has travelled"
@@ -140,7 +140,7 @@ types erin add-image "$WORLD/photos/erin.jpg"
 meet "$new" bob carol dave erin
 
 for album in "$old" "$new"; do
-  until_true 120 "equal digests" agree "$album" bob carol dave
+  until_true "equal digests" agree "$album" bob carol dave
   expect "what Dave holds" "[]" "$(reads .held dave --album "$album" held)"
 done
 held "the released program has the same digests in both albums, and holds nothing"

@@ -16,7 +16,7 @@ screen() { tmux capture-pane -p -J -S -; }
 shows() { grep -qE -- "$1" <(screen); }
 ends_with() { screen | grep . | tail -n 1 | grep -qE -- "$1 *\$"; }
 # awaits CHECK PATTERN
-awaits() { (until_true 90 "$*" "$@") || fail "$(screen | grep .)"; }
+awaits() { (until_true "$*" "$@") || fail "$(screen | grep .)"; }
 types() { tmux send-keys -l "$1" && sleep 1 && tmux send-keys "${2:-Enter}"; }
 # command_brings LINE PATTERN
 command_brings() { types "$1" && awaits shows "$2" && awaits ends_with '>'; }

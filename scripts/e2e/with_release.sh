@@ -21,8 +21,8 @@ new() { CALOTYPE="$today" "$@"; }
 
 # Both have the same, says each one's `sync`.
 meet() {
-  "$1" does "$2" sync --timeout 60s
-  "$3" does "$4" sync --timeout 60s
+  "$1" does "$2" sync --timeout "${DEADLINE_SECONDS}s"
+  "$3" does "$4" sync --timeout "${DEADLINE_SECONDS}s"
   [ "$("$1" digest "$2")" = "$("$3" digest "$4")" ] || fail "their digests differ"
 }
 
@@ -172,7 +172,7 @@ links() {
   "$1" as "$2" members | grep -q "\"id\":\"$id\"" || fail "the owner is not told of the link"
   "$1" does "$2" published --end "$id"
   meet "$@"
-  "$3" does "$4" sync
+  "$3" does "$4" sync --timeout "${DEADLINE_SECONDS}s"
   meet "$@"
   [ -z "$(find "$WORLD/space-$4" -path '*/[0-9a-f]/*' -type f)" ] || fail "the ended link still has its photos"
   if "$1" as "$2" members | grep -q "$id"; then fail "the ended link is still listed"; fi
@@ -253,25 +253,24 @@ chosen_photos() {
 
   use_record chosen
   new up erin
-  until_true 20 "today's program shows the photo" has_status 200 "$url"
+  until_true "today's program shows the photo" has_status 200 "$url"
   down erin
 
   old up erin
-  until_true 20 "the released gallery refuses" has_status 410 "$url"
+  until_true "the released gallery refuses" has_status 410 "$url"
   down erin
 
   # A script that waits for its next line runs a node, but no gallery.
   use_record whole
   mkfifo "$WORLD/lines"
   "$WORLD/released" --home "$home" "${CENTRAL[@]}" --no-input <"$WORLD/lines" >"$WORLD/script.log" 2>&1 &
-  PID["script"]=$!
+  track script $!
   exec 3>"$WORLD/lines"
   echo /list >&3
-  until_true 20 "the released node runs" grep -q trip "$WORLD/script.log"
+  until_true "the released node runs" grep -q trip "$WORLD/script.log"
   "$today" --home "$home" "${CENTRAL[@]}" --no-input --json gallery >"$WORLD/gallery.log" 2>&1 &
-  # shellcheck disable=SC2034 # lib/peers.sh ends these processes
-  PID["gallery"]=$!
-  until_true 20 "today's gallery shows a whole album above the released node" has_status 200 "$url"
+  track gallery $!
+  until_true "today's gallery shows a whole album above the released node" has_status 200 "$url"
 
   # That node ends the link at the gallery's next check. The guests are refused before that too.
   use_record chosen

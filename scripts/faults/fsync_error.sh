@@ -33,8 +33,8 @@ said="$(grep -c '"text":"n' "$WORLD/said.json" || true)"
 [ "$said" -gt 50 ] || fail "only $said lines were acknowledged"
 [ "$said" -lt 8000 ] || fail "8000 lines of 2 kB fit"
 code=0
-wait "${PID[alice]}" || code=$?
-unset "PID[alice]"
+wait "$(tracked_pid alice)" || code=$?
+untrack alice
 [ "$code" -ne 0 ] || fail "the peer ended with 0"
 grep -q 'writing has stopped' "$WORLD/alice.log" || fail "it did not say so: $(tail -n 5 "$WORLD/alice.log")"
 held "$said lines were acknowledged, then: $(grep -o 'cannot write the home.*' "$WORLD/alice.log" | head -n 1)"

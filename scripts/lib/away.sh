@@ -13,16 +13,15 @@ caddy_before() {
   printf '{\nadmin off\nlocal_certs\nskip_install_trust\nauto_https disable_redirects\ndefault_bind 127.0.0.81\n}\n' >"$WORLD/Caddyfile"
   printf '%s {\nreverse_proxy %s\n}\n' "$PUBLIC" "${upstream#http://}" >>"$WORLD/Caddyfile"
   caddy run --config "$WORLD/Caddyfile" </dev/null >"$WORLD/caddy.log" 2>&1 &
-  # shellcheck disable=SC2034 # peers.sh ends what is in it.
-  PID["caddy"]=$!
-  until_true 30 "Caddy passes requests on" browse nobody -f -o /dev/null "$PUBLIC/status.php"
+  track caddy $!
+  until_true "Caddy passes requests on" browse nobody -f -o /dev/null "$PUBLIC/status.php"
 }
 
 # browse PHONE WORD…: curl with the cookies of that phone, which are in $WORLD/PHONE.cookies.
 browse() {
   local jar="$WORLD/$1.cookies"
   shift
-  curl -q -sk --noproxy '*' --max-time 60 -b "$jar" -c "$jar" "$@"
+  curl -q -sk --noproxy '*' --max-time "$DEADLINE_SECONDS" -b "$jar" -c "$jar" "$@"
 }
 
 # origin_of URL

@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-# Far longer than a start or an end takes, also with a very large home on a busy computer.
-PATIENCE_S = 600
+# The one deadline of all waits; waiting.sh reads the same file. It only ends a script that hangs, so it is far longer than anything
+# takes, also with a very large home on a busy computer.
+DEADLINE_SECONDS = int(Path(__file__).with_name("deadline_seconds.txt").read_text())
 # Benchmarks measure the time to start, so the pause between two looks is short.
 PAUSE_S = 0.005
 # No notice may reach the developer's desktop, and no request their router.
@@ -32,29 +33,29 @@ def environment(folder: Path, **more: str) -> dict[str, str]:
 
 def wait_until_ready(process: Process, is_ready: Callable[[], bool]) -> None:
     """Fails at once if the process ends. If the wait fails or is interrupted, the process is killed."""
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + DEADLINE_SECONDS
     try:
         while not is_ready():
             if process.poll() is not None:
                 printed = process.communicate()[0] or ""
                 raise Failed(f"{process.args!r} ended with {process.returncode} before it was ready {printed}")
             if time.monotonic() > deadline:
-                raise Failed(f"{process.args!r} is not ready after {PATIENCE_S} s")
+                raise Failed(f"{process.args!r} is not ready after {DEADLINE_SECONDS} s")
             time.sleep(PAUSE_S)
     except BaseException:
         stop(process, signal.SIGKILL)
         raise
 
 
-def stop(process: Process, number: signal.Signals = signal.SIGTERM, seconds: float = PATIENCE_S) -> int:
+def stop(process: Process, number: signal.Signals = signal.SIGTERM) -> int:
     """Sends the signal, and returns the exit code."""
     process.send_signal(number)
     try:
-        return process.wait(seconds)
+        return process.wait(DEADLINE_SECONDS)
     except subprocess.TimeoutExpired as error:
         process.kill()
         process.wait()
-        raise Failed(f"{process.args!r} has not ended {seconds} s after {number.name}") from error
+        raise Failed(f"{process.args!r} has not ended {DEADLINE_SECONDS} s after {number.name}") from error
 
 
 @dataclass

@@ -15,6 +15,8 @@ import sys
 import time
 import zlib
 
+from driver import DEADLINE_SECONDS
+
 FLAGS = """--headless --disable-gpu --disable-quic --no-first-run --disable-background-networking
 --disable-component-update --disable-sync --hide-scrollbars --remote-debugging-pipe""".split()
 # A mouse, which a machine without a screen has not: it hovers (2) and is fine (4).
@@ -22,7 +24,6 @@ FLAGS.append("--blink-settings=primaryHoverType=2,availableHoverTypes=2,primaryP
 # Chromium does not start as root without it.
 if os.geteuid() == 0:
     FLAGS.append("--no-sandbox")
-PATIENCE = 30
 
 
 def paint(folder, n):
@@ -111,7 +112,7 @@ class Browser:
         return told["result"].get("value")
 
     def until(self, what, code):
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + DEADLINE_SECONDS
         while not self.eval(f"!!({code})"):
             assert time.monotonic() < end, f"waited in vain for {what}: {self.eval('document.body.innerText')}"
             time.sleep(0.02)
@@ -125,7 +126,7 @@ class Browser:
             const r = e.getBoundingClientRect(), x = r.x + r.width / 2, y = r.y + r.height / 2;
             const top = document.elementFromPoint(x, y);
             return e.contains(top) ? [x, y] : `is covered by ${{top?.outerHTML.slice(0, 80)}}`; }})()"""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + DEADLINE_SECONDS
         while isinstance(found := self.eval(code), str):
             assert time.monotonic() < end, f"{selector} {found}"
             time.sleep(0.02)

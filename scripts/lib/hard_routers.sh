@@ -21,7 +21,7 @@ alice_has_album() {
   stays alice
 }
 
-# bob_joins CODE: within ten seconds, from Enter to the open album.
+# bob_joins CODE: bench/speed_limits.sh allows ten seconds from Enter to the open album.
 bob_joins() {
   local begun took
   begun="$(millis)"
@@ -30,7 +30,7 @@ bob_joins() {
   took="$(($(millis) - begun))"
   [ "$(pictures_of bob)" = 1 ] || fail "he does not see the picture"
   held "the album was open after $took ms"
-  [ "$took" -le 10000 ] || fail "that is more than 10 s"
+  judge_speed "$took" 10
 }
 
 # doctor_says NAME TEXT

@@ -11,9 +11,8 @@ done
 machine server 198.18.0.250
 ip netns exec server "$CALOTYPE" central --listen 198.18.0.250:7440 --no-mdns --data "$WORLD/central" \
   --ready-file "$WORLD/server.ready" </dev/null >>"$WORLD/server.log" 2>&1 &
-# shellcheck disable=SC2034 # read by lib/peers.sh
-PID["server"]=$!
-until_true 20 "the central gets ready" is_ready server
+track server $!
+until_true "the central gets ready" is_ready server
 # shellcheck disable=SC2034 # read by lib/machines.sh
 SETTINGS=$'internet = false\ncentral = "198.18.0.250:7440"'
 
@@ -55,7 +54,7 @@ joins() {
     works home1 create-album trip >/dev/null
   else
     works home1 add-user "home$1" >/dev/null
-    until_true 60 "home$1 enters" enters "home$1"
+    until_true "home$1 enters" enters "home$1"
   fi
 }
 enters() { on "$1" enter-album trip >/dev/null; }
@@ -69,7 +68,7 @@ chat_ms() {
   local text="line-$RANDOM" begun
   begun="$(millis)"
   works "home$1" say "$text" --no-sync >/dev/null
-  until_true 60 "the chat line arrives" has_heard "$2" "$text"
+  until_true "the chat line arrives" has_heard "$2" "$text"
   echo $(($(millis) - begun))
 }
 has_heard() { on "home$1" chat | grep -q "$2"; }

@@ -70,8 +70,8 @@ apart_of() { ! meets "$1" "$2"; }
 new west
 new east
 python3 scripts/lib/wire.py 15 east west >"$WORLD/wire.log" 2>&1 &
-PID[wire]=$!
-until_true 10 "the long wire" grep -q ready "$WORLD/wire.log"
+track wire $!
+until_true "the long wire" grep -q ready "$WORLD/wire.log"
 ip link set east netns west
 ip link set west netns east
 for end in "west east 1" "east west 2"; do
@@ -86,5 +86,5 @@ for ((n = 10; n < 10 + ${DHT_NODES:-8}; n++)); do
   at+=("192.0.2.$n:6881")
 done
 ip netns exec west "$NODES" "--silent=${DHT_SILENT:-0}" "${at[@]}" >"$WORLD/nodes.log" 2>&1 &
-PID[nodes]=$!
+track nodes $!
 SETTINGS="dht = [\"${at[0]}\", \"${at[1]}\"]"

@@ -11,7 +11,8 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from gallery import NARROW, PATIENCE, Browser
+from driver import DEADLINE_SECONDS
+from gallery import NARROW, Browser
 
 ROW = "document.querySelector('#workloads li')"
 
@@ -31,7 +32,7 @@ class Lab:
         return process
 
     def serve(self) -> None:
-        ready, end = self.folder / "mishaps-ready", time.monotonic() + PATIENCE
+        ready, end = self.folder / "mishaps-ready", time.monotonic() + DEADLINE_SECONDS
         ready.unlink(missing_ok=True)
         data = str(self.folder / "mishaps-data")
         self.service = self.run("serve", "--http", self.address, "--workers", "0", "--retry-time", "1s", "--data", data, "--ready-file", str(ready))

@@ -7,13 +7,12 @@ export CALOTYPE_CENTRAL_DIR="$kept/central"
 mkdir -p "$kept"
 in_home() { "$CALOTYPE" --home "$kept/home" --no-lan --no-input --json "$@" </dev/null; }
 
-# serve [FLAG…]: starts the node. With 100,000 photos that can take longer than `started` waits.
+# serve [FLAG…]: starts the node.
 serve() {
   rm -f "$WORLD/node.ready"
   "$CALOTYPE" --home "$kept/home" --no-lan --no-input up "$@" --ready-file "$WORLD/node.ready" </dev/null >>"$WORLD/node.log" 2>&1 &
-  # shellcheck disable=SC2034 # read by lib/peers.sh
-  PID["node"]=$!
-  until_true 600 "the node gets ready" is_ready node
+  track node $!
+  until_true "the node gets ready" is_ready node
 }
 
 # sources NAME WIDTH HEIGHT: three wide pictures and an upright one.

@@ -55,19 +55,24 @@ works() { on "$@" || fail "$* did not work"; }
 stays() {
   rm -f "$WORLD/$1.ready"
   on "$1" up --ready-file "$WORLD/$1.ready" >>"$WORLD/$1.log" 2>&1 &
-  PID[$1]=$!
-  unset "PROGRAM[$1]"
-  until_true 20 "$1 gets ready" is_ready "$1"
-  # shellcheck disable=SC2034 # read by lib/peers.sh
-  PROGRAM["$1"]="$(pid_of "$1")"
+  track "$1" $!
+  until_true "$1 gets ready" is_ready "$1"
+  track "$1" "$(tracked_pid "$1")" "$(pid_of "$1")"
 }
 # ends NAME: as `down`; what was started is a subshell around the program.
 ends() {
   kill "$(pid_of "$1")"
-  wait "${PID[$1]}" || fail "$1 did not end with 0"
-  unset "PID[$1]"
+  wait "$(tracked_pid "$1")" || fail "$1 did not end with 0"
+  untrack "$1"
 }
 pictures_of() { on "$1" get-images | grep -o '"name":"[^"]*"' | wc -l; }
+# count_in_logs TEXT NAME…: in how many lines of these people's logs the text is. TRACE says what is logged.
+count_in_logs() {
+  local name
+  for name in "${@:2}"; do cat "$WORLD/$name.log"; done | grep -cF "$1" || true
+}
+# contents FOLDER…: the hashes of the files, whatever their names.
+contents() { find "$@" -type f -exec sha256sum {} + | cut -c 1-64 | sort; }
 millis() { date +%s%3N; }
 # pid_of NAME: the process that stays there.
 pid_of() { grep -o '"pid":[0-9]*' "$WORLD/$1.ready" | cut -d : -f 2; }

@@ -1,5 +1,8 @@
 # Peers for the demos, from outside: processes on loopback in a temporary folder, spoken to by one-shots with --json.
 # Sourced, not run. Everything started here is ended, and the folder removed, however the demo ends.
+# The README's demos use this file, so it must work with the bash 3.2 and the tools of macOS.
+
+source "$(dirname "${BASH_SOURCE[0]}")/waiting.sh"
 
 CALOTYPE="${CALOTYPE:-$(dirname "${BASH_SOURCE[0]}")/../../target/debug/calotype}"
 [ -x "$CALOTYPE" ] || { echo "no program at $CALOTYPE: cargo build, or set CALOTYPE" >&2; exit 2; }
@@ -16,18 +19,43 @@ mkdir "$WORLD/user/calotype"
 echo "internet = false" >"$WORLD/user/calotype/config.toml"
 echo "correct horse battery staple" >"$WORLD/password"
 CENTRAL=()
-declare -A PID=()
-# Where a PID is that of a subshell: the program that it waits for. Ending the subshell would leave that one writing into its home.
-declare -A PROGRAM=()
+
+# The processes of the world. Bash 3.2 has no associative arrays, so a process has the same index in each of these three.
+TRACKED_NAMES=() TRACKED_PIDS=() TRACKED_PROGRAMS=()
+
+# index_of NAME: its index in those arrays, or the next free one.
+index_of() {
+  local index=0
+  while [ "$index" -lt "${#TRACKED_NAMES[@]}" ] && [ "${TRACKED_NAMES[index]}" != "$1" ]; do
+    index=$((index + 1))
+  done
+  echo "$index"
+}
+
+# track NAME PID [PROGRAM_PID]: notes a process, so that it is ended with the script. If PID is a subshell, PROGRAM_PID is the program
+# that it waits for. Ending only the subshell would leave that program writing into its home.
+track() {
+  local index
+  index="$(index_of "$1")"
+  TRACKED_NAMES[index]="$1"
+  TRACKED_PIDS[index]="$2"
+  TRACKED_PROGRAMS[index]="${3:-}"
+}
+
+# tracked_pid NAME: the PID that `track` was given.
+tracked_pid() { echo "${TRACKED_PIDS[$(index_of "$1")]}"; }
+
+# untrack NAME: for a process that has ended.
+untrack() { unset "TRACKED_PIDS[$(index_of "$1")]"; }
 
 end_all() {
-  local code=$? name
+  local code=$? index
   trap - EXIT
-  for name in "${!PID[@]}"; do
-    if [ -n "${PROGRAM[$name]:-}" ]; then kill -9 "${PROGRAM[$name]}"; else kill "${PID[$name]}"; fi 2>/dev/null || true
+  for index in "${!TRACKED_PIDS[@]}"; do
+    if [ -n "${TRACKED_PROGRAMS[index]}" ]; then kill -9 "${TRACKED_PROGRAMS[index]}"; else kill "${TRACKED_PIDS[index]}"; fi 2>/dev/null || true
   done
-  for name in "${!PID[@]}"; do
-    wait "${PID[$name]}" 2>/dev/null || true
+  for index in "${!TRACKED_PIDS[@]}"; do
+    wait "${TRACKED_PIDS[index]}" 2>/dev/null || true
   done
   if [ "$code" -eq 0 ]; then
     rm -rf "$WORLD"
@@ -48,27 +76,17 @@ fail() {
   exit 1
 }
 
-# until_true SECONDS WHAT COMMAND…: waits until the command succeeds.
-until_true() {
-  local deadline=$((SECONDS + $1)) what="$2"
-  shift 2
-  until "$@"; do
-    [ "$SECONDS" -lt "$deadline" ] || fail "$what: not in time"
-    sleep 0.05
-  done
-}
-
 # started NAME COMMAND…: runs a process of the world until its ready file is there.
 started() {
   local name="$1"
   shift
   rm -f "$WORLD/$name.ready"
   "$CALOTYPE" "$@" --ready-file "$WORLD/$name.ready" </dev/null >>"$WORLD/$name.log" 2>&1 &
-  PID[$name]=$!
-  until_true 20 "$name gets ready" is_ready "$name"
+  track "$name" $!
+  until_true "$name gets ready" is_ready "$name"
 }
 is_ready() {
-  kill -0 "${PID[$1]}" 2>/dev/null || { cat "$WORLD/$1.log" >&2; fail "$1 ended at its start"; }
+  kill -0 "$(tracked_pid "$1")" 2>/dev/null || { cat "$WORLD/$1.log" >&2; fail "$1 ended at its start"; }
   [ -s "$WORLD/$1.ready" ]
 }
 
@@ -87,15 +105,19 @@ join_world() { up "$1" --register --user "$1" --password-file "$WORLD/password";
 
 # down NAME: SIGTERM; it has to end with 0.
 down() {
-  kill "${PID[$1]}"
-  wait "${PID[$1]}" || fail "$1 did not end with 0"
-  unset "PID[$1]"
+  local pid
+  pid="$(tracked_pid "$1")"
+  kill "$pid"
+  wait "$pid" || fail "$1 did not end with 0"
+  untrack "$1"
 }
 # crash NAME: SIGKILL.
 crash() {
-  kill -9 "${PID[$1]}"
-  wait "${PID[$1]}" 2>/dev/null || true
-  unset "PID[$1]"
+  local pid
+  pid="$(tracked_pid "$1")"
+  kill -9 "$pid"
+  wait "$pid" 2>/dev/null || true
+  untrack "$1"
 }
 
 # as NAME COMMAND…: a one-shot in that home, its JSON on stdout.
@@ -121,7 +143,7 @@ apart() { ! linked "$1" "$2" && ! linked "$2" "$1"; }
 in_sync() {
   local name first
   for name in "$@"; do
-    as "$name" sync --timeout 20s >"$WORLD/sync.json" || fail "$name is not in sync: $(cat "$WORLD/sync.json")"
+    as "$name" sync --timeout "${DEADLINE_SECONDS}s" >"$WORLD/sync.json" || fail "$name is not in sync: $(cat "$WORLD/sync.json")"
   done
   first="$(digest "$1")"
   [ -n "$first" ] || fail "$1 has no digest"
@@ -143,6 +165,3 @@ picture() {
   } >"$path"
   printf '%s' "$path"
 }
-
-# contents FOLDER…: the hashes of the files, whatever their names.
-contents() { find "$@" -type f -exec sha256sum {} + | cut -c 1-64 | sort; }

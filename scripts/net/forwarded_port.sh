@@ -30,7 +30,7 @@ forwards 50123
 works alice config set forwarded_port 50123 >/dev/null
 stays alice
 stays bob
-until_true 40 "they are linked" meets alice bob
+until_true "they are linked" meets alice bob
 on bob peers | grep -q "\"address\":\"$NORTH:50123\"" || fail "$(on bob peers)"
 doctor_says alice "a member has connected directly to this machine"
 for name in alice bob; do

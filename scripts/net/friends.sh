@@ -38,10 +38,10 @@ works alice invite trip --uses 2 >"$WORLD/invite.json"
 grep -q '"internet":true' "$WORLD/invite.json" || fail "$(cat "$WORLD/invite.json")"
 code="$(text code <"$WORLD/invite.json")"
 for name in carol dave; do
-  until_true 20 "alice has all pictures" has_all alice
+  until_true "alice has all pictures" has_all alice
   joins "$name" "$code"
 done
-until_true 20 "alice has all pictures" has_all alice
+until_true "alice has all pictures" has_all alice
 on alice invites | grep -q '"users":\["carol","dave"\]' || fail "$(on alice invites)"
 if on erin join "$code" --user erin --password-file "$WORLD/password" >"$WORLD/joined.json"; then fail "a third came in by it"; fi
 held "she sees who came; a third does not get in"
@@ -50,15 +50,15 @@ say "Alice goes away, and the others find each other"
 ends alice
 for pair in "bob carol" "bob dave" "carol dave"; do
   read -r one other <<<"$pair"
-  until_true 60 "$one and $other are linked" meets "$one" "$other"
+  until_true "$one and $other are linked" meets "$one" "$other"
 done
-for name in bob carol dave; do until_true 20 "$name has all pictures" has_all "$name"; done
+for name in bob carol dave; do until_true "$name has all pictures" has_all "$name"; done
 held "each has all $pictures pictures"
 
 say "Bob lets Erin in, whom Alice never met"
 rm -rf "$WORLD/erin"
 joins erin "$(works bob invite trip | text code)"
-until_true 20 "bob has all pictures" has_all bob
+until_true "bob has all pictures" has_all bob
 held "she is in, and Bob has her picture"
 
 say "Alice has lost her computer, and Carol gives her the album back on a new one"
@@ -66,8 +66,8 @@ rm -rf "$WORLD/alice"
 works alice --no-mdns recover alice --yes --words-file "$WORLD/words" --password-file "$WORLD/password" >/dev/null
 stays alice
 on alice join "$(works carol invite --back alice | text code)" >"$WORLD/joined.json" || fail "$(cat "$WORLD/joined.json")"
-until_true 20 "alice has all pictures" has_all alice
-until_true 60 "alice and dave are linked" meets alice dave
+until_true "alice has all pictures" has_all alice
+until_true "alice and dave are linked" meets alice dave
 held "she has all $pictures pictures, and Dave has found her"
 for name in alice bob carol dave erin; do
   ends "$name"

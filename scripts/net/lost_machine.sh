@@ -13,7 +13,7 @@ newcomer() {
   machine "$1" "$2"
   stays "$1"
   on "$1" join "$3" --user "$1" --password-file "$WORLD/password" >"$WORLD/joined.json" || fail "$1: $(cat "$WORLD/joined.json")"
-  works "$1" sync --timeout 20s >/dev/null
+  works "$1" sync --timeout "${DEADLINE_SECONDS}s" >/dev/null
 }
 
 say "Bob may look at Alice's album trip, and Carol at her album garden"
@@ -44,8 +44,8 @@ works laptop recover alice --yes --words-file "$WORLD/words" --password-file "$W
 grep -q '"albums":\["trip"\]' "$WORLD/recovered.json" || fail "$(cat "$WORLD/recovered.json")"
 held "trip is back after $(($(millis) - begun)) ms"
 stays laptop
-until_true 20 "she finds Bob again after a restart" meets laptop bob
-works laptop sync --timeout 20s >/dev/null
+until_true "she finds Bob again after a restart" meets laptop bob
+works laptop sync --timeout "${DEADLINE_SECONDS}s" >/dev/null
 works laptop export "$WORLD/back" >/dev/null
 cmp -s "$photo" "$WORLD/back/lake.bmp" || fail "the photo did not come back"
 works laptop set-role bob curator >/dev/null
@@ -53,7 +53,7 @@ held "she has the photo, and is the owner"
 
 say "Carol's computer is switched on"
 stays carol
-until_true 30 "garden comes back" has_album laptop garden
+until_true "garden comes back" has_album laptop garden
 if has_album laptop cats || meets laptop dave; then fail "she got what was never hers"; fi
 held "garden is back too"
 

@@ -42,13 +42,13 @@ router_starts() {
     uuid=00000000-0000-4000-8000-000000000001 upnp_table_name=mapping upnp_nat_table_name=mapping upnp_forward_chain=allowed \
     upnp_nat_chain=inward upnp_nat_postrouting_chain=outward "${1:-}" >"$WORLD/miniupnpd.conf"
   ip netns exec "$ROUTER" miniupnpd -d -f "$WORLD/miniupnpd.conf" -P "$WORLD/miniupnpd.pid" >"$WORLD/miniupnpd.log" 2>&1 &
-  PID["router"]=$!
-  until_true 10 "the router listens" grep -q "Listening for NAT-PMP/PCP" "$WORLD/miniupnpd.log"
+  track router $!
+  until_true "the router listens" grep -q "Listening for NAT-PMP/PCP" "$WORLD/miniupnpd.log"
 }
 router_ends() {
-  kill "${PID["router"]}"
-  wait "${PID["router"]}" || true
-  unset "PID[router]"
+  kill "$(tracked_pid router)"
+  wait "$(tracked_pid router)" || true
+  untrack router
 }
 has_mappings() { [ "$(ip netns exec "$ROUTER" nft list chain inet mapping inward | grep -c dnat)" = "$1" ]; }
 requests() { ip netns exec "$ROUTER" nft list chain inet mapping requests | grep -o 'packets [0-9]*' | cut -d ' ' -f 2; }
@@ -66,18 +66,18 @@ bob_joins "$(text code <"$WORLD/invite.json")"
 
 say "Bob's calotype starts again, and finds hers"
 stays bob
-until_true 40 "they are linked" meets alice bob
+until_true "they are linked" meets alice bob
 
 if [ "${2:-}" = long ]; then
-  until_true 30 "the port is given back while nobody is missing" has_mappings 0
-  works alice sync --timeout 10s >/dev/null
+  until_true "the port is given back while nobody is missing" has_mappings 0
+  works alice sync --timeout "${DEADLINE_SECONDS}s" >/dev/null
   held "the port is given back, and the link goes on"
   ends bob
-  until_true 30 "a port is mapped for the missing member" has_mappings 1
+  until_true "a port is mapped for the missing member" has_mappings 1
 
   say "her calotype is killed, and then the router restarts"
   kill -9 "$(pid_of alice)"
-  wait "${PID["alice"]}" || true
+  wait "$(tracked_pid alice)" || true
   stays alice
   works alice invite trip >/dev/null
   doctor_says alice "to this machine by $protocol"
@@ -151,15 +151,18 @@ router_ends
 ROUTER=south LINE=east COMPUTER=bob
 : >"$WORLD/bob.log"
 stays bob
-until_true 30 "he asks his router" grep -q "no port is mapped" "$WORLD/bob.log"
+until_true "he asks his router" grep -q "no port is mapped" "$WORLD/bob.log"
 on bob status | grep -q '"peer_address":"127.0.0.1:' || fail "he listens for others behind a router that maps nothing: $(on bob status)"
 
 router_starts
 stays alice
 # The doctor has the router asked again at once. The first time takes two requests, and it may not wait for both.
 doctor_sees_mapping() { { on bob doctor || true; } | grep -qF "to this machine by $protocol"; }
-until_true 30 "his router maps a port" doctor_sees_mapping
-until_true 40 "they are linked" meets alice bob
+# Without the doctor the router would be asked again after five minutes, and the addresses in the DHT are renewed after ten. These two
+# waits end before that, so that they prove that neither timer was needed.
+BEFORE_TIMERS_SECONDS=240
+until_true_within "$BEFORE_TIMERS_SECONDS" "his router maps a port" doctor_sees_mapping
+until_true_within "$BEFORE_TIMERS_SECONDS" "they are linked" meets alice bob
 for name in alice bob; do
   ends "$name"
 done

@@ -26,7 +26,7 @@ mias_home="$(works alice household add mia --album family | text home)"
 mkdir "$WORLD/vault"
 works alice add-vault "$WORLD/vault" --all-albums >/dev/null
 works alice --home "$mias_home" add-image "$(picture early.bmp 50 50 50)" --album family >/dev/null
-works alice --home "$mias_home" sync --album family >/dev/null
+works alice --home "$mias_home" sync --album family --timeout "${DEADLINE_SECONDS}s" >/dev/null
 
 say "Mia moves out"
 works alice household remove mia --to "$WORLD/stick" --yes >/dev/null
@@ -41,14 +41,14 @@ from_alice="$(picture alice.bmp 200 90 10)"
 from_mia="$(picture mia.bmp 90 200 10)"
 works alice add-image "$from_alice" >/dev/null
 works laptop add-image "$from_mia" --album family >/dev/null
-until_true 60 "Alice's photo reaches Mia" has_photo laptop "$from_alice"
-until_true 60 "Mia's photo reaches Alice" has_photo alice "$from_mia"
-until_true 60 "Mia's photo reaches Ben" has_photo alice "$from_mia" --home "$bens_home"
+until_true "Alice's photo reaches Mia" has_photo laptop "$from_alice"
+until_true "Mia's photo reaches Alice" has_photo alice "$from_mia"
+until_true "Mia's photo reaches Ben" has_photo alice "$from_mia" --home "$bens_home"
 held "a photo has crossed each way"
 
 # Four originals, each with a preview.
 vault_has_all() { on alice vaults --album family | grep -q '"files":8,"lacking_files":0'; }
-until_true 60 "the vault has Mia's photo" vault_has_all
+until_true "the vault has Mia's photo" vault_has_all
 held "the household's vault does not wait for her to send it"
 
 ends laptop

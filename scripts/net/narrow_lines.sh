@@ -2,12 +2,14 @@
 # Homes with narrow uplinks. The author adds camera-sized photos, filters one, runs `sync --one-copy` and switches off at once.
 # Then every file must become whole in every other home.
 #
-#   narrow_lines.sh [HOMES [UPLINK [PHOTOS [SECONDS]]]]     by default 3 2mbit 2 240
+#   narrow_lines.sh [HOMES [UPLINK [PHOTOS [SECONDS]]]]     by default 3 2mbit 2 and the usual deadline
+#
+# SECONDS is for the large forms, which need longer than that deadline.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=/dev/null
 source scripts/lib/machines.sh
-HOMES="${1:-3}" UPLINK="${2:-2mbit}" PHOTOS="${3:-2}" LIMIT="${4:-240}"
+HOMES="${1:-3}" UPLINK="${2:-2mbit}" PHOTOS="${3:-2}" LIMIT="${4:-$DEADLINE_SECONDS}"
 # shellcheck source=/dev/null
 source scripts/lib/homes.sh
 
@@ -16,7 +18,7 @@ for ((n = 1; n <= HOMES; n++)); do
   home "$n"
   joins "$n"
 done
-until_true 60 "all are online" sees 1 "$HOMES"
+until_true "all are online" sees 1 "$HOMES"
 
 # 20 megapixels and 3.2 MB each.
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" "$PHOTOS" 5472 3648
@@ -46,7 +48,7 @@ held "packets waited at most $wait_max ms in the author's router"
 
 [ "$(find "$WORLD/export1" -type f | wc -l)" = $((PHOTOS + 1)) ] || fail "the author has not all files"
 for ((n = 2; n <= HOMES; n++)); do
-  until_true "$LIMIT" "home$n has all" has_all "$n" $((PHOTOS + 1))
+  until_true_within "$LIMIT" "home$n has all" has_all "$n" $((PHOTOS + 1))
   works "home$n" export "$WORLD/export$n" >/dev/null
   diff -r "$WORLD/export1" "$WORLD/export$n" || fail "home$n has other files"
 done

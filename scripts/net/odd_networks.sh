@@ -19,8 +19,8 @@ ip -n alice -6 route add default via 2001:db8:1::1
 say "the café's network lets nobody out yet"
 python="$(command -v python3)"
 ip netns exec cafe "$python" scripts/lib/login_page.py 10.1.2.1 >"$WORLD/page.log" 2>&1 &
-PID[page]=$!
-until_true 10 "the page" grep -q ready "$WORLD/page.log"
+track page $!
+until_true "the page" grep -q ready "$WORLD/page.log"
 ip netns exec cafe nft -f - <<'RULES'
 table ip page {
   chain asks { type nat hook prerouting priority dstnat; iifname "bob" tcp dport 1-65535 redirect to :8080; }

@@ -2,7 +2,7 @@
 # Two computers in one local network, and nothing set on either: Alice invites, Bob types the code, and the album is open. Then
 # Alice's computer starts anew, with another address and its ports taken, and Bob finds her again.
 #
-# The first seconds printed are those that Bob waits, from Enter to an album of ten pictures; more than 5 is a failure.
+# The first seconds printed are those that Bob waits, from Enter to an album of ten pictures. bench/speed_limits.sh allows 5.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh
@@ -42,12 +42,12 @@ begun="$(millis)"
 on bob join "$code" --user bob --password-file "$WORLD/password" >"$WORLD/joined.json" || fail "$(cat "$WORLD/joined.json")"
 open="$(($(millis) - begun))"
 [ "$(pictures_of bob)" = 10 ] || fail "he does not see ten pictures"
-works bob sync --timeout 20s >/dev/null
+works bob sync --timeout "${DEADLINE_SECONDS}s" >/dev/null
 all="$(($(millis) - begun))"
 held "the album was open after $open ms, and all ten pictures were his after $all ms"
-[ "$open" -le "$((LIMIT * 1000))" ] || fail "that is more than $LIMIT s"
+judge_speed "$open" "$LIMIT"
 stays bob
-until_true 20 "they are linked" meets alice bob
+until_true "they are linked" meets alice bob
 for name in alice bob; do
   works "$name" doctor >"$WORLD/doctor.json"
 done
@@ -79,13 +79,13 @@ moves alice 192.168.7.99
 for port in $ports; do
   ip netns exec alice "$CALOTYPE" central --listen "0.0.0.0:$port" --no-mdns --data "$WORLD/other-$port" \
     --ready-file "$WORLD/other-$port.ready" </dev/null >>"$WORLD/other.log" 2>&1 &
-  PID["other-$port"]=$!
-  until_true 20 "port $port is taken" is_ready "other-$port"
+  track "other-$port" $!
+  until_true "port $port is taken" is_ready "other-$port"
 done
 begun="$(millis)"
 stays alice
-until_true 30 "Bob finds her" meets bob alice
-until_true 30 "Bob finds her central" is_connected bob
+until_true "Bob finds her" meets bob alice
+until_true "Bob finds her central" is_connected bob
 found="$(($(millis) - begun))"
 after="$(central_of bob)"
 case "$after" in
@@ -98,7 +98,7 @@ held "he found her and her central, now at $after, after $found ms"
 say "her address changes again, while a guest link is open"
 is_served() { on alice guest-links | grep -q "\"served\":$1"; }
 works alice guest-link >/dev/null
-until_true 20 "the link is served" is_served true
+until_true "the link is served" is_served true
 moves alice 192.168.7.98
 is_served false || fail "the dead link is listed as served"
 held "the list says that the link is not served"

@@ -37,13 +37,12 @@ for n in 1 2 3 4 5 6 7 8; do
   ipv6_nodes+=("[2001:db8:d:$n::1]:6881")
 done
 ip netns exec west "$NODES" "${ipv6_nodes[@]}" >"$WORLD/nodes6.log" 2>&1 &
-# shellcheck disable=SC2034 # read by lib/peers.sh
-PID["nodes6"]=$!
-until_true 10 "the DHT of IPv6" grep -q "8 nodes" "$WORLD/nodes6.log"
+track nodes6 $!
+until_true "the DHT of IPv6" grep -q "8 nodes" "$WORLD/nodes6.log"
 # A router finds its neighbours only when its link-local addresses are ready.
 is_settled() { [ -z "$(ip -n "$1" -6 addr show tentative)" ]; }
 for name in west east north south; do
-  until_true 10 "the addresses of $name" is_settled "$name"
+  until_true "the addresses of $name" is_settled "$name"
 done
 export SETTINGS="dht = [\"192.0.2.10:6881\", \"${ipv6_nodes[0]}\"]"
 
@@ -51,7 +50,7 @@ say "Alice has both, and Bob only IPv6"
 alice_has_album
 bob_joins "$(works alice invite trip | text code)"
 stays bob
-until_true 40 "they are linked" meets alice bob
+until_true "they are linked" meets alice bob
 doctor_says alice "a member is linked directly over IPv6"
 grep -q '"healthy":true' "$WORLD/doctor.json" || fail "$(cat "$WORLD/doctor.json")"
 
@@ -62,7 +61,7 @@ done
 ip -n alice -4 addr flush dev north
 stays alice
 stays bob
-until_true 40 "they are linked" meets alice bob
+until_true "they are linked" meets alice bob
 works alice invite trip | grep -q '"internet":true' || fail "her code does not work across the internet"
 doctor_says alice "others with IPv6 can connect directly"
 grep -q '"healthy":true' "$WORLD/doctor.json" || fail "$(cat "$WORLD/doctor.json")"

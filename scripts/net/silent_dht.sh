@@ -33,7 +33,7 @@ says invite '"internet":true'
 TRACE=node::code=debug joins bob "$(text code <"$WORLD/invite.json")" &
 bob=$!
 # An entry that her short run has left would be found at once; then he knocks in vain instead.
-until_true 30 "Bob looks" grep -qs 'still looking\|knocking at' "$WORLD/bob.log"
+until_true "Bob looks" grep -qs 'still looking\|knocking at' "$WORLD/bob.log"
 stays alice
 wait "$bob" || fail "Bob did not get in"
 held "he is in the album"

@@ -41,7 +41,7 @@ for name in bob carol; do
 done
 in_sync alice bob carol
 as alice peers | grep -q '10\.77\.0\.' || fail "they are not linked over the wire: $(as alice peers)"
-until_true 20 "the doctor finds nothing at alice" finds alice ""
+until_true "the doctor finds nothing at alice" finds alice ""
 held "three guards on their own addresses, and nothing found by the doctor"
 
 say "dave comes with a code and nothing else"
@@ -61,15 +61,15 @@ say "bob's cable is pulled; both sides edit"
 ip link set to-bob down
 does alice --no-sync add-image "$(picture alices.bmp 10 90 200)"
 does bob --no-sync add-image "$(picture bobs.bmp 30 160 60)"
-until_true 45 "alice notices" apart alice bob
+until_true "alice notices" apart alice bob
 in_sync alice carol
 [ "$(digest alice)" != "$(digest bob)" ] || fail "the digests are equal, though the albums are not"
-until_true 30 "the doctor at alice says that nothing comes back from bob" finds alice silent
+until_true "the doctor at alice says that nothing comes back from bob" finds alice silent
 held "apart, and the doctor says: $(as alice doctor | grep -o '"findings".*' | text what)"
 
 say "the cable is back"
 ip link set to-bob up
-until_true 90 "they find each other" linked alice bob
+until_true "they find each other" linked alice bob
 in_sync alice bob carol
 
 say "the central ends for good; alice and bob move to addresses that nobody was told"
@@ -80,7 +80,7 @@ moves alice 10.77.0.102
 moves bob 10.77.0.103
 at alice up alice
 at bob up bob
-until_true 60 "alice and bob find each other by multicast DNS" linked alice bob
+until_true "alice and bob find each other by multicast DNS" linked alice bob
 does alice add-image "$(picture later.bmp 1 2 3)"
 in_sync alice bob
 as alice peers | grep -q '10\.77\.0\.103' || fail "bob was not found where he is: $(as alice peers)"
@@ -102,7 +102,7 @@ at bob up bob --no-mdns
 at carol up carol --listen 127.0.0.1:0
 wait "$listening" || fail "the stranger: $(cat "$WORLD/heard")"
 [ "$(cat "$WORLD/heard")" = 10.77.0.102 ] || fail "the stranger heard $(tr '\n' ' ' <"$WORLD/heard")"
-until_true 60 "bob, though silent, finds alice where he found her" linked alice bob
+until_true "bob, though silent, finds alice where he found her" linked alice bob
 held "the stranger heard alice alone"
 
 say "he floods the wire with announcements for ten seconds"

@@ -33,15 +33,15 @@ at() { by "$1" "$2" "$1" "${@:3}"; }
 
 # Wine hands SIGINT on as Ctrl-C. Windows has no SIGTERM.
 stop() {
-  kill -INT "${PID[$1]}"
-  wait "${PID[$1]}" || fail "$1 did not end with 0: $(tail -n 5 "$WORLD/$1.log")"
-  unset "PID[$1]"
+  kill -INT "$(tracked_pid "$1")"
+  wait "$(tracked_pid "$1")" || fail "$1 did not end with 0: $(tail -n 5 "$WORLD/$1.log")"
+  untrack "$1"
 }
 
 # Sets DIGEST to the one that all have.
 all_meet() {
   local name
-  for name in "${PEOPLE[@]}"; do at "$name" does sync --timeout 120s; done
+  for name in "${PEOPLE[@]}"; do at "$name" does sync --timeout "${DEADLINE_SECONDS}s"; done
   DIGEST="$(at lina digest)"
   [ -n "$DIGEST" ] || fail "lina has no digest"
   for name in wim armin; do
@@ -111,8 +111,8 @@ for name in wim armin; do
 done
 at lina does --no-sync add-image "$(picture meanwhile.bmp 0 0 255)"
 for name in wim armin; do at "$name" up; done
-until_true 60 "Wim is back" at lina linked wim
-until_true 60 "Armin is back" at lina linked armin
+until_true "Wim is back" at lina linked wim
+until_true "Armin is back" at lina linked armin
 all_meet
 
 say "each exports the album, and makes a backup"

@@ -14,8 +14,8 @@ lives bob north 192.168.9.30
 ip -n west addr add "${RELAY%:*}/32" dev lo
 ip netns exec west "$CALOTYPE" central --relay --listen "$RELAY" --no-mdns --data "$WORLD/relay" \
   --ready-file "$WORLD/relay.ready" </dev/null >>"$WORLD/relay.log" 2>&1 &
-PID[relay]=$!
-until_true 20 "the relay serves" is_ready relay
+track relay $!
+until_true "the relay serves" is_ready relay
 
 say "Bob visits Alice and joins"
 works alice --central "embedded,$RELAY" register alice --password-file "$WORLD/password" >/dev/null
@@ -34,7 +34,7 @@ comes_to bob south 192.168.9.30
 noise 64 64 >"$WORLD/second.bmp"
 works bob --no-sync add-image "$WORLD/second.bmp" >/dev/null
 has_both() { [ "$(pictures_of alice)" = 2 ]; }
-until_true 60 "his picture comes to Alice" has_both
+until_true "his picture comes to Alice" has_both
 held "a picture came after $(($(millis) - begun)) ms"
 on bob peers | grep -q "\"address\":\"$RELAY\",\"way\":\"relayed\"" || fail "$(on bob peers)"
 held "through the relay that she alone named"

@@ -2,7 +2,7 @@
 # Two friends, each behind a home router of their own, and nobody runs a server: Alice invites, Bob types the code, and the album
 # is open. The internet between them is a wire with a private DHT on it; nothing leaves this machine.
 #
-# The seconds printed are those that Bob waits, from Enter to an album of ten pictures. More than 15 are a failure.
+# The seconds printed are those that Bob waits, from Enter to an album of ten pictures. bench/speed_limits.sh allows 15.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh
@@ -39,13 +39,13 @@ on bob join "$code" --user bob --password-file "$WORLD/password" >"$WORLD/joined
 open="$(($(millis) - begun))"
 [ "$(pictures_of bob)" = 10 ] || fail "he does not see ten pictures"
 held "the album was open after $open ms"
-[ "$open" -le "$((LIMIT * 1000))" ] || fail "that is more than $LIMIT s"
+judge_speed "$open" "$LIMIT"
 
 say "Bob's calotype ends and starts: nobody types a code again"
 begun="$(millis)"
 stays bob
-until_true 30 "they are linked" meets bob alice
-works bob sync --timeout 30s >/dev/null
+until_true "they are linked" meets bob alice
+works bob sync --timeout "${DEADLINE_SECONDS}s" >/dev/null
 held "they were linked again and all ten pictures his after $(($(millis) - begun)) ms"
 on bob peers | grep -q '"way":"direct"' || fail "$(on bob peers)"
 for name in alice bob; do
@@ -58,9 +58,9 @@ say "Bob wants none of it"
 ends bob
 before="$(asked south)"
 on bob --no-internet up --ready-file "$WORLD/bob.ready" >>"$WORLD/bob.log" 2>&1 &
-PID[bob]=$!
-until_true 20 "bob gets ready" is_ready bob
-PROGRAM[bob]="$(pid_of bob)"
+track bob $!
+until_true "bob gets ready" is_ready bob
+track bob "$(tracked_pid bob)" "$(pid_of bob)"
 sleep 5
 [ "$(asked south)" = "$before" ] || fail "his home asked the DHT"
 apart_of bob alice || fail "they are linked"

@@ -43,11 +43,11 @@ has() { [ "$(names alice)" = "$* " ]; }
 is_closed() { [ -z "$(ss -Hltn "sport = :${host#*:}")" ]; }
 
 say "the machine is carried into another network, and gets a new address when it is back"
-until_true 30 "the name is found" is_at 192.168.77.2
+until_true "the name is found" is_at 192.168.77.2
 gets_address 10.5.0.2
-until_true 30 "the port is closed elsewhere" is_closed
+until_true "the port is closed elsewhere" is_closed
 gets_address 192.168.77.3
-until_true 30 "the name follows" is_at 192.168.77.3
+until_true "the name follows" is_at 192.168.77.3
 sends "$(picture a.bmp 1 2 3)" 201 || fail "no upload at the new address"
 held "the phone finds the new address by the name"
 
@@ -56,10 +56,10 @@ cat /dev/zero >"$WORLD/alice/filler" 2>/dev/null || true
 sends "$(picture b.bmp 4 5 6)" 507 || fail "no 507 on a full disk"
 truncate -s -8M "$WORLD/alice/filler"
 is_named() { as alice connections | grep -q "disk is full"; }
-until_true 30 "the refusal is named" is_named
+until_true "the refusal is named" is_named
 rm "$WORLD/alice/filler"
 sends "$WORLD/pictures/b.bmp" 201 || fail "no upload once there is room"
-until_true 60 "both are added" has a.bmp b.bmp
+until_true "both are added" has a.bmp b.bmp
 held "507 on a full disk, and nothing acknowledged is lost"
 
 does alice connect folder --album camera
@@ -68,7 +68,7 @@ folder="$(told url)" photo=Albums/camera/undated/a.bmp
 dbus-run-session -- bash -ec 'gio mount "$1"; gio list "$1" | grep -qx Albums; gio copy "$1$2" "$3"; gio copy "$4" "$1"; ! gio remove "$1$2"' \
   gio "dav${folder#http}" "$photo" "$WORLD/by-gio" "$(picture c.bmp 7 8 9)" >"$WORLD/gio.log" 2>&1 || fail "gio: $(cat "$WORLD/gio.log")"
 cmp "$WORLD/by-gio" "$WORLD/pictures/a.bmp"
-until_true 30 "gio's photo is added" has a.bmp b.bmp c.bmp
+until_true "gio's photo is added" has a.bmp b.bmp c.bmp
 held "gio lists, reads and writes, and deletes nothing in an album"
 
 printf 'ask_auth 0\nuse_locks 0\nbuf_size 64\ndelay_upload 0\n' >/run/davfs2.conf
@@ -77,11 +77,11 @@ mount.davfs -o conf=/run/davfs2.conf "$folder" /run/mounted
 [ "$(ls /run/mounted/Albums)" = camera ] || fail "davfs2 does not list the album"
 cmp "/run/mounted/$photo" "$WORLD/pictures/a.bmp"
 cp "$(picture d.bmp 9 9 9)" /run/mounted/
-until_true 30 "davfs2's photo is added" has a.bmp b.bmp c.bmp d.bmp
+until_true "davfs2's photo is added" has a.bmp b.bmp c.bmp d.bmp
 umount -i /run/mounted
 held "davfs2 lists, reads and writes"
 
 does alice connections --end all
-until_true 30 "the name is withdrawn" is_at ""
+until_true "the name is withdrawn" is_at ""
 down alice
 umount -l "$WORLD/alice"

@@ -26,6 +26,7 @@ from urllib.error import HTTPError
 sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
 from storages import (
+    DEADLINE_SECONDS,
     FAKETIME,
     SECRET,
     USER,
@@ -193,7 +194,7 @@ class Story:
         temp = self.alice.folder / "home"
         for has_come in (lambda: any(temp.glob("tmp/*/*/*.jpg")) or not self.pieces()), (lambda: len(self.pieces()) < count - 1):
             with self.alice.up() as node:
-                deadline = time.monotonic() + 60
+                deadline = time.monotonic() + DEADLINE_SECONDS
                 while not has_come():
                     assert time.monotonic() < deadline, "the node takes nothing in"
                     time.sleep(0.002)

@@ -19,7 +19,7 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
-from storages import SCRIPTS, Machine, free_port, make_photos, skip
+from storages import DEADLINE_SECONDS, SCRIPTS, Machine, free_port, make_photos, skip
 from web_server import from_how_to, start_nginx
 
 if not importlib.util.find_spec("PyQt5") or not shutil.which("nginx"):
@@ -39,7 +39,6 @@ testing = importlib.import_module("PyQt5.QtTest")
 widgets = importlib.import_module("PyQt5.QtWidgets")
 
 PHOTOS = SCRIPTS.parent / "samples"
-PATIENCE_SECONDS = 60
 TITLE = "document.querySelector('.viewer-title h2')?.textContent"
 PICTURE = "document.querySelector('.viewer-slide:not([data-place=next]):not([data-place=previous]) img[data-side]')"
 
@@ -70,7 +69,7 @@ class Television:
         return results[0]
 
     def wait_for(self, condition: str) -> None:
-        deadline = time.monotonic() + PATIENCE_SECONDS
+        deadline = time.monotonic() + DEADLINE_SECONDS
 
         while not self.evaluate(f"Boolean({condition})"):
             assert not self.errors, self.errors

@@ -29,7 +29,7 @@ from urllib.error import HTTPError
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "vault"))
 
-from storages import Machine, files_in, skip
+from storages import DEADLINE_SECONDS, SYNC, Machine, files_in, skip
 
 if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not shutil.which("ffmpeg"):
     skip("no ffmpeg here, or no cryptography or Pillow for Python")
@@ -46,7 +46,6 @@ EXIF_ARTIST, EXIF_MAKE, EXIF_MODEL, EXIF_IFD, EXIF_MAKER_NOTE = 0x013B, 0x010F, 
 MAKER_NOTE_HEAD = b"preview:"
 CUTS = ["crop", "unskew", "hide"]
 SELECTIONS = {"all": [], "tag": ["--tag", "web"], "person": ["--person"]}
-FILM_WAIT_SECONDS = 60
 PASSWORD = "three plain words"
 
 
@@ -132,7 +131,7 @@ def look_at(content: bytes) -> Sight | None:
 
 def fetch(address: str) -> bytes:
     """The body of any answer. It waits while the copy of a film is made."""
-    deadline = time.monotonic() + FILM_WAIT_SECONDS
+    deadline = time.monotonic() + DEADLINE_SECONDS
     while time.monotonic() < deadline:
         try:
             with DIRECT.open(address) as answer:
@@ -551,7 +550,7 @@ class Play:
                         self.note_error(f"a guest with originals gets {sight}")
 
     def check_all(self) -> None:
-        self.alice("sync")
+        self.alice(*SYNC)
         self.check("a guest", self.as_guest(), {"all"})
         self.check_hidden()
         self.check("an exported page", self.as_exported(), {"all"})

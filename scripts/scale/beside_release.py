@@ -27,6 +27,7 @@ from loopback import QUIET, Peers
 RATIO_MAX = 1.1
 # How often a command is given in each round. The mean counts, since one call is too short to measure.
 REPEATS = 10
+# A very large album needs longer than the deadline of the checks.
 WAIT_SECONDS_MAX = 3600
 IMAGE = "image-000000.jpg"
 

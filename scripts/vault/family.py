@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from mock_bucket import MockBucket
-from storages import SECRET, Machine, make_photos, skip, until
+from storages import SECRET, SYNC, Machine, make_photos, skip, until
 
 PEOPLE = ("ben", "mia")
 ROOM_RATIO_MAX = 1.1
@@ -96,7 +96,7 @@ class Story:
         bens_words = self.world / "ben.words"
         bens_words.write_text(ben("recovery-words", "--password-file", "home/household/ben/first-password")["recovery_words"])
         ben("confirm-words", "--words-file", bens_words)
-        self.alice("sync")
+        self.alice(*SYNC)
         shutil.rmtree(self.alice.folder)
         for key in self.disk.glob("household/*.copy"):
             key.with_suffix("").write_text("damaged")
@@ -115,7 +115,7 @@ class Story:
 
         # After a second fire Mia still has not confirmed her words, and who was removed stays away.
         new("household", "remove", "cy", "--yes")
-        new("sync")
+        new(*SYNC)
         assert self.recover("third", self.disk)[1]["recovered_people"] == ["mia"]
 
         # If photos are missing, the failure still says who is back.
@@ -224,7 +224,7 @@ class Story:
         (self.disk / "old").rename(self.disk / "drawer")
         self.alice("add-vault", self.disk / "new", "--all-albums", "--name", "new")
         (self.disk / "drawer").rename(self.disk / "old")
-        self.alice("sync")
+        self.alice(*SYNC)
         assert not any(copies_of(photo, self.alice.folder) for photo in photos)
         self.alice("remove-vault", "old", "--all-albums")
 

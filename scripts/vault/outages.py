@@ -16,7 +16,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from mock_bucket import Answer, MockBucket, Request, error
-from storages import FAKETIME, Machine, fake_clock, files_in, make_photos, skip
+from storages import FAKETIME, SYNC, Machine, fake_clock, files_in, make_photos, skip
 
 # Above 64 KiB a photo has a preview of its own.
 PHOTO_BYTES = 70_000
@@ -116,7 +116,7 @@ class Case:
         with self.alice.up():
             self.throttle_at_next_pack()
             self.alice("add-image", *self.photos[2:], "--no-sync")
-            self.alice("sync", "--timeout", "10min")
+            self.alice(*SYNC)
         self.assert_has_waited()
 
         self.throttle_at_next_pack()

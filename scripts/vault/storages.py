@@ -15,13 +15,15 @@ from typing import Any
 SCRIPTS = Path(__file__).resolve().parent.parent
 sys.path += [str(SCRIPTS / "bench"), str(SCRIPTS / "lib")]
 
-from driver import Driver, environment, logged, running, stop
+from driver import DEADLINE_SECONDS, Driver, environment, logged, running, stop
 from syncthing import Device, free_port, until
 
 PROGRAM = Path(os.environ.get("CALOTYPE", SCRIPTS.parent / "target/debug/calotype")).resolve()
 USER, SECRET = "family", "the-secret-of-the-storage"
 DAV_MODULE = Path("/usr/lib/nginx/modules/ngx_http_dav_ext_module.so")
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+# A `sync` that has to succeed.
+SYNC = ("sync", "--timeout", f"{DEADLINE_SECONDS}s")
 Words = list[str | Path]
 
 
@@ -76,6 +78,7 @@ class Machine:
         return self("register", self.name, "--password-file", "password")["recovery_words"]
 
     def sync(self) -> dict[str, Any]:
+        # The benchmarks sync whole libraries over slow lines with this, which takes longer than the deadline.
         return self("sync", "--timeout", "1h")
 
     def images(self, *flags: str) -> dict[str, Any]:

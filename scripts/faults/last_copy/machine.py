@@ -12,16 +12,15 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "lib"))
 
-from driver import Driver, Failed, stop
+from driver import DEADLINE_SECONDS, Driver, Failed, stop
 
 Json = dict[str, Any]
 
 # Each seed has a network of its own, so ports can be fixed, and copied homes find each other where they were.
 CENTRAL = "127.0.0.1:7440"
-PATIENCE_S = 90
 
 
-def until_none(complaint: Callable[[], str | None], seconds: float = PATIENCE_S) -> None:
+def until_none(complaint: Callable[[], str | None], seconds: float = DEADLINE_SECONDS) -> None:
     """Waits until there is nothing to complain of, and fails with the last complaint."""
     deadline, pause = time.monotonic() + seconds, 0.02
     while text := complaint():
@@ -34,7 +33,7 @@ def until_none(complaint: Callable[[], str | None], seconds: float = PATIENCE_S)
 def reply_of(command: subprocess.Popen[bytes]) -> Json:
     """The last object that a command prints. It is empty if the command was killed before that."""
     try:
-        lines = command.communicate(timeout=PATIENCE_S)[0].splitlines()
+        lines = command.communicate(timeout=DEADLINE_SECONDS)[0].splitlines()
     except subprocess.TimeoutExpired as error:
         raise Failed(str(error)) from error
     if not lines and command.returncode != -signal.SIGKILL:
@@ -89,7 +88,7 @@ class Machine:
 
     def stop(self, number: signal.Signals = signal.SIGTERM) -> None:
         assert self.node
-        stop(self.node, number, PATIENCE_S)
+        stop(self.node, number)
         self.node = None
 
     def stored(self, blob: str) -> bytes | None:

@@ -18,7 +18,8 @@ OWNER_OF = {"trip": "alice", "family": "bob"}
 PASSWORD = ("--password-file", "password")
 SETTINGS = "lan = false\nmdns = false\ninternet = false\nverify = false\n"
 SETTINGS_FILE = ".config/calotype/config.toml"
-# How long news may be on its way before a check fails.
+# How long news may be on its way before a check fails. This is no deadline: a count that stays too high for minutes is a fault,
+# even if a later round of syncing corrects it.
 SETTLE_S = 20
 
 

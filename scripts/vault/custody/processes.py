@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from driver import PATIENCE_S, Driver, Failed, Process, environment, stop
+from driver import DEADLINE_SECONDS, Driver, Failed, Process, environment, stop
 from storages import PROGRAM, Words, fake_clock
 
 from .things import Broken, Computer, Home, NotPossible
@@ -22,6 +22,7 @@ from .things import Broken, Computer, Home, NotPossible
 CENTRAL = "127.0.0.1:7000"
 SETTINGS = 'purge_delay = "0s"\nmdns = false\ninternet = false\n'
 PASSWORD = ("--password-file", "password")
+# This is no deadline: the others may be off, and then the command is expected to give up.
 SYNC = ("sync", "--timeout", "3s")
 # A command on a computer that is off then loads only its album, as it would beside large ones, and says so.
 ONE_ALBUM = {"CALOTYPE_TEST_LEAVE_OUT_SMALL_ALBUMS": "1", "CALOTYPE_LOG": "node::loading=debug"}
@@ -41,8 +42,13 @@ class Result:
         return json.loads(objects[-1]) if objects else {}
 
 
-def comes_true(condition: Callable[[], object], seconds: float) -> bool:
-    """The pauses grow, since most conditions cost a command."""
+def comes_true(condition: Callable[[], object]) -> bool:
+    """Waits for something that has to happen. False means that the deadline has passed."""
+    return try_for(DEADLINE_SECONDS, condition)
+
+
+def try_for(seconds: float, condition: Callable[[], object]) -> bool:
+    """Gives some time to something that may never happen. The pauses grow, since most conditions cost a command."""
     deadline = time.monotonic() + seconds
     pause = 0.1
     while not condition():
@@ -114,9 +120,9 @@ class Processes:
 
     def finish(self, process: Process) -> Result:
         try:
-            text, _ = process.communicate(timeout=PATIENCE_S)
+            text, _ = process.communicate(timeout=DEADLINE_SECONDS)
         except subprocess.TimeoutExpired as error:
-            raise Broken(f"the command has not ended after {PATIENCE_S} s") from error
+            raise Broken(f"the command has not ended after {DEADLINE_SECONDS} s") from error
 
         if "only one album is loaded" in text:
             self.worked["starts with one album"] += 1
@@ -190,5 +196,5 @@ class Processes:
 
     def wait_until_closed(self, computer: Computer) -> None:
         """The nodes of a household end a moment after the first."""
-        if not comes_true(lambda: all(is_closed(home) for home in computer.homes), PATIENCE_S):
+        if not comes_true(lambda: all(is_closed(home) for home in computer.homes)):
             raise Broken(f"a node of {computer.name} goes on running")

@@ -71,7 +71,7 @@ def check_link_works_again(world: World, link: Link) -> None:
         world.run(link.home, "published", "--update", "--album", link.album.name)
         return not waiting()
 
-    if waiting() and not comes_true(take_in, 30):
+    if waiting() and not comes_true(take_in):
         world.require_none(waiting(), "a restored home does not take in what waits at its link")
 
 

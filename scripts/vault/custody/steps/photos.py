@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from ..drawing import draws
-from ..processes import comes_true
+from ..processes import try_for
 from ..things import Album, Home, Photo
 from ..world import PHOTO_BYTES, World
 
@@ -47,7 +47,7 @@ def keep_from_stage(world: World) -> None:
     for words in ["open", photo.name], ["ask"], ["propose", "invert"], ["vote", "1"]:
         world.do(home, "stage", *words, "--album", album.name)
 
-    comes_true(lambda: world.run(home, "stage", "keep", "--album", album.name).code == 0, 10)
+    try_for(10, lambda: world.run(home, "stage", "keep", "--album", album.name).code == 0)
     world.do(home, "stage", "close", "--album", album.name)
 
 

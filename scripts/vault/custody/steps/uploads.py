@@ -9,10 +9,10 @@ from http.client import HTTPException
 from urllib.parse import urlencode, urljoin
 from urllib.request import HTTPCookieProcessor, ProxyHandler, Request, build_opener
 
-from driver import PATIENCE_S, stop
+from driver import DEADLINE_SECONDS, stop
 
 from ..drawing import draws
-from ..processes import comes_true
+from ..processes import try_for
 from ..things import NotPossible, Phone, Photo
 from ..world import World
 
@@ -30,7 +30,7 @@ class Client:
     def send(self, method: str, path: str, body: bytes | None = None, kind: str = "application/octet-stream") -> bytes:
         request = Request(urljoin(self.url, path), body, {**self.headers, "Content-Type": kind}, method=method)
         try:
-            with self.opener.open(request, timeout=PATIENCE_S) as response:
+            with self.opener.open(request, timeout=DEADLINE_SECONDS) as response:
                 return bytes(response.read())
         except (OSError, HTTPException) as error:
             raise NotPossible from error
@@ -151,7 +151,7 @@ def drop_into_watched_folder(world: World) -> None:
 
     world.switch_on(home.computer)
     watcher = world.start(home, "watch-folder", folder, "--album", album.name)
-    comes_true(lambda: watcher.poll() is not None or is_added(), 15)
+    try_for(15, lambda: watcher.poll() is not None or is_added())
     if is_added():
         world.acknowledge(photo)
         world.worked["watch-folder"] += 1
