@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The checks of the gate that need no compiler.
 #
-#   scripts/lint.sh shell          shellcheck
+#   scripts/lint.sh shell          shellcheck, and that the scripts for macOS use nothing that its bash and tools lack
 #   scripts/lint.sh python         ruff, which also asks for type annotations, and mypy
 #   scripts/lint.sh javascript     ESLint, the pages' texts and catalogs, and tsc on the JSDoc types and those of the replies; after `npm ci --prefix scripts/lint`
 #   scripts/lint.sh workflows      actionlint
@@ -22,6 +22,7 @@ case "${1:-}" in
   shell)
     needs shellcheck
     files '*.sh' | xargs shellcheck --exclude SC1091 .ci/run
+    bash scripts/lint/runs_on_macos.sh scripts/e2e/{demo_partition,demo_offline,any_system}.sh
     ;;
   python)
     needs ruff
