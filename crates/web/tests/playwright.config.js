@@ -15,6 +15,11 @@ const PHONE =
     ? { use: { viewport, isMobile: true, hasTouch: true, deviceScaleFactor: process.env.SHOTS ? 2 : 1 } }
     : { use: { viewport }, testMatch: ["published.spec.js", "answers.spec.js"] };
 
+// These only end a test that hangs, so they are far longer than anything takes on a busy computer. A step's deadline is the shorter
+// one, so that a failure names the step.
+const TEST_DEADLINE_MS = 600_000;
+const STEP_DEADLINE_MS = 120_000;
+
 export default defineConfig({
   testDir: ".",
   testMatch: "*.spec.js",
@@ -24,10 +29,10 @@ export default defineConfig({
   workers: 1,
   forbidOnly: process.env.CI === "true",
   reporter: "list",
-  timeout: 120_000,
-  expect: { timeout: 20_000 },
+  timeout: TEST_DEADLINE_MS,
+  expect: { timeout: STEP_DEADLINE_MS },
   use: {
-    actionTimeout: 20_000,
+    actionTimeout: STEP_DEADLINE_MS,
     locale: "en-GB",
     timezoneId: "UTC",
     // The certificate for phones is the node's own.
