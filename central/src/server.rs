@@ -143,7 +143,7 @@ pub async fn start(
     let run_state = hub.core.run_state.clone();
     let address = listeners.address();
     tracing::info!(address = %*address.borrow(), "serving");
-    let task = tokio::spawn(async move {
+    let task = platform::tasks::spawn(async move {
         accept_connections(listeners, acceptor, hub).await;
         let _ = tokio::task::spawn_blocking(close_folder).await;
     });

@@ -85,8 +85,8 @@ impl Inner {
             close_reason: watch::Sender::new(None),
         });
         let tasks = vec![
-            tokio::spawn(read_messages(read, shared.clone(), push_sender)).abort_handle(),
-            tokio::spawn(write_requests(write, shared.clone(), encoded_requests)).abort_handle(),
+            platform::tasks::spawn(read_messages(read, shared.clone(), push_sender)).abort_handle(),
+            platform::tasks::spawn(write_requests(write, shared.clone(), encoded_requests)).abort_handle(),
         ];
         Self {
             address: address.to_owned(),

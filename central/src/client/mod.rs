@@ -88,7 +88,7 @@ impl Client {
         }
         (inner.server, inner.relays, inner.nonce) = (hello.server, hello.relay, hello.nonce);
         let inner = Arc::new(inner);
-        tokio::spawn(keep_alive(Arc::downgrade(&inner)));
+        platform::tasks::spawn(keep_alive(Arc::downgrade(&inner)));
         Ok(Self(inner))
     }
 

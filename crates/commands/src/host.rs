@@ -337,5 +337,5 @@ fn warning_ui(settings: &Settings) -> Ui {
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T> {
     // This happens only if the work has panicked.
     let failure = |_| Failure::new(Code::Internal, "the work failed", "please report this");
-    tokio::task::spawn_blocking(work).await.map_err(failure)
+    platform::tasks::run_blocking(work).await.map_err(failure)
 }

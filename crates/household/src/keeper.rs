@@ -81,7 +81,9 @@ impl Keeper {
             let (sender, changes) = watch::channel(change_count);
             let context = self.0.context.clone();
             if Household::person_of(&context.settings.home.value).is_none() {
-                tokio::spawn(context.stop.clone().run_until_cancelled_owned(context.keep_all(changes)));
+                platform::tasks::spawn(
+                    context.stop.clone().run_until_cancelled_owned(context.keep_all(changes)),
+                );
             }
             sender
         };

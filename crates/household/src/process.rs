@@ -71,7 +71,7 @@ impl HomeProcess {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         if let Some(log) = child.stderr.take() {
             let name = home.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            tokio::spawn(pass_log_on(name, log));
+            platform::tasks::spawn(pass_log_on(name, log));
         }
         Ok(HomeProcess { input: child.stdin.take(), child })
     }

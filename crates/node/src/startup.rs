@@ -12,6 +12,7 @@ use std::time::Duration;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use net::Net;
+use platform::tasks::{boxed, spawn};
 use store::{Blobs, Db, Home};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -59,7 +60,7 @@ pub async fn start_for<R: Requests>(
     need: Option<OneAlbum>,
 ) -> Result<RunningNode, Failure> {
     let serve: Serve = |sockets, listeners, handle, requests| {
-        tokio::spawn(control::serve::<R>(sockets, listeners, handle, requests))
+        spawn(control::serve::<R>(sockets, listeners, handle, requests))
     };
     platform::process::return_large_blocks();
     boxed_start(config, choices, need, serve).await
@@ -123,7 +124,7 @@ async fn start_node(
     let (result_sender, loop_result) = watch::channel(None);
     let (runtime_beat, loop_beat) = (Heartbeat::default(), Heartbeat::default());
     let loop_beat_to_end = loop_beat.clone();
-    let node_task = tokio::spawn(async move {
+    let node_task = spawn(async move {
         let result = node.run(input_queues).await;
         loop_beat_to_end.end();
         let _ = result_sender.send(Some(result));
@@ -134,24 +135,24 @@ async fn start_node(
         Failure::new(Code::Internal, message, "end other programs and try again")
     })?;
     let beating = give_signs_of_life(handle.clone(), watchdog_pace.period, runtime_beat, loop_beat.clone());
-    let beating = tokio::spawn(beating);
+    let beating = spawn(beating);
 
     // 4. Log in, and start the tasks that bring the node work.
     if signs_in {
         sign_in(&handle).await?;
     }
     let chores = match handle.with(|node| node.whole_home()).await? {
-        Some(whole_home) => tokio::spawn(keep_running(start_chores(&handle, whole_home).await?)),
-        None => tokio::spawn(load_rest_when_needed(handle.clone())),
+        Some(whole_home) => spawn(keep_running(start_chores(&handle, whole_home).await?)),
+        None => spawn(load_rest_when_needed(handle.clone())),
     };
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
-    let central = tokio::spawn(central::run(handle.clone()));
-    let lan = tokio::spawn(lan::run(handle.clone()));
-    let more_centrals = tokio::spawn(more_centrals::run(handle.clone()));
-    let networks = tokio::spawn(networks::watch(handle.clone()));
+    let central = spawn(central::run(handle.clone()));
+    let lan = spawn(lan::run(handle.clone()));
+    let more_centrals = spawn(more_centrals::run(handle.clone()));
+    let networks = spawn(networks::watch(handle.clone()));
     let stop_mapping = CancellationToken::new();
-    let mapping_task = tokio::spawn(open_port::keep_mapping(handle.clone(), stop_mapping.clone()));
+    let mapping_task = spawn(open_port::keep_mapping(handle.clone(), stop_mapping.clone()));
     let peer_address = handle.with(|node| node.net.as_ref().map(Net::local_addr)).await?;
     Ok(RunningNode {
         home,
@@ -180,20 +181,20 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     crate::purge::sweep(handle).await;
 
     let mut chores = JoinSet::new();
-    chores.spawn(crate::purge::run(handle.clone()));
-    chores.spawn(crate::albums::run(handle.clone()));
-    chores.spawn(blobs::find_parts(handle.clone()));
-    chores.spawn(crate::keep::start(handle.clone()).await);
-    chores.spawn(crate::vaults::start(handle.clone()).await?);
-    chores.spawn(version_audit::run(handle.clone()));
-    chores.spawn(crate::household::run(handle.clone()));
-    chores.spawn(crate::file_check::run(handle.clone()));
-    chores.spawn(crate::find::run(handle.clone()));
-    chores.spawn(crate::overruled::run(handle.clone()));
-    chores.spawn(crate::carried::run(handle.clone()));
-    chores.spawn(crate::poster::run(handle.clone()));
-    chores.spawn(code::hosting::run(handle.clone()));
-    chores.spawn(crate::self_test::run_ahead(handle.clone()));
+    chores.spawn(boxed(crate::purge::run(handle.clone())));
+    chores.spawn(boxed(crate::albums::run(handle.clone())));
+    chores.spawn(boxed(blobs::find_parts(handle.clone())));
+    chores.spawn(boxed(crate::keep::start(handle.clone()).await));
+    chores.spawn(boxed(crate::vaults::start(handle.clone()).await?));
+    chores.spawn(boxed(version_audit::run(handle.clone())));
+    chores.spawn(boxed(crate::household::run(handle.clone())));
+    chores.spawn(boxed(crate::file_check::run(handle.clone())));
+    chores.spawn(boxed(crate::find::run(handle.clone())));
+    chores.spawn(boxed(crate::overruled::run(handle.clone())));
+    chores.spawn(boxed(crate::carried::run(handle.clone())));
+    chores.spawn(boxed(crate::poster::run(handle.clone())));
+    chores.spawn(boxed(code::hosting::run(handle.clone())));
+    chores.spawn(boxed(crate::self_test::run_ahead(handle.clone())));
     Ok(chores)
 }
 

@@ -21,6 +21,8 @@ pub mod sandbox;
 pub mod scratch;
 pub mod service;
 pub mod signals;
+#[doc(hidden)]
+pub mod tasks;
 pub mod tcp;
 pub mod tty;
 #[doc(hidden)]

@@ -31,7 +31,7 @@ pub async fn stream_news(State(gallery): GalleryState) -> Answer {
         return json_response(Err(Failure::new(Code::Busy, why, "close some of them")));
     };
     let (event_sender, events) = mpsc::channel(NEWS_QUEUE_MAX);
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::select! {
             () = send_news(&gallery, &event_sender) => {}
             // The browser has closed the stream.

@@ -58,7 +58,7 @@ where
 {
     let (part_sender, mut parts) = mpsc::channel(PROGRESS_QUEUE_MAX);
     let work = Box::pin(work(Reporter(part_sender.clone())));
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         let answer = work.await.map(|reply| write(&reply));
         let _ = part_sender.send(ResponsePart::Answer(Box::new(answer))).await;
     });

@@ -57,7 +57,7 @@ pub async fn answer<Work: Future<Output = Result<()>> + Send + 'static>(
     if request.method == Method::GET && !range.is_empty() {
         let (sender, mut pieces) = mpsc::channel(1);
         let work = Box::pin(write(range.clone(), Output(sender.clone())));
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let result = tokio::select! {
                 biased;
                 () = sender.closed() => Ok(()),

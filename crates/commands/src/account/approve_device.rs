@@ -116,7 +116,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
     node.with(store_code).await??;
     // Ends the code in time even if no [`Approval`] waits for it.
     let end_code = EndCodeOnDrop { handle: node.clone(), number: Some(number) };
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::time::sleep(CODE_TTL).await;
         drop(end_code);
     });
@@ -140,7 +140,7 @@ impl Drop for EndCodeOnDrop {
     fn drop(&mut self) {
         let Some(number) = self.number else { return };
         let handle = self.handle.clone();
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let take_code =
                 move |node: &mut Node| (node.codes.end_approval(number), node.central.client.clone());
             if let Ok((true, Some(client))) = handle.with(take_code).await {

@@ -47,7 +47,7 @@ impl FileCheck {
             }
         };
         // If the command is dropped, the task ends, and its decoder with it.
-        Self { index, task: AbortOnDropHandle::new(tokio::spawn(check_file)) }
+        Self { index, task: AbortOnDropHandle::new(platform::tasks::spawn(check_file)) }
     }
 }
 
@@ -76,7 +76,7 @@ pub async fn import_part(
     // Starts to read the group that begins with the file `first`; `None` after the last file.
     let start_reading = |first: usize| {
         let read_group = Arc::clone(import).read_group(Arc::clone(&files), first);
-        (first < total).then(|| AbortOnDropHandle::new(tokio::spawn(read_group)))
+        (first < total).then(|| AbortOnDropHandle::new(platform::tasks::spawn(read_group)))
     };
     let mut group_store = GroupStore::new(node, total, bar.1 >= INDEXED_FILES_MIN);
     let (mut read_count, mut done_count) = (0, 0);
@@ -156,7 +156,7 @@ impl<'a> GroupStore<'a> {
         let (node, mut group) = (self.node.clone(), std::mem::take(&mut self.next_group));
         self.next_group_bytes = 0;
         let fills_index = self.fills_index;
-        self.storing = Some(tokio::spawn(async move {
+        self.storing = Some(platform::tasks::spawn(async move {
             import::store_files(&node, &mut group).await;
             if fills_index {
                 import::index_files(&node, &group).await;

@@ -36,7 +36,7 @@ pub(crate) async fn start(node: Handle) {
             let _ = timeout(START_WAIT, update_unwatched(&node, &files)).await;
         }
     }
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::select! {
             () = node.ended() => {}
             () = follow_all(&node, &folder) => {}
@@ -57,9 +57,9 @@ async fn follow_all(node: &Handle, folder: &GalleryFolder) {
 
         tasks.retain(|_, task| !task.is_finished());
         for files in LinkFiles::all(folder).await {
-            tasks
-                .entry(files.id.clone())
-                .or_insert_with(|| AbortOnDropHandle::new(tokio::spawn(follow(node.clone(), files))));
+            tasks.entry(files.id.clone()).or_insert_with(|| {
+                AbortOnDropHandle::new(platform::tasks::spawn(follow(node.clone(), files)))
+            });
         }
     }
 }

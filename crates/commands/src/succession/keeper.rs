@@ -12,7 +12,7 @@ const ROUNDS_MAX: usize = 16;
 
 /// Starts the task. It sleeps until an album with a succession changes, and ends with the node.
 pub(crate) fn start(node: Handle) {
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::select! {
             () = Box::pin(run(&node)) => {}
             () = node.ended() => {}

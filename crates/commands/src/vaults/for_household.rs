@@ -115,7 +115,8 @@ pub(super) async fn remove_for_people(
 /// Gives the update of the people's keys this long. It goes on afterwards, as long as the node runs.
 pub(crate) async fn wait_for_keys(node: &Handle, wait: Duration) {
     let node = node.clone();
-    let update = tokio::spawn(async move { Box::pin(node::vaults::update_spare_keys_if_due(&node)).await });
+    let update =
+        platform::tasks::spawn(async move { Box::pin(node::vaults::update_spare_keys_if_due(&node)).await });
     let _ = tokio::time::timeout(wait, update).await;
 }
 

@@ -102,7 +102,7 @@ pub(crate) async fn exchange_all(
             // The wait after a change is not one that the person has asked for, so it does not sit out a server's pause.
             if until == Until::Sent { vault.exchange().await } else { patiently(|| vault.exchange()).await }
         };
-        tasks.insert(key, tokio::spawn(exchange));
+        tasks.insert(key, platform::tasks::spawn(exchange));
     }
 
     let (mut most_bytes, mut most_files) = (0, 0);

@@ -94,8 +94,8 @@ impl Bus {
         let publisher_thread = start_publisher(setup).await?;
         let publisher_ended = publisher_thread.ended;
         let tasks = vec![
-            tokio::spawn(async move { drop(publisher_ended.await) }),
-            tokio::spawn(receive_gossip(subscriber, sub_setup.orders, topics, events, stop)),
+            platform::tasks::spawn(async move { drop(publisher_ended.await) }),
+            platform::tasks::spawn(receive_gossip(subscriber, sub_setup.orders, topics, events, stop)),
         ];
         Ok(Self {
             pub_connector,

@@ -174,7 +174,7 @@ impl Link {
             window_budget: window_budget.clone(),
             meter: meter.clone(),
         };
-        tokio::spawn(driver.run(incoming_sender, close_request.clone(), ended.clone()));
+        platform::tasks::spawn(driver.run(incoming_sender, close_request.clone(), ended.clone()));
         Self { remote, opener: Opener(requests), incoming, meter, close_request, ended }
     }
 

@@ -124,7 +124,11 @@ impl Node {
         }
         net.limit_rates(self.rate_limits);
         self.open_internet(&net);
-        tokio::spawn(hosting::answer_guests(self.handle.clone(), net.linker(), net.accept_guests()));
+        platform::tasks::spawn(hosting::answer_guests(
+            self.handle.clone(),
+            net.linker(),
+            net.accept_guests(),
+        ));
         net.block_all(self.handle.is_offline());
         self.connect_bus(net);
         self.use_relays();

@@ -196,9 +196,9 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
     }
 
     let handle = node.handle.clone();
-    tokio::spawn(
-        async move { change_policy(&handle, move |policy| _ = policy.previews_only.remove(&id)).await },
-    );
+    platform::tasks::spawn(async move {
+        change_policy(&handle, move |policy| _ = policy.previews_only.remove(&id)).await
+    });
 }
 
 fn set_step(node: &mut Node, id: AlbumId, step: Step) {
@@ -252,7 +252,7 @@ pub async fn quit_with_progress(
         let is_finished = handle.with(move |node| !unfinished(node).contains(&id)).await?;
         Ok(Quit { is_finished, ..quit })
     };
-    tokio::spawn(Box::pin(work)).await.map_err(|_| broke_off())?
+    platform::tasks::spawn(work).await.map_err(|_| broke_off())?
 }
 
 fn begin(node: &mut Node, id: AlbumId) -> Durable {
@@ -452,7 +452,7 @@ async fn drop_album(
     if let Some(durable) = handle.with(move |node| is_due(node).then(|| forget_album(node, id))).await? {
         stored(durable).await?;
     }
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         sleep(LAST_DOWNLOADS).await;
         emptying.run(Pass::Leftovers, &nobody(), &mut Quit::default()).await.map(drop)
     });

@@ -189,7 +189,8 @@ pub async fn make_for(
         if flaw == Flaw::Damaged {
             // In a task of its own, since the command may be dropped between setting a file aside and telling the engine.
             let handle = handle.clone();
-            let _ = tokio::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await }).await;
+            let _ = platform::tasks::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await })
+                .await;
             named.missed.insert(hash);
         }
     }

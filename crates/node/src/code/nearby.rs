@@ -121,8 +121,8 @@ pub(super) async fn find_central_or_host(
     }
     let may_listen = named.is_none() && handle.with(|node| node.may_use_mdns()).await?;
     // Both searches take seconds, so they run at the same time.
-    let search =
-        may_listen.then(|| AbortOnDropHandle::new(tokio::spawn(find_hosts(number, found_in_dht.clone()))));
+    let search = may_listen
+        .then(|| AbortOnDropHandle::new(platform::tasks::spawn(find_hosts(number, found_in_dht.clone()))));
     let central_search = locate::find_central_beside_dht(
         handle,
         number,

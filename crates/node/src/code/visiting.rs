@@ -111,7 +111,7 @@ async fn with_internet_search<Host>(
     }
     let began = Instant::now();
     // Both searches take seconds, so they run at the same time.
-    let internet_search = tokio::spawn({
+    let internet_search = platform::tasks::spawn({
         let handle = handle.clone();
         async move {
             let host = search_internet(&handle, number, began + SEARCH_WAIT).await?;

@@ -120,7 +120,7 @@ async fn accept_doors<R: Requests>(socket: local::Listener, handle: Handle, requ
                     .is_some_and(|user| socket_folders::may_ask(user, private::own_user()))
                 {
                     // When a node is told to end, it lets running requests finish.
-                    tokio::spawn(serve_door::<R>(stream, handle.clone(), requests.token()));
+                    platform::tasks::spawn(serve_door::<R>(stream, handle.clone(), requests.token()));
                 }
             }
             Err(error) => {

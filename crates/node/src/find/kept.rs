@@ -41,7 +41,7 @@ impl<K: PartialEq + Send + 'static, V: Send + Sync + 'static> Kept<K, V> {
 
     pub(crate) fn set(&self, key: K, value: Arc<V>) {
         if lock(&self.0).replace(Used { key, value, at: Instant::now() }).is_none() {
-            tokio::spawn(drop_when_idle(Arc::downgrade(&self.0)));
+            platform::tasks::spawn(drop_when_idle(Arc::downgrade(&self.0)));
         }
     }
 }

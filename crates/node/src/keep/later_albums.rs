@@ -33,7 +33,7 @@ pub(crate) fn on_entering(node: &mut Node, album: AlbumId) {
     // A change that is under way has read the policy before, and will put that back.
     if node.keep.choosing.try_lock().is_err() {
         let handle = node.handle.clone();
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             change_policy(&handle, move |policy| _ = policy.previews_only.insert(album)).await
         });
     }

@@ -89,7 +89,9 @@ impl Keep {
         let vouched = engine.on_asked_to_prove(peer, &album, &blobs);
         let blobs = blobs.iter().map(|blob| vouched.get(blob).copied()).collect();
         let sending = send_proofs(handle.clone(), self.provers.clone(), blobs, (nonce, me), reply);
-        tokio::spawn(async { sending.await.unwrap_or_else(|error| tracing::debug!("proofs: {error}")) });
+        platform::tasks::spawn(async {
+            sending.await.unwrap_or_else(|error| tracing::debug!("proofs: {error}"))
+        });
     }
 }
 

@@ -285,7 +285,7 @@ pub(super) async fn to_the_end<T: Send + 'static>(
     work: impl Future<Output = Result<T, Failure>> + Send + 'static,
 ) -> Result<T, Failure> {
     let broke_off = |_| Failure::new(messages::Code::Internal, "freeing broke off", "please report this");
-    tokio::spawn(Box::pin(work)).await.map_err(broke_off)?
+    platform::tasks::spawn(work).await.map_err(broke_off)?
 }
 
 /// Measures and frees once. `asked_for` are files that are to come now. Returns what [`borrow`] does.

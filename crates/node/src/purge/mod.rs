@@ -364,7 +364,7 @@ pub(crate) async fn run(handle: Handle) {
         sweep(&handle).await;
         let Ok((questions, next_turn_ms, is_settled)) = with(&handle, next_turn).await else { return };
         for (peer, question) in questions {
-            tokio::spawn(reports::ask(handle.clone(), peer, question));
+            platform::tasks::spawn(reports::ask(handle.clone(), peer, question));
         }
 
         let earliest_turn = tokio::time::Instant::now() + Duration::from_millis(TURN_MS.0);

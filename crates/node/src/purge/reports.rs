@@ -181,7 +181,7 @@ impl Purging {
             }
             _ => encode_answer::refused(RefusalCode::Denied, "not an album that you may read here"),
         };
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             if responder.send(&frame).await.is_ok() {
                 let _ = responder.finish().await;
             }

@@ -153,7 +153,7 @@ impl LargeEdit {
         check: LastCheck,
     ) -> Result<HeaderHash, Failure> {
         let (handle, album, command) = (handle.clone(), self.album, self.command);
-        let task = tokio::spawn(async move {
+        let task = platform::tasks::spawn(async move {
             let result = self.store_and_receive(&handle, files, check).await;
             // Behind all parts, or never if the node ends.
             handle.enqueue(move |node| {

@@ -28,7 +28,7 @@ impl Node {
     pub fn connect_bus(&mut self, net: Net) {
         let (publisher, mut unsent_messages) = mpsc::channel::<(AlbumId, Vec<u8>)>(UNSENT_MESSAGES_MAX);
         let bus = net.clone();
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             while let Some((album, payload)) = unsent_messages.recv().await {
                 if let Err(error) = bus.publish(album, payload).await {
                     tracing::debug!("publish: {error}");

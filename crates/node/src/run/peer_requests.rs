@@ -20,7 +20,7 @@ impl Node {
     /// Sends a request of the engine's to a peer, and passes each frame of the answer to the engine.
     pub(super) fn ask(&self, ask: AskId, peer: PublicKey, body: Vec<u8>) {
         let (net, peer_inputs) = (self.net.clone(), self.peer_inputs.clone());
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let read_answer = async {
                 let asked_at = Instant::now();
                 let mut replies = net?.request(peer, body).await.ok()?;
@@ -55,7 +55,7 @@ impl Node {
         if frames.is_empty() {
             return; // Dropping it tells the asker that it failed.
         }
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             for frame in frames {
                 if let Err(error) = reply.send(&frame).await {
                     return tracing::debug!("answer: {error}");
@@ -71,7 +71,7 @@ impl Node {
     pub(super) fn serve_blob(&mut self, call: CallId, peer: PublicKey, blob: BlobHash, part: BlobPart) {
         let Some(reply) = self.pending_calls.remove(&call) else { return };
         let (handle, takes_films) = (self.handle.clone(), self.engine.takes_size(&peer, u64::MAX));
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
             let blobs = handle.blobs.clone();
             // The engine goes by the size that the album states, which may be false.
@@ -107,7 +107,7 @@ impl Node {
     pub(super) fn serve_small_blobs(&mut self, call: CallId, peer: PublicKey, blobs: Vec<(u32, BlobHash)>) {
         let Some(reply) = self.pending_calls.remove(&call) else { return };
         let handle = self.handle.clone();
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let count_bytes = |bytes| handle.blob_traffic.sent(peer, bytes);
             let sent_blobs = small_blobs::serve(&handle, blobs, reply, count_bytes).await;
             handle.enqueue(move |node| {

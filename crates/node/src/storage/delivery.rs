@@ -129,7 +129,7 @@ impl Delivery {
             self.devices.entry(peer).or_insert_with(|| {
                 let (sender, answers) = watch::channel(None);
                 let asker = Asker { node: self.node.clone(), net: net.clone(), peer, album };
-                let task = tokio::spawn(asker.follow(self.images.subscribe(), sender));
+                let task = platform::tasks::spawn(asker.follow(self.images.subscribe(), sender));
                 Device { user, answers, _task: AbortOnDropHandle::new(task) }
             });
         }

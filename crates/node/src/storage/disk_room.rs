@@ -136,7 +136,7 @@ fn watch(node: &mut Node) {
         return;
     }
     let handle = node.handle.clone();
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::time::sleep(Duration::from_millis(CHECK_INTERVAL_MS)).await;
         let blobs = handle.blobs.clone();
         let room = blocking(move || blobs.try_room()).await;

@@ -116,7 +116,8 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
             Ok(Some(false)) => {
                 // In a task of its own, since the command may be dropped between setting it aside and telling the engine.
                 let handle = handle.clone();
-                let discard = tokio::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await });
+                let discard =
+                    platform::tasks::spawn(async move { discard_if_damaged(&handle, BlobHash(hash)).await });
                 if discard.await.unwrap_or(false) {
                     report.bad_images.push(store::hex(&hash));
                 } else {

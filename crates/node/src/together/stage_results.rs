@@ -57,7 +57,7 @@ impl Node {
         }
         let result = Arc::new(StageResult::new(image, recipe));
         let (node, new_result) = (self.handle.clone(), result.clone());
-        let task = tokio::spawn(async move { new_result.run(&node, id, &view.name).await });
+        let task = platform::tasks::spawn(async move { new_result.run(&node, id, &view.name).await });
         self.stage_results.0.insert(id, (result.clone(), AbortOnDropHandle::new(task)));
         Some(result)
     }

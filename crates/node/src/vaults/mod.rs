@@ -241,7 +241,7 @@ impl Vaults {
             let vault = Arc::new(Vault::new(handle.clone(), key, settings, storage.clone()));
             vault.set_pace(paces[&key]);
 
-            let task = AbortOnDropHandle::new(tokio::spawn(vault.clone().run()));
+            let task = AbortOnDropHandle::new(platform::tasks::spawn(vault.clone().run()));
             shared.running.insert(key, (vault, task));
         }
         // A grant has only a hash of the root key. All writers learn the key from an op, and need it for the recovery words.

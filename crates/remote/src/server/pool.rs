@@ -133,7 +133,7 @@ impl Lease<'_> {
         let Some(connection) = &mut self.connection else { return };
 
         let driver = connection.driver.0.abort_handle();
-        let closer = tokio::spawn(async move {
+        let closer = platform::tasks::spawn(async move {
             // It waits longer than the connection is offered, so that it cannot close one that has just been taken.
             sleep(IDLE_TIMEOUT + READY_WAIT).await;
             driver.abort();
@@ -175,7 +175,7 @@ impl Connection {
         let (sender, connection) = http1::handshake(stream).await.map_err(NoAnswer::before_connecting)?;
 
         // An error of the connection also reaches the request that it concerns.
-        let driver = Task(tokio::spawn(async move { drop(connection.await) }));
+        let driver = Task(platform::tasks::spawn(async move { drop(connection.await) }));
 
         Ok(Connection { dialer: dialer.clone(), origin: origin.to_owned(), sender, driver, idle: None })
     }

@@ -126,7 +126,7 @@ async fn pass_on(mut request: Request, name_length: usize, address: SocketAddr) 
     stream.set_nodelay(true)?;
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     // It ends when the answer has been read or dropped.
-    tokio::spawn(connection);
+    platform::tasks::spawn(connection);
 
     Ok(sender.send_request(request).await?.map(Body::new))
 }

@@ -220,7 +220,7 @@ impl Server {
         let renew_at = certificate.as_ref().map(|certificate| certificate.renew_at);
         let tls = certificate.map(acceptor).transpose()?;
         let (router, records) = (router.clone(), self.records());
-        let task = tokio::spawn(async move {
+        let task = platform::tasks::spawn(async move {
             let _lock = lock;
             serve::serve(listener, entrance, tls, router, records).await;
         });

@@ -58,7 +58,7 @@ pub(super) async fn answer(
         return Err(Failure::new(Code::Busy, "too many films are being prepared", "try again in a minute"));
     }
     let job = jobs.entry(film.hash.clone()).or_insert_with(|| {
-        tokio::spawn(Box::pin(run_job(gallery.clone(), album.to_owned(), film, kind)));
+        platform::tasks::spawn(run_job(gallery.clone(), album.to_owned(), film, kind));
         Job { state: Ok(Progress::new("waiting".to_owned(), 0, 0, "nothing")), asked_at: Instant::now() }
     });
     job.asked_at = Instant::now();

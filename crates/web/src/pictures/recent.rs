@@ -27,7 +27,7 @@ impl<T: Send + Sync + 'static> Recent<T> {
     pub fn get(&self, key: &str, make: impl FnOnce() -> T) -> Arc<T> {
         let mut slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if slot.is_none() {
-            tokio::spawn(drop_when_unused(self.0.clone()));
+            platform::tasks::spawn(drop_when_unused(self.0.clone()));
         }
         let value =
             slot.take().filter(|kept| kept.key == key).map_or_else(|| Arc::new(make()), |kept| kept.value);

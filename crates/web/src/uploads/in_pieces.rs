@@ -271,10 +271,10 @@ async fn add(
         let permit = gallery.change_permits.clone().try_acquire_owned();
         let permit = permit.map_err(|_| busy_failure("too much is being done already"))?;
         // A task, so that the files are added and noted even if the connection breaks meanwhile.
-        let work = tokio::spawn(Box::pin(async move {
+        let work = platform::tasks::spawn(async move {
             let (_permit, _turn) = (permit, gallery.uploads.inbox.adding.lock().await);
             add_files(&gallery, album, guest.map(|it| it.0), offers).await
-        }));
+        });
         let broke_off = |_| Failure::new(Code::Internal, "it was not done", "please report this");
         Ok(json_answer(&work.await.map_err(broke_off)??))
     };

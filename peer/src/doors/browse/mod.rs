@@ -89,8 +89,11 @@ pub async fn run(
     browser.page_arrived(request.serial, album.to_page(page, &request.scope));
 
     let (event_sender, events) = mpsc::channel(EVENTS_MAX);
-    let _news_task =
-        AbortOnDropHandle::new(tokio::spawn(forward_news(news, control.clone(), event_sender.clone())));
+    let _news_task = AbortOnDropHandle::new(platform::tasks::spawn(forward_news(
+        news,
+        control.clone(),
+        event_sender.clone(),
+    )));
     let mut session = Session {
         browser,
         loader: Loader::new(album.clone()),
@@ -337,7 +340,7 @@ impl Session {
 
     fn spawn(&self, work: impl Future<Output = Event> + Send + 'static) -> AbortOnDropHandle<()> {
         let event_sender = self.event_sender.clone();
-        AbortOnDropHandle::new(tokio::spawn(async move {
+        AbortOnDropHandle::new(platform::tasks::spawn(async move {
             let _ = event_sender.send(work.await).await;
         }))
     }

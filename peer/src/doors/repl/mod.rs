@@ -73,7 +73,7 @@ pub fn run(invocation: &Invocation) -> u8 {
             _ = tokio::signal::ctrl_c() => return Ok(CANCELLED),
         };
         host.keep_export_folder(&invocation.settings);
-        tokio::spawn(web::Server::beside_node(&invocation.settings).run());
+        platform::tasks::spawn(web::Server::beside_node(&invocation.settings).run());
         Prompt::open(invocation, host, ui).await?.run().await
     });
     saved_modes.restore();

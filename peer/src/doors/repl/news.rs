@@ -90,7 +90,7 @@ impl NewsDisplay {
             news_arrived: Arc::default(),
             ui,
         };
-        let news_task = tokio::spawn(feed.clone().run(control.clone()));
+        let news_task = platform::tasks::spawn(feed.clone().run(control.clone()));
         NewsDisplay { terminal, feed, news_task }
     }
 
@@ -134,7 +134,7 @@ impl NewsDisplay {
     /// Shows the news of another node from now on, because the old one has ended.
     pub fn follow(&mut self, control: &Control) {
         self.news_task.abort();
-        self.news_task = tokio::spawn(self.feed.clone().run(control.clone()));
+        self.news_task = platform::tasks::spawn(self.feed.clone().run(control.clone()));
     }
 
     pub fn stop(&self) {

@@ -69,7 +69,7 @@ impl NewsFeed {
         });
         let Some((album, recipe)) = last_winner else { return };
         let (control, outputs, ui) = (control.clone(), self.outputs.clone(), self.ui);
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             // If the picture cannot be drawn, the news line has at least told which recipe has won.
             if let Ok(Some(drawing)) = result::draw_winner(&control, album, &recipe, ui).await {
                 let _ = outputs.send(Output::Drawing(drawing.trim_end_matches('\n').to_owned()));

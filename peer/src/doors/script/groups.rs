@@ -43,10 +43,9 @@ impl Script<'_> {
         while !group.is_empty() {
             let (control, request) =
                 (host.control.clone(), AddClassics { album: album.clone(), entries: group.clone() });
-            let reply =
-                AbortOnDropHandle::new(tokio::spawn(
-                    async move { control.get::<AddedImages>(request).await },
-                ));
+            let reply = AbortOnDropHandle::new(platform::tasks::spawn(async move {
+                control.get::<AddedImages>(request).await
+            }));
             print(answers, ui);
             let next_group: Vec<_> = std::iter::from_fn(&mut next_entry).take(GROUP_MAX).collect();
             let reply = tokio::select! {

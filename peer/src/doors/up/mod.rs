@@ -84,7 +84,7 @@ async fn run_node(
     if let Some(album) = &invocation.flags.album {
         control.ask_at_once(EnterAlbum::new(album).into()).await?;
     }
-    tokio::spawn(server.run());
+    platform::tasks::spawn(server.run());
     commands::keep_export_folder(running.handle(), &invocation.settings);
     // What the prompt would show has the names of the user and the album.
     let facts: PromptFacts = control.get(Request::Prompt).await?;

@@ -38,7 +38,7 @@ pub fn keep_export_folder(node: &Handle, settings: &Settings) {
     }
 
     let node = node.clone();
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::select! {
             // It fails only when the node ends.
             _ = Box::pin(keep_current(&node, &dir, &job)) => {}

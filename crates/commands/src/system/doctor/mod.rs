@@ -59,7 +59,7 @@ impl Command for Doctor {
             let _ = progress_sender.try_send(Progress::new(doing, steps_done, 3, "steps"));
         };
         let handle = node.clone();
-        let household = tokio::spawn(async move { people::reports(&handle).await });
+        let household = platform::tasks::spawn(async move { people::reports(&handle).await });
 
         let central_deadline = Instant::now() + CENTRAL_WAIT;
         let members_deadline = central_deadline + MEMBERS_WAIT;
@@ -69,7 +69,7 @@ impl Command for Doctor {
         // Without an account, it also listens for centrals in the local network. That takes as long as all the rest together,
         // and has a time limit of its own.
         let listening = matches!(facts.account, AccountState::NoAccount)
-            .then(|| tokio::spawn(locate::find_local_centrals(node.clone())));
+            .then(|| platform::tasks::spawn(locate::find_local_centrals(node.clone())));
         let CentralFindings { central, copy_addresses, peers, announced } =
             check_surroundings(node, &own_node, &mut facts, central_deadline).await;
         (facts.central, facts.copy_addresses) = (central, copy_addresses);

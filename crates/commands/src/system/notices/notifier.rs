@@ -73,7 +73,7 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
             }
         }
     };
-    Some(AbortOnDropHandle::new(tokio::spawn(async move {
+    Some(AbortOnDropHandle::new(platform::tasks::spawn(async move {
         tokio::join!(
             follow,
             follow_jobs,

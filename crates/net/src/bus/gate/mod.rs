@@ -63,7 +63,7 @@ impl Gate {
         let (proven_sender, proven) = mpsc::unbounded_channel();
         let socket_lives = orders.clone();
         // The port is held for as long as the socket lives, or the socket could connect to a stranger who has taken it.
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             tokio::select! {
                 () = socket_lives.closed() => {}
                 () = accept(listener, kind, secret, proven_sender) => {}
@@ -83,7 +83,7 @@ impl Gate {
         }
         let socket = proven.recv().await.ok_or(ErrorKind::BrokenPipe)?;
         let (near, far) = tokio::io::duplex(BUFFER_BYTES);
-        tokio::spawn(carry(self.kind, socket, far));
+        platform::tasks::spawn(carry(self.kind, socket, far));
         Ok(near)
     }
 }
@@ -106,7 +106,7 @@ async fn accept(
             unproven.pop_front();
         }
         let proven = proven.clone();
-        unproven.push_back(AbortOnDropHandle::new(tokio::spawn(async move {
+        unproven.push_back(AbortOnDropHandle::new(platform::tasks::spawn(async move {
             if demand_secret(&mut tcp, kind, &secret).await.is_ok() {
                 let _ = proven.send(tcp);
             }

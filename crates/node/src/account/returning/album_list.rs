@@ -30,7 +30,7 @@ pub(super) async fn ask_for_frame(net: &Net, peer: PublicKey) -> Option<Vec<u8>>
 /// Answers the request of a linked device.
 pub(crate) fn answer(node: &Node, peer: PublicKey, mut reply: Responder) {
     let frame = super::offered::frame_with_labels(node, peer, list_for(node, peer));
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         if reply.send(&frame).await.is_ok() {
             let _ = reply.finish().await;
         }

@@ -85,7 +85,7 @@ pub(crate) fn on_link_down(node: &mut Node, peer: &PublicKey) {
 
 fn start_fetching(handle: &Handle, peer: PublicKey) -> FetchTask {
     let handle = handle.clone();
-    AbortOnDropHandle::new(tokio::spawn(async move { fetch_albums(&handle, peer).await }))
+    AbortOnDropHandle::new(platform::tasks::spawn(async move { fetch_albums(&handle, peer).await }))
 }
 
 /// Enters the albums that `peer` lists, and waits for their histories.

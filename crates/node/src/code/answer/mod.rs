@@ -36,14 +36,14 @@ pub async fn handle_code_push(handle: &Handle, client: &Client, push: Push) -> O
     match push {
         Push::Knock { exchange, number, kind, sealed, body, .. } => {
             let knock = Knock { exchange, number, kind, sealed_invite: sealed, first_message: body };
-            tokio::spawn(answer_knock(handle.clone(), client.clone(), knock));
+            platform::tasks::spawn(answer_knock(handle.clone(), client.clone(), knock));
         }
         // A later message: a joiner's claim, or an answer to a command of this node that joins.
         Push::Mail { exchange, body, end } => {
             let mail = Mail { exchange, body: body.0.clone(), end };
             let must_answer = handle.with(move |node| node.codes.route_mail(mail)).await;
             if let Ok(true) = must_answer {
-                tokio::spawn(answer_claim(handle.clone(), client.clone(), exchange, body));
+                platform::tasks::spawn(answer_claim(handle.clone(), client.clone(), exchange, body));
             }
         }
         Push::Mailbox { number, state } => {

@@ -66,7 +66,7 @@ where
     while let Some(guest) = guests.recv().await {
         let Ok(permit) = permits.clone().acquire_owned().await else { return };
         let answered = answer_guest(guest);
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             answered.await;
             drop(permit);
         });
@@ -138,7 +138,7 @@ async fn let_guest_in(handle: &Handle, mut tcp: TcpStream, code: OwnCode) -> Opt
     end_seat(state).await?;
     // The guest waits for the link now, which a central that has just gone away must not hold up.
     let (handle, album) = (handle.clone(), code.album);
-    tokio::spawn(async move { node_central::announce_members(&handle, album).await });
+    platform::tasks::spawn(async move { node_central::announce_members(&handle, album).await });
     granted.is_ok().then_some(tcp)
 }
 

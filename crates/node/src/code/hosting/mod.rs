@@ -65,7 +65,7 @@ pub async fn find_free_number(handle: &Handle) -> Option<u32> {
     // The router is asked meanwhile, so that its port is there when the code is shown.
     let port_need = internet.open_port().need();
     internet.open_port().ask_again();
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         tokio::time::sleep(NEW_CODE_NEED).await;
         drop(port_need);
     });

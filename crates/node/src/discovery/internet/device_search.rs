@@ -117,7 +117,7 @@ impl DeviceSearch {
                     newest_read_ms = theirs.written_ms;
                     theirs.addresses.retain(|address| Some(*address) != theirs.open);
                     _dialling = theirs.open.filter(may_knock_at).map(|address| {
-                        AbortOnDropHandle::new(tokio::spawn(dial_open_port(
+                        AbortOnDropHandle::new(platform::tasks::spawn(dial_open_port(
                             self.handle.clone(),
                             peer,
                             address,

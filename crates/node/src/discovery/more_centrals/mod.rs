@@ -73,7 +73,7 @@ pub async fn run(handle: Handle) {
             relay_sessions.entry(address).or_insert_with_key(|address| {
                 tracing::info!(address, "a member is at this relay");
                 let session = keep_session(handle.clone(), address.clone(), NamedBy::Member);
-                AbortOnDropHandle::new(tokio::spawn(session))
+                AbortOnDropHandle::new(platform::tasks::spawn(session))
             });
         }
     }

@@ -77,7 +77,7 @@ async fn compute_sample(
         let Some(own) = index::compute_vector(handle, delivery.album, *file).await? else { continue };
         if own.cosine(claimed) < TRUE_COSINE_MIN {
             // A task of its own, since the command that has asked may be stopped at any time.
-            let _ = tokio::spawn(drop_cheat(handle.clone(), delivery.device)).await;
+            let _ = platform::tasks::spawn(drop_cheat(handle.clone(), delivery.device)).await;
             return Ok(None);
         }
         computed.push((*file, own));

@@ -21,7 +21,7 @@ const READ_TOGETHER: usize = 16;
 
 pub(crate) fn answer(node: &Node, peer: PublicKey, body: &[u8], mut reply: Responder) {
     let (handle, admitted) = (node.handle.clone(), admit(node, &peer, body));
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         let frame = match admitted {
             Ok((request, is_named)) => look_up(&handle, request, is_named).await.ok()?,
             Err(refusal) => refusal,
@@ -65,7 +65,7 @@ async fn read_new_originals(handle: &Handle, album: AlbumId) -> Result<(), Failu
         index::wake(handle);
         // A task of its own stores them even if the wait ends first. It has the turn, so that there is only one.
         let (handle, files) = (handle.clone(), files.to_vec());
-        let read = tokio::spawn(async move {
+        let read = platform::tasks::spawn(async move {
             index::read_cameras_of(&handle, files).await;
             turn
         });

@@ -38,7 +38,7 @@ impl Node {
     /// Fetches a blob from a peer, and tells the engine how that ended.
     pub(crate) fn fetch_blob(&self, id: FetchId, peer: PublicKey, album: AlbumId, blob: BlobHash, size: u64) {
         let (net, handle, peer_inputs) = (self.net.clone(), self.handle.clone(), self.peer_inputs.clone());
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             let outcome = match net {
                 Some(net) => fetch(net, &handle, peer, album, blob, size).await,
                 None => Outcome::Broken,

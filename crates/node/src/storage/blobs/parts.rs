@@ -62,7 +62,7 @@ pub(crate) struct ChunkOrder {
 /// Fetches the chunks, and tells the engine how that ended.
 pub(crate) fn fetch_chunks(node: &Node, order: ChunkOrder) {
     let (net, handle, peer_inputs) = (node.net.clone(), node.handle.clone(), node.peer_inputs.clone());
-    tokio::spawn(async move {
+    platform::tasks::spawn(async move {
         let ChunkOrder { fetch, peer, blob, size, .. } = order;
         let part = handle.parts.open(&handle.blobs, blob, size).await.map_err(disk_outcome);
         let mut result = match (&part, net) {

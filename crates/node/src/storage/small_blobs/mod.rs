@@ -87,7 +87,7 @@ impl Node {
             while let Some(group) = queue.next_group() {
                 let (net, handle) = (self.net.clone(), self.readable.handle.clone());
                 let (peer, peer_inputs, only_single) = (*peer, self.peer_inputs.clone(), queue.only_single);
-                tokio::spawn(async move {
+                platform::tasks::spawn(async move {
                     let outcomes = match only_single {
                         true => Some(fetch_single(net, &handle, peer, &group).await),
                         false => fetch_group(net, &handle, peer, &group).await,

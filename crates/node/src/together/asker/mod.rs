@@ -109,7 +109,7 @@ impl SharedWork {
             Dispatcher::new(node.clone(), album, recipe.to_string(), helpers_sender, crew, own_key);
         dispatcher.update_devices_and_parts().await;
         dispatcher.publish_helpers();
-        tokio::spawn(dispatcher.run(orders));
+        platform::tasks::spawn(dispatcher.run(orders));
         SharedWork {
             node: node.clone(),
             recipe,

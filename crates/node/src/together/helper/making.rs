@@ -92,7 +92,7 @@ impl HelperService {
         let task = RowsTask { request, recipe, purpose: Purpose::OwnStageResult };
         let thousandths = Arc::default();
         let rows = make_rows(self.clone(), handle, task, thousandths).await;
-        tokio::spawn(self.free_last_picture());
+        platform::tasks::spawn(self.free_last_picture());
         rows.ok()
     }
 

@@ -24,7 +24,7 @@ impl Node {
     pub fn serve_rows(&mut self, peer: PublicKey, body: &[u8], responder: Responder) {
         let accepted = self.accept_request(peer, body);
         let handle = self.handle.clone();
-        tokio::spawn(async move {
+        platform::tasks::spawn(async move {
             match accepted {
                 Ok((task, queued_part)) => {
                     let service = queued_part.service.clone();
