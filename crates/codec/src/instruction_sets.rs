@@ -2,8 +2,8 @@
 //! the processor has is chosen when the function runs. Our JPEG encoder and decoder wrap their inner loops in it; what such a
 //! loop calls must be `#[inline(always)]`, so that it is compiled along with it.
 //!
-//! A debug build has only the plain function, except that the tests of this crate also get the one for AVX2. The crate `filters`
-//! has a like macro, but without `lzcnt` (count leading zeros), which the JPEG encoder uses.
+//! A build with debug assertions has only the plain function, except that the tests of this crate also get the one for AVX2. The
+//! crate `filters` has a like macro, but without `lzcnt` (count leading zeros), which the JPEG encoder uses.
 
 macro_rules! for_several_instruction_sets {
     ($body:item) => {

@@ -21,13 +21,13 @@
 /// Compiles one safe function for several instruction sets. The results are the same, and tests compare them with those
 /// of the plain function.
 ///
-/// Compiling for all sets takes most of this crate's build time. So a debug build has only the plain function, and the
-/// tests of a debug build have one more instruction set. Each process of a release build tests the set that it uses
-/// ([`golden`]).
+/// Compiling for all sets takes most of this crate's build time. So only a release has the function for AVX-512 (see
+/// `build.rs`). `cargo run` has the plain function and the one for AVX2. A build with debug assertions has only the plain
+/// function, except in this crate's tests. Each process tests the set that it uses ([`golden`]).
 macro_rules! for_several_instruction_sets {
     ($body:item) => {
         #[cfg_attr(
-            not(debug_assertions),
+            all(not(debug_assertions), release_profile),
             multiversion::multiversion(
                 targets(
                     "x86_64+avx512f+avx512bw+avx512cd+avx512dq+avx512vl+avx512vbmi+avx512vbmi2+avx2+bmi1+bmi2+fma",
@@ -37,7 +37,7 @@ macro_rules! for_several_instruction_sets {
             )
         )]
         #[cfg_attr(
-            all(debug_assertions, test),
+            any(all(not(debug_assertions), not(release_profile)), all(debug_assertions, test)),
             multiversion::multiversion(targets("x86_64+avx2+bmi1+bmi2+fma"), dispatcher = "direct")
         )]
         $body

@@ -72,6 +72,7 @@ filters! {
 for_several_instruction_sets! {
     /// Makes some rows of one filter's result, for `PreparedStep::make_band`. Each filter is compiled as a function of its own,
     /// because one function with all of them took the compiler minutes.
+    #[inline(never)]
     fn make_band<F: Filter, T: Depth>(
         filter: &F,
         tables: &F::Tables,

@@ -72,9 +72,25 @@ impl Filter for Blur {
     }
 }
 
-/// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
+for_several_instruction_sets! {
+    /// Makes the result rows `rows`. The view must hold the rows `radius` above and below them, as far as there are any.
+    ///
+    /// It chooses its instruction set by itself and is never inlined, so that the filters which blur share one copy of it.
+    #[inline(never)]
+    pub(crate) fn apply<T: BlurSample>(
+        kernel: &Kernel,
+        source: &View<T>,
+        rows: Range<u32>,
+        memory: &mut Memory<T>,
+        out: &mut [T],
+    ) {
+        apply_inlined(kernel, source, rows, memory, out);
+    }
+}
+
+/// The body of [`apply`]. It uses the instruction set of its caller.
 #[inline(always)]
-pub(crate) fn apply<T: BlurSample>(
+fn apply_inlined<T: BlurSample>(
     kernel: &Kernel,
     source: &View<T>,
     rows: Range<u32>,
@@ -295,6 +311,11 @@ mod tests {
         let mut out = vec![D::default(); samples.len()];
         apply(&kernel, &View::new(shape, 0, samples), 0..height, &mut Memory::default(), &mut out);
         assert_eq!(out, reference(&kernel, width, height, samples), "{sigma} {width}x{height}");
+
+        // This function has no special instruction set, so the call runs the code for any processor.
+        let mut plain = vec![D::default(); samples.len()];
+        apply_inlined(&kernel, &View::new(shape, 0, samples), 0..height, &mut Memory::default(), &mut plain);
+        assert_eq!(plain, out, "{sigma} {width}x{height}");
     }
 
     #[test]
