@@ -23,6 +23,7 @@ pub mod gossip;
 pub mod hello;
 pub mod image;
 pub mod index;
+#[cfg(feature = "library")]
 pub mod library;
 pub mod mutate;
 pub mod op;
@@ -62,9 +63,9 @@ pub struct Target {
 }
 
 macro_rules! targets {
-    ($($name:ident $mutants:literal $mib:literal),* $(,)?) => {
+    ($($(#[$condition:meta])? $name:ident $mutants:literal $mib:literal),* $(,)?) => {
         /// All targets.
-        pub const TARGETS: &[Target] = &[$(Target {
+        pub const TARGETS: &[Target] = &[$($(#[$condition])? Target {
             name: stringify!($name),
             run: $name::run,
             seeds: $name::seeds,
@@ -96,6 +97,7 @@ targets! {
     containers 4_000 32,
     film 4_000 16,
     raw 2_000 16,
+    #[cfg(feature = "library")]
     library 1_000 32,
     recipe 20_000 4,
     filters 1_500 24,

@@ -177,8 +177,9 @@ fn replay(target: &Target) {
 }
 
 macro_rules! replay_tests {
-    ($($name:ident),* $(,)?) => {
-        $(#[test]
+    ($($(#[$condition:meta])? $name:ident),* $(,)?) => {
+        $($(#[$condition])?
+        #[test]
         fn $name() {
             replay(TARGETS.iter().find(|target| target.name == stringify!($name)).unwrap());
         })*
@@ -186,7 +187,7 @@ macro_rules! replay_tests {
         #[test]
         fn every_target_is_replayed_and_has_a_libfuzzer_program() {
             let names: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();
-            assert_eq!(names, [$(stringify!($name)),*]);
+            assert_eq!(names, [$($(#[$condition])? stringify!($name)),*]);
             assert!(TARGETS.iter().all(|target| target.memory_mib <= MEMORY_MIB_MAX));
             let fuzz = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
             let manifest = std::fs::read_to_string(fuzz.join("Cargo.toml")).unwrap();
@@ -199,11 +200,11 @@ macro_rules! replay_tests {
     };
 }
 
-replay_tests!(
+replay_tests! {
     op, gossip, vault, stage, request, album_list, dht, rows, index, checkpoint, chunk_list, zmtp, hello,
-    central, webdav, image, camera, containers, film, raw, library, recipe, filters, words, signature,
-    answer
-);
+    central, webdav, image, camera, containers, film, raw, #[cfg(feature = "library")] library, recipe,
+    filters, words, signature, answer
+}
 
 #[test]
 fn the_corpora_are_small() {
