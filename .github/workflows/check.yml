@@ -11,49 +11,31 @@ env:
   # The one that was tested: a newer clippy may find more, and its warnings fail the check.
   RUSTUP_TOOLCHAIN: "1.95"
 jobs:
-  check:
-    name: ${{ matrix.name }}
+  # Together these jobs run the tier `full` of scripts/checks.toml, which includes the gate.
+  full:
+    name: ${{ matrix.part }}
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { name: lints, parts: lints, cache: lints }
-          - { name: tests, parts: tests networks, cache: build }
-          - { name: browser, parts: browser, cache: build }
+        part: [lints, tests, browser, networks]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
-    env:
-      # The runner's Chromium plays no H.264, and apt's is a snap, which does not start in a user namespace.
-      CHROMIUM: google-chrome
-      # Ubuntu has no firefox-esr.
-      FIREFOX: firefox
-      # Each run has a new machine, and rust-cache brings the build.
-      CALOTYPE_KEPT_BUILD: ""
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
-      - uses: Swatinem/rust-cache@v2
+      - uses: ./.github/actions/run-checks
         with:
-          shared-key: ${{ matrix.cache }}
-          cache-on-failure: true
-      - uses: mamba-org/setup-micromamba@v2
-      # Within a test's user namespace, root has no special right to the files of other users.
-      - run: sudo chmod o+x "$HOME" && sudo chown -R 0:0 .
-      # As root, which installs the tools and mounts the small disks: in CI a skipped test fails.
-      - run: sudo --preserve-env env "PATH=$PATH" bash .ci/run ${{ matrix.parts }}
-      # The cache is pruned and saved by the runner's user.
-      - if: always()
-        run: sudo chown -R "$(id -u):$(id -g)" . "$HOME/.cargo"
+          groups: ${{ matrix.part }}
+          cache: ${{ matrix.part == 'lints' && 'lints' || 'build' }}
 
-  # The crates that call the system or must give the same bytes on each, and the program.
+  # The README's `cargo test` on other systems, and the crates that call the system or must give the same bytes on each.
   native:
     strategy:
       fail-fast: false
       matrix:
         include:
           - { runner: windows-2025, target: x86_64-pc-windows-gnu }
-          - { runner: macos-15, target: aarch64-apple-darwin }
-          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-26, target: aarch64-apple-darwin }
+          - { runner: macos-26-intel, target: x86_64-apple-darwin }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
@@ -70,6 +52,10 @@ jobs:
       - run: cargo build --locked -p calotype
       - run: bash scripts/e2e/any_system.sh "$PWD/target/debug/calotype"
       # A test that needs what only Linux has is a skip here, and no failure.
+      - run: CI='' cargo test
+      # They run in the bash 3.2 of macOS.
+      - if: runner.os == 'macOS'
+        run: /bin/bash scripts/e2e/demo_partition.sh && /bin/bash scripts/e2e/demo_offline.sh
       - run: CI='' cargo test --locked --no-fail-fast -p platform -p store -p crdt -p filters -p painting --lib --test '*' -- --include-ignored
       # Those that Wine cannot run; the runner's user is an administrator.
       - if: runner.os == 'Windows'

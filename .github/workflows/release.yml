@@ -11,6 +11,7 @@ defaults:
 env:
   RUSTUP_TOOLCHAIN: "1.95"
 jobs:
+  # The tier `full`, and the tests on other systems. Nothing is published unless they pass.
   check:
     uses: ./.github/workflows/check.yml
 
@@ -18,14 +19,15 @@ jobs:
     strategy:
       matrix:
         include:
-          # The oldest libc that the .deb for amd64 runs with.
-          - { runner: ubuntu-22.04, target: x86_64-unknown-linux-gnu }
+          # The container has the oldest libc that the .deb for amd64 runs with.
+          - { runner: ubuntu-24.04, container: "ubuntu:22.04", target: x86_64-unknown-linux-gnu }
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl }
-          - { runner: macos-15, target: aarch64-apple-darwin }
-          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-26, target: aarch64-apple-darwin }
+          - { runner: macos-26-intel, target: x86_64-apple-darwin }
           - { runner: windows-2025, target: x86_64-pc-windows-gnu }
     runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
     timeout-minutes: 180
     env:
       TARGET: ${{ matrix.target }}
@@ -34,6 +36,13 @@ jobs:
       CC_aarch64_unknown_linux_musl: musl-gcc
       MACOSX_DEPLOYMENT_TARGET: "11.0"
     steps:
+      - if: matrix.container
+        name: install what a runner has, and a container lacks
+        run: |
+          apt-get update -qq
+          apt-get install -qq -y build-essential curl
+          curl --proto '=https' --fail --silent --show-error https://sh.rustup.rs | sh -s -- -y --default-toolchain none
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - uses: actions/checkout@v5
       - name: the tag is the version
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
@@ -86,14 +95,17 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { runner: ubuntu-22.04, archive: x86_64-linux-static, deb: amd64 }
+          - { runner: ubuntu-24.04, container: "ubuntu:22.04", archive: x86_64-linux-static, deb: amd64 }
           - { runner: ubuntu-24.04-arm, archive: aarch64-linux-static, deb: arm64 }
-          - { runner: macos-15, archive: aarch64-macos }
-          - { runner: macos-15-intel, archive: x86_64-macos }
+          - { runner: macos-26, archive: aarch64-macos }
+          - { runner: macos-26-intel, archive: x86_64-macos }
           - { runner: windows-2025 }
     runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
     timeout-minutes: 20
     steps:
+      - if: matrix.container
+        run: apt-get update -qq && apt-get install -qq -y sudo
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v7
         with:
