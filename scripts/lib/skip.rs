@@ -12,6 +12,11 @@ pub fn skip(reason: &str) {
     skip_optional(reason);
 }
 
+/// The test lacks something that only Linux has. There this is [`skip`]; on another system not even CI could provide it.
+pub fn skip_linux_feature(reason: &str) {
+    if cfg!(target_os = "linux") { skip(reason) } else { skip_optional(reason) }
+}
+
 /// The test lacks something that is no part of the project and cannot be installed.
 pub fn skip_optional(reason: &str) {
     let thread = std::thread::current();

@@ -3,7 +3,9 @@
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::Read;
+use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::net::UnixDatagram;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
@@ -167,12 +169,24 @@ fn nobody_reads_the_output() {
     }
     assert_eq!(watch.wait().unwrap().code(), Some(0));
     for words in [&["get-images"][..], &["filters"], &["--help"]] {
-        let full = File::options().write(true).open("/dev/full").unwrap();
-        let run = left(home.command(words).stdout(full));
-        assert_eq!(run.code, 1, "{words:?}: {run:?}");
-        assert!(run.err.starts_with("error: cannot write the output: "), "{words:?}: {run:?}");
+        for output in failing_outputs() {
+            let run = left(home.command(words).stdout(output));
+            assert_eq!(run.code, 1, "{words:?}: {run:?}");
+            assert!(run.err.starts_with("error: cannot write the output: "), "{words:?}: {run:?}");
+        }
     }
     assert_eq!(up.end(), 0);
+}
+
+/// Outputs to which every write fails, and not because a reader has left: a socket that is connected to nothing, and `/dev/full`
+/// where the system has it. A read-only file would not do, because Rust ignores `EBADF` on standard output.
+fn failing_outputs() -> Vec<OwnedFd> {
+    let mut outputs = vec![UnixDatagram::unbound().unwrap().into()];
+
+    if std::fs::exists("/dev/full").unwrap() {
+        outputs.push(File::options().write(true).open("/dev/full").unwrap().into());
+    }
+    outputs
 }
 
 /// Standard streams that are closed altogether are as empty ones.
@@ -327,7 +341,7 @@ fn a_full_disk() {
     command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
     command.args(["--map-root-user", "--mount", "sh", "-c", script, env!("CARGO_BIN_EXE_calotype")]);
     let Ok(output) = command.stdin(Stdio::null()).output() else {
-        return crate::skip::skip("there is no unshare here");
+        return crate::skip::skip_linux_feature("there is no unshare here, which mounts the small disk");
     };
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     if out.starts_with("no mounts here") || err.starts_with("unshare: ") {

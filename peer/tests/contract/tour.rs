@@ -97,6 +97,7 @@ impl Seat {
         let mut command = Command::new(env!("CARGO_BIN_EXE_calotype"));
         command.args(words.split_whitespace()).current_dir(world.path(""));
         command.env("HOME", world.path("")).env("XDG_RUNTIME_DIR", world.path("run")).env("NO_COLOR", "1");
+        command.env("CALOTYPE_NO_DESKTOP", "1").env("CALOTYPE_NO_PORT_MAPPING", "1");
         // An invitation would be told to the public DHT.
         let config = world.path("config/calotype");
         std::fs::create_dir_all(&config).unwrap();

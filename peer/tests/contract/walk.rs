@@ -37,6 +37,7 @@ fn every_command_has_its_calls_and_goldens() {
     let goldens: BTreeSet<String> = std::fs::read_dir(GOLDENS)
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .filter(|name| name != ".DS_Store")
         .collect();
     let wanted = shell.union(&mine).map(|name| format!("{name}.snap")).collect();
     assert_eq!(goldens, wanted, "left: the files in {GOLDENS}; right: one a command");

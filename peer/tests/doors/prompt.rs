@@ -252,7 +252,8 @@ fn a_prompt_that_is_stopped_goes_on() {
     alice.types("/rateImage ha");
     alice.line("/rateImage ha");
     alice.types("\x1a");
-    alice.until("the shell's terminal", |screen| screen.has("isig icanon"));
+    // Each system's `stty` has its own order, and puts a `-` before the modes that are off.
+    alice.until("the shell's terminal", |screen| screen.has_word("isig") && screen.has_word("icanon"));
     alice.line("/rateImage ha");
     alice.types("\x15/quit\r");
     assert_eq!(alice.ends(), 0);

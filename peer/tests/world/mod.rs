@@ -16,12 +16,15 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use output::Capture as _;
+pub use system::lan_address;
 
 pub mod central;
 pub mod namespace;
 pub mod output;
+mod pty;
 pub mod set_ups;
 pub mod share;
+mod system;
 pub mod terminal;
 
 /// How long anything may take before the test gives up.
@@ -154,7 +157,7 @@ pub fn copy(from: &Path, to: &Path) {
 
 impl World {
     pub fn new() -> Self {
-        let dir = tempfile::tempdir().unwrap();
+        let dir = system::short_temp_dir();
         std::fs::write(dir.path().join("pw"), "a password of tests\n").unwrap();
         // Killed processes leave their sockets behind. Here they are deleted with the folder.
         std::fs::create_dir(dir.path().join("run")).unwrap();
@@ -218,7 +221,7 @@ impl World {
 }
 
 impl Home<'_> {
-    /// The same home, but in a simulated local network, where this machine has the address 127.0.0.2.
+    /// The same home, but in a simulated local network, where this machine has the address [`lan_address`].
     pub fn in_lan(self) -> Self {
         Self { in_lan: true, ..self }
     }
@@ -258,7 +261,7 @@ impl Home<'_> {
         // Tests must not send anything into a real network. Nobody can listen at port 0.
         command.env("HF_ENDPOINT", self.world.hub.get().map_or("http://127.0.0.1:0", String::as_str));
         match self.in_lan {
-            true => command.env("CALOTYPE_TEST_LAN", "127.0.0.2"),
+            true => command.env("CALOTYPE_TEST_LAN", lan_address().to_string()),
             false => command.arg("--no-lan"),
         };
         command.arg("--home").arg(&self.name).arg("--no-mdns").args(args);

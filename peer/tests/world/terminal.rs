@@ -7,11 +7,9 @@ use std::process::{Child, Command};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Instant;
 
-use rustix::fs::{Mode, OFlags};
-use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 
-use super::{PATIENCE, World, wait_for};
+use super::{PATIENCE, World, pty, wait_for};
 
 /// The content of the terminal's screen. It understands those control sequences of ECMA-48 that the prompt uses.
 pub struct Screen {
@@ -55,6 +53,11 @@ impl Screen {
     /// Whether any row contains this text.
     pub fn has(&self, text: &str) -> bool {
         (0..self.rows.len()).any(|row| self.text(row).contains(text))
+    }
+
+    /// Whether any row has this word, with nothing but spaces beside it.
+    pub fn has_word(&self, word: &str) -> bool {
+        (0..self.rows.len()).any(|row| self.text(row).split(' ').any(|found| found == word))
     }
 
     /// Whether the alternate screen is shown.
@@ -203,16 +206,10 @@ impl Person {
 
     /// Starts a program in a terminal of this size.
     pub fn start(inner: &Command, columns: u16, rows: u16) -> Self {
-        let keys = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();
-        grantpt(&keys).unwrap();
-        unlockpt(&keys).unwrap();
-        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
-        let tty =
-            File::from(rustix::fs::open(ptsname(&keys, Vec::new()).unwrap(), flags, Mode::empty()).unwrap());
+        let (keys, tty) = pty::open();
         tcsetwinsize(&tty, size(columns, rows)).unwrap();
-        // `setsid --ctty` makes this the program's controlling terminal. Only then does Ctrl-C send a signal.
-        let mut command = crate::readers::system_program("setsid");
-        command.arg("--ctty").arg(inner.get_program()).args(inner.get_args());
+        let mut command = Command::new(inner.get_program());
+        command.args(inner.get_args());
         command.env_clear().current_dir(inner.get_current_dir().unwrap());
         command.env("PATH", std::env::var_os("PATH").unwrap());
         command.envs(inner.get_envs().filter_map(|(name, value)| Some((name, value?))));
@@ -220,13 +217,8 @@ impl Person {
         if inner.get_envs().all(|(name, _)| name != "TERM") {
             command.env("TERM", "xterm");
         }
-        let child = command
-            .stdin(tty.try_clone().unwrap())
-            .stdout(tty.try_clone().unwrap())
-            .stderr(tty)
-            .spawn()
-            .unwrap();
-        let (keys, (tell, pieces)) = (File::from(keys), mpsc::channel());
+        let child = pty::spawn_in_session(command, tty);
+        let (tell, pieces) = mpsc::channel();
         let mut eyes = keys.try_clone().unwrap();
         std::thread::spawn(move || {
             let mut piece = [0; 4096];

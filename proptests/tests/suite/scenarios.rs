@@ -9,6 +9,11 @@ fn every_kept_scenario_holds() {
     let mut count = 0;
     for entry in std::fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
+        // The Finder of macOS leaves this file in folders that it has shown.
+        if path.ends_with(".DS_Store") {
+            continue;
+        }
+
         let text = std::fs::read_to_string(&path).unwrap();
         let scenario: Scenario =
             text.parse().unwrap_or_else(|failure| panic!("{}: {failure}", path.display()));

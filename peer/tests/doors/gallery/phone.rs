@@ -1,11 +1,11 @@
 //! `gallery --phone`: the page over TLS at an address of the local network, for the one who scanned the code.
 
 use std::io::{BufRead as _, BufReader};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::process::Stdio;
 use std::sync::Arc;
 
-use crate::world::{Home, PATIENCE, World};
+use crate::world::{Home, PATIENCE, World, lan_address};
 use ring::digest::{SHA256, digest};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -48,14 +48,14 @@ impl ServerCertVerifier for GoesOn {
 }
 
 /// What a phone's browser gets for a request: the answer, and the fingerprint of the certificate that it would warn of.
-fn get(host: &str, request: &str) -> (String, String) {
+fn get(host: SocketAddr, request: &str) -> (String, String) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {
         let config = ClientConfig::builder_with_provider(Arc::new(default_provider()));
         let config = config.with_safe_default_protocol_versions().unwrap().dangerous();
         let config = config.with_custom_certificate_verifier(Arc::new(GoesOn)).with_no_client_auth();
         let stream = tokio::net::TcpStream::connect(host).await.unwrap();
-        let name = ServerName::try_from("127.0.0.2").unwrap();
+        let name = ServerName::from(lan_address());
         let mut stream = TlsConnector::from(Arc::new(config)).connect(name, stream).await.unwrap();
         let request = format!("{request}\r\nHost: {host}\r\nConnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
@@ -67,6 +67,12 @@ fn get(host: &str, request: &str) -> (String, String) {
         let hash: Vec<String> = hash.as_ref().iter().map(|byte| format!("{byte:02X}")).collect();
         (String::from_utf8(answer).unwrap(), hash.join(":"))
     })
+}
+
+/// The address and port of an HTTPS link, and what follows the slash after them.
+fn split_link(url: &str) -> (SocketAddr, &str) {
+    let (host, rest) = url.strip_prefix("https://").unwrap().split_once('/').unwrap();
+    (host.parse().unwrap(), rest)
 }
 
 fn alone(world: &World) -> Home<'_> {
@@ -88,10 +94,9 @@ fn a_phone_is_let_in_once_over_tls() {
     BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
     let told: Value = serde_json::from_str(&line).unwrap();
     let url = told["url"].as_str().unwrap();
-    let (host, link) = url.strip_prefix("https://").unwrap().split_once('/').unwrap();
-    assert!(host.starts_with("127.0.0.2:"), "{host}");
-    let port = host.split_once(':').unwrap().1;
-    assert!(TcpStream::connect(format!("127.0.0.1:{port}")).is_err(), "one address only");
+    let (host, link) = split_link(url);
+    assert_eq!(host.ip(), lan_address());
+    assert!(TcpStream::connect(("127.0.0.1", host.port())).is_err(), "one address only");
 
     let (answer, fingerprint) = get(host, &format!("GET /{link} HTTP/1.1"));
     assert_eq!(fingerprint, told["phone"]["fingerprint"]);
@@ -119,7 +124,9 @@ fn a_phones_page_has_its_time_and_its_place() {
     let over = alice.run(&["gallery", "--phone", "--for", "10ms"], "");
     assert_eq!(over.code, 0, "{over:?}");
     // The code stands above the link, which is there for who has no camera.
-    assert!(over.out.contains('▄') && over.out.lines().last().unwrap().starts_with("https://127.0.0.2:"));
+    assert!(over.out.contains('▄'), "{over:?}");
+    let (host, _) = split_link(over.out.lines().last().unwrap());
+    assert_eq!(host.ip(), lan_address());
     assert!(over.err.contains("SHA-256 fingerprint") && over.err.contains("nobody opened"), "{}", over.err);
     let kept = world.home("alice").run(&["gallery", "--phone"], "");
     assert_eq!((kept.code, kept.err.contains("keeps to this machine")), (5, true), "{kept:?}");
