@@ -8,7 +8,7 @@
 #
 # `cargo install cargo-mutants --locked` is needed for all but the first. A mutant runs the tests of its own package.
 # Not 0 if tests miss one, except for `share`. The copy and its build stay in MUTANTS_TARGET_DIR (target/mutants): a
-# shared target folder would be left with broken artifacts. Details: target/mutants/mutants.out.
+# shared target folder would be left with broken artifacts. Details: mutants.out and crdt/mutants.out in that folder.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p "${MUTANTS_TARGET_DIR:-target/mutants}"
@@ -38,8 +38,17 @@ copy_tree() {
 
 # Not in the crates that only test others. Without the exhaustive histories of crdt, which take longer than all its tests.
 generated() {
-  cargo mutants --dir "$TREE" --in-place --output "$WORK" --timeout 300 --build-timeout 1800 \
-    --workspace --exclude 'proptests/**' "${QUICK[@]/#/--cargo-arg=}" --cargo-arg=--all-targets "$@" -- -- --skip exhaustive::
+  local status=0
+  cargo_mutants --output "$WORK" --workspace --exclude 'proptests/**' --exclude 'crdt/**' "$@" || status=$?
+
+  # Most tests of crdt are in another package, so its mutants need a run of their own.
+  cargo_mutants --output "$WORK/crdt" --package crdt --test-package crdt --test-package crdt-suite "$@" || status=$?
+  return "$status"
+}
+
+cargo_mutants() {
+  cargo mutants --dir "$TREE" --in-place --timeout 300 --build-timeout 1800 \
+    "${QUICK[@]/#/--cargo-arg=}" --cargo-arg=--all-targets "$@" -- -- --skip exhaustive::
 }
 
 usage() {

@@ -56,7 +56,7 @@ jobs:
       # They run in the bash 3.2 of macOS.
       - if: runner.os == 'macOS'
         run: /bin/bash scripts/e2e/demo_partition.sh && /bin/bash scripts/e2e/demo_offline.sh
-      - run: CI='' cargo test --locked --no-fail-fast -p platform -p store -p crdt -p filters -p painting --lib --test '*' -- --include-ignored
+      - run: CI='' cargo test --locked --no-fail-fast -p platform -p store -p filters -p painting --lib --test '*' -- --include-ignored
       # Those that Wine cannot run; the runner's user is an administrator.
       - if: runner.os == 'Windows'
         run: "cargo test --locked -p platform local:: -- --include-ignored"

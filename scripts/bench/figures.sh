@@ -5,4 +5,4 @@ cd "$(dirname "$0")/../.."
 cargo build --release --locked -p calotype --bin calotype --features benchmarks --example figures
 target="$(realpath "${CARGO_TARGET_DIR:-target}")"
 "$target/release/examples/figures" "$target/release/calotype"
-cargo test --quiet --locked -p crdt --test suite an_add_costs -- --nocapture | grep 'of an add'
+cargo test --quiet --locked -p crdt-suite an_add_costs -- --nocapture | grep 'of an add'

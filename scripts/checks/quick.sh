@@ -15,6 +15,7 @@ tests_of_changes() {
     case "$file" in
       peer/tests/released/*) echo 'package(=calotype) & test(/^released_/)' ;;
       peer/tests/stories.rs | peer/tests/*/*.rs) echo "package(=calotype) & test($(sed 's|^peer/tests/||; s|/mod\.rs$||; s|\.rs$||; s|/|::|g' <<<"$file")::)" ;;
+      crdt/*) echo 'package(crdt*)' ;;
       peer/*) echo 'binary_id(calotype)' ;;
       # Packages with a lock file of their own are outside the workspace.
       *) [ -e "$folder/Cargo.lock" ] || echo "package(=$package)" ;;

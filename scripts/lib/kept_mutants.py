@@ -33,6 +33,9 @@ def target(path, tree):
     """Arguments of cargo test for the test binary that a file belongs to."""
     package = next(folder for folder in path.parents if (folder / "Cargo.toml").exists())
     name = tomllib.loads((package / "Cargo.toml").read_text())["package"]["name"]
+    # Its only test program fills the whole package.
+    if name == "crdt-suite":
+        return ("-p", name, "--test", "suite")
     kind, binary, *_ = path.relative_to(package).parts
     # Its two test programs share their folders.
     binary = "*" if name == "calotype" else binary

@@ -14,7 +14,7 @@ use crdt::{Album, Receipt, Trust};
 use crate::world::{AT, OpBuilder, blob, device, dot, grant, image, role, root, user};
 
 fn path(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../golden").join(name)
 }
 
 /// Compares with the file, or writes it.
