@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How a script of the gate says that it cannot run here; skip.rs is the same for Rust tests. Sourced.
+# How a checking script says that it cannot run here; skip.rs is the same for Rust tests. Sourced.
 
 # skip REASON: ends the script. The reason goes into the file CALOTYPE_SKIPS, which check.sh lists at its end. With CI=true it is a
 # failure: .ci/run has to provide what is missing.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What `connect` promises, where the gate cannot look: the .local name follows a new address, a full disk is told to the phone, and
+# What `connect` promises, where the tier `full` cannot look: the .local name follows a new address, a full disk is told to the phone, and
 # gio and davfs2 read the albums and write into one. It runs in namespaces of its own, as root, which davfs2 needs.
 #
 # Needs: apt install curl davfs2 dbus gvfs-backends libglib2.0-bin
