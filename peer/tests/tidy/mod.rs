@@ -1,5 +1,6 @@
 //! The house's walls: how files open, how long they are, what the pure crates may stand on.
 
+mod checks;
 mod counting;
 mod deleting;
 mod effects;
@@ -7,7 +8,7 @@ mod floors;
 mod groups;
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// Lines a source file may have.
 const LINES_MAX: usize = 800;
@@ -127,7 +128,7 @@ fn shipped_code() -> Vec<(String, String)> {
         sources(&root().join(folder), &mut files);
     }
     let read = |file: PathBuf| {
-        let path = file.strip_prefix(root()).unwrap().to_str().unwrap().to_owned();
+        let path = file.strip_prefix(root()).unwrap().to_str().unwrap().replace(MAIN_SEPARATOR, "/");
         let text = std::fs::read_to_string(file).unwrap();
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap().lines();
         let code: Vec<&str> = code.filter(|line| !line.trim_start().starts_with("//")).collect();
@@ -244,7 +245,7 @@ fn a_release_is_optimised_throughout() {
 }
 
 #[test]
-fn the_gate_turns_on_every_check_that_cargo_run_turns_off() {
+fn the_checked_build_turns_on_every_check_that_cargo_run_turns_off() {
     let manifest = read_toml("Cargo.toml");
     let checked = read_toml(".config/checked.toml");
     let dev = &manifest["profile"]["dev"];
