@@ -3,7 +3,7 @@
 #
 #   scripts/ports.sh [PART…]   these parts, or all
 #
-#   clippy   for Windows, macOS (arm64, x86-64) and ARM Linux
+#   clippy   the program for Windows, macOS (arm64, x86-64) and ARM Linux; for Windows and macOS also the tests of plain `cargo test`
 #   tests    those of platform, store and crdt, in Wine
 #   msi      the Windows packages; the .msi is installed, upgraded and removed in Wine
 #   names    names that Windows forbids, and paths as they are typed there, in Wine
@@ -39,11 +39,15 @@ build_for_linux() {
 }
 
 part_clippy() {
-  local target said
+  local target said selection
   for target in "$WINDOWS" aarch64-apple-darwin x86_64-apple-darwin "$ARM"; do
     toolchain_for "$target"
+    # `--tests` takes the test programs of plain `cargo test`, and so leaves out `slow`.
+    selection=(--lib --bins --tests)
+    [ "$target" != "$ARM" ] || selection=(-p calotype)
+
     # With `-D warnings` nothing that a plain `cargo clippy` has left would be used.
-    said="$(cargo clippy --locked --target "$target" -p calotype --message-format short --keep-going 2>&1)" || { echo "$said"; exit 1; }
+    said="$(cargo clippy --locked --target "$target" "${selection[@]}" --message-format short --keep-going 2>&1)" || { echo "$said"; exit 1; }
     ! grep -E '(^|: )warning' <<<"$said" || exit 1
     echo "  ok: no warning for $target"
   done
@@ -55,7 +59,7 @@ part_tests() {
   # Wine keeps no list of rights: a new file is private there only by its mode.
   umask 077
   echo "left out: all_histories_of_few_ops of crdt, which calls nothing of the system, and takes many minutes in this profile"
-  LC_ALL=C.UTF-8 cargo test --locked --target "$WINDOWS" -p platform -p store -p crdt --lib --test '*' --no-fail-fast -- --quiet --skip all_histories_of_few_ops
+  LC_ALL=C.UTF-8 cargo test --locked --target "$WINDOWS" -p platform -p store -p crdt -p crdt-suite --lib --test '*' --no-fail-fast -- --quiet --skip all_histories_of_few_ops
   umask 022
 }
 

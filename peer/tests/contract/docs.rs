@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+#[cfg(unix)]
 use crate::world::World;
 
 const REFERENCE: &str = include_str!("../../../docs/reference.md");
@@ -128,6 +129,7 @@ fn flags_of_table(begins: &str) -> BTreeSet<String> {
 /// A row in one of the reference's tables of commands.
 struct Entry {
     /// The heading above it, in small letters.
+    #[cfg_attr(not(unix), expect(dead_code, reason = "the test that reads it starts the program"))]
     group: String,
     /// Its name in the shell, such as `stage open`; empty for a command of the prompt alone.
     shell: String,
@@ -195,6 +197,7 @@ fn the_reference_has_the_commands_of_the_prompt() {
 }
 
 #[test]
+#[cfg(unix)]
 fn the_reference_has_the_groups_of_the_help() {
     let help = World::new().home("alice").ok(&["help", "all"]);
     // The page has the name of a group, then its commands, then the next group. A line that is indented further goes on explaining.
@@ -324,6 +327,7 @@ fn the_index_has_every_page() {
 
 /// The table of settings is what `config show` lists, with the flags and variables that set them.
 #[test]
+#[cfg(unix)]
 fn the_settings_of_the_reference_are_those_of_the_program() {
     let world = World::new();
     let shown = world.home("alice").json(&["config", "show"]);

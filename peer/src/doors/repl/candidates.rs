@@ -251,7 +251,8 @@ mod tests {
         std::fs::write(dir.path().join("it's b.jpg"), b"").unwrap();
         std::fs::write(dir.path().join(".hidden"), b"").unwrap();
         std::fs::create_dir(dir.path().join("album")).unwrap();
-        let found = |typed: &str, quote| inserted(paths_for(typed, quote, dir.path(), Some(dir.path())));
+        let found =
+            |typed: &str, quote| inserted(paths_in(Style::Unix, typed, quote, dir.path(), Some(dir.path())));
         assert_eq!(found("a", None), ["a\\ b.jpg ", "album/"]);
         assert_eq!(found("a b", Some('\'')), ["'a b.jpg' "]);
         assert_eq!(found("it", Some('\'')), ["it\\'s\\ b.jpg "]);
@@ -266,5 +267,8 @@ mod tests {
         assert_eq!(found("it", Some('\'')), ["\"it's b.jpg\" "]);
         assert_eq!(found("~\\al", Some('"')), ["\"~\\album\\"]);
         assert_eq!(found("~/al", None), ["~/album/"]);
+
+        let in_own_style = inserted(paths_for("al", None, dir.path(), None));
+        assert_eq!(in_own_style, [format!("album{}", std::path::MAIN_SEPARATOR)]);
     }
 }

@@ -234,7 +234,9 @@ mod tests {
         check("/add ~/b", Some(Expected::Path), 5, "~/b");
         check("/rate-image sun", image.clone(), 12, "sun");
         check("/rateImage 'a b", image.clone(), 11, "a b");
-        check("/rateImage a\\ b", image.clone(), 11, "a b");
+        // On Windows a backslash separates folders, and escapes nothing.
+        let (start, typed) = if cfg!(windows) { (14, "b") } else { (11, "a b") };
+        check("/rateImage a\\ b", image.clone(), start, typed);
         check("/rateImage a.jpg ", image.clone(), 17, "");
         check("/filter a.jpg gray", Some(Expected::Recipe), 14, "gray");
         check("/filter --all gray", Some(Expected::Recipe), 14, "gray");
