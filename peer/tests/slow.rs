@@ -12,6 +12,8 @@ mod images;
 mod members;
 #[path = "released/calls.rs"]
 mod released_calls;
+#[path = "released/going_on.rs"]
+mod released_going_on;
 mod vaults;
 
 // Helpers, which both programs have.

@@ -41,6 +41,16 @@ impl Answers {
         self.shown.insert(line.to_owned(), object.clone());
     }
 
+    /// The whole answer to a line with the verb `shows`.
+    pub fn answer_to(&self, line: &str) -> &Value {
+        self.shown.get(line).unwrap_or_else(|| panic!("no line {line:?} was played"))
+    }
+
+    /// The lines that did not end with the exit code 0, each with its code.
+    pub fn failures(&self) -> Vec<&str> {
+        self.ended.iter().map(String::as_str).filter(|ended| !ended.ends_with(" => 0")).collect()
+    }
+
     pub fn from_text(text: &str) -> Answers {
         serde_json::from_str(text).unwrap()
     }

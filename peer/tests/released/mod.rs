@@ -9,7 +9,7 @@
 //! | `flags.txt` | a line for each spelling of each command, with all of its flags |
 //! | `calls.txt` | what people type, from the first account on; written by hand |
 //! | `calls.json` | how each of these lines ended, and the keys that its command answered with |
-//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers |
+//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums |
 //! | `looks.txt` | what people type to look at all of that; written by hand |
 //! | `looks.json` | the answers |
 //! | `files/` | what these lines speak of: generated pictures, a password, a settings file with every key |
@@ -20,11 +20,12 @@
 //! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
 //! `looks.json` too: the `warnings` of a silent phone, and what members are told of a guest link that will have ended.
 //!
-//! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs`, which is slow.
+//! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs` and
+//! `going_on.rs`, which are slow.
 
 #![allow(dead_code, reason = "each test program uses a part of it")]
 
-mod answers;
+pub mod answers;
 mod browser;
 mod moving;
 mod phone;

@@ -24,6 +24,9 @@ const HERE: &str = "{here}";
 pub fn move_out(homes: &Path, machine: &Path) {
     for home in homes_with_places(homes) {
         replace_in_places(&home, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
+
+        // Rows that the release has replaced or deleted are still in the file's free space, with the path.
+        Connection::open(home.join("calotype.db")).unwrap().execute_batch("VACUUM").unwrap();
     }
 }
 

@@ -12,6 +12,7 @@
 //! alice opens {alice.url}                      a browser follows this link, and keeps its cookie
 //! alice revisits {alice.url}                   it asks that server for its page with the cookie alone
 //! fay retries info c.bmp                       as `runs`, again and again until it ends with 0
+//! uma loses a.bmp                              the home's stored copy of this file is deleted
 //! phone remembers {fay.dav} USER PASSWORD      a phone keeps the account of a connection
 //! phone asks PUT c.bmp                         it sends this request about that file
 //! guest inspects web                           which published links that folder has, and whether they have changed
@@ -95,6 +96,7 @@ impl Player<'_> {
                 let run = wait_for(line, succeed);
                 outcome(&run, &objects(&run.out))
             }
+            "loses" => return self.stage.lose_original(home, &typed),
             "remembers" => return phone::remember(self.stage, &typed),
             "asks" => phone::ask(self.stage, &typed),
             "collects" => return web_space::collect_answers(self.stage, home, &typed),

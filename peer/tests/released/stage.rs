@@ -1,6 +1,7 @@
 //! A folder that stands for one machine, and the program in it, without anything of the person who runs the tests.
 
-use std::fs::{self, Permissions};
+use std::collections::BTreeMap;
+use std::fs::{self, File, Permissions};
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -13,9 +14,9 @@ const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 14] = [
+const KEPT: [&str; 17] = [
     "alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone",
-    "gus", "library", "mailbox",
+    "gus", "library", "mailbox", "leo", "nia", "tree",
 ];
 /// The beginning of 2100, in milliseconds since 1970.
 const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
@@ -32,13 +33,15 @@ pub struct Run {
 pub struct Stage {
     dir: tempfile::TempDir,
     release: PathBuf,
+    /// Locked while this machine has the recorded homes.
+    recording_lock: Option<File>,
 }
 
 impl Stage {
     /// A machine with the files that a release's lines speak of.
     pub fn new(release: &Path) -> Stage {
         let dir = tempfile::tempdir().unwrap();
-        let stage = Stage { dir, release: release.to_owned() };
+        let stage = Stage { dir, release: release.to_owned(), recording_lock: None };
         copy(&release.join("files"), stage.dir.path());
         for folder in ["run", "tmp", "bin"] {
             fs::create_dir(stage.path(folder)).unwrap();
@@ -60,10 +63,20 @@ impl Stage {
         self.release.join("homes").join(name)
     }
 
-    /// Lays out the recorded homes, closed to others as they were.
-    pub fn unpack(&self, homes: &Path) {
-        copy(homes, self.dir.path());
-        moving::move_in(self.dir.path());
+    /// A machine with a release's recorded homes, closed to others as they were.
+    ///
+    /// Copies of these homes have the same keys and remember the same ports, so the copies of two tests would sync with each other.
+    /// Therefore this waits until no other test, in any process, uses the recording.
+    pub fn with_recorded_homes(release: &Path) -> Stage {
+        let lock = File::open(release.join("looks.txt")).unwrap();
+        lock.lock().unwrap();
+
+        let mut stage = Stage::new(release);
+        stage.recording_lock = Some(lock);
+
+        copy(&release.join("homes"), stage.dir.path());
+        moving::move_in(stage.dir.path());
+        stage
     }
 
     /// Keeps the homes, the central's data and the other folders in [`KEPT`].
@@ -78,6 +91,16 @@ impl Stage {
         moving::move_out(homes, self.dir.path());
         web_space::leave_out_page(&homes.join("web"));
         web_space::leave_out_page(&homes.join("mailbox"));
+    }
+
+    /// Deletes a home's stored copy of the file `name`, as a failing disk might.
+    pub fn lose_original(&self, home: &str, name: &str) {
+        let original = fs::read(self.path(name)).unwrap();
+        let store = self.path(home).join("blobs");
+
+        let stored = files_below(&store).into_iter().find(|(_, bytes)| *bytes == original);
+        let (path, _) = stored.unwrap_or_else(|| panic!("{home} does not store {name}"));
+        fs::remove_file(store.join(path)).unwrap();
     }
 
     /// The program, for the home of that name.
@@ -130,6 +153,23 @@ pub fn run(mut command: Command, input: &str) -> Run {
         out: String::from_utf8(output.stdout).unwrap(),
         err: String::from_utf8(output.stderr).unwrap(),
     }
+}
+
+/// The bytes of all files in a folder and its subfolders, by their paths relative to it.
+pub fn files_below(folder: &Path) -> BTreeMap<String, Vec<u8>> {
+    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+
+    let mut files = BTreeMap::new();
+    for entry in entries.map(Result::unwrap) {
+        let name = entry.file_name().into_string().unwrap();
+        if entry.path().is_dir() {
+            let inner = files_below(&entry.path());
+            files.extend(inner.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
+        } else {
+            files.insert(name, fs::read(entry.path()).unwrap());
+        }
+    }
+    files
 }
 
 /// Copies all that is in a folder, for its owner only.

@@ -33,6 +33,12 @@ struct Peer {
     _sockets: tempfile::TempDir,
 }
 
+/// A socket's path may have only 104 bytes, and the folder that `TMPDIR` names may take most of them.
+fn socket_folder() -> tempfile::TempDir {
+    let parent = if cfg!(unix) { "/tmp".into() } else { std::env::temp_dir() };
+    tempfile::tempdir_in(parent).unwrap()
+}
+
 fn config(person: u8, sockets: &tempfile::TempDir) -> Config {
     let author = device(person);
     Config {
@@ -46,7 +52,7 @@ fn config(person: u8, sockets: &tempfile::TempDir) -> Config {
 
 impl Peer {
     async fn start(person: u8) -> Peer {
-        let sockets = tempfile::tempdir().unwrap();
+        let sockets = socket_folder();
         let config = config(person, &sockets);
         let key = config.keys.public();
         let friends = Friends([1, 2].map(|person| device(person).certificate.root).to_vec());
@@ -130,7 +136,7 @@ async fn two_link_and_talk() {
 
 #[tokio::test]
 async fn another_devices_certificate_is_refused() {
-    let sockets = tempfile::tempdir().unwrap();
+    let sockets = socket_folder();
     let mut config = config(1, &sockets);
     config.certificate = device(2).certificate;
     let (sender, _events) = mpsc::channel(1);
