@@ -156,6 +156,11 @@ apart() {
     new as "$2" remove-image --rating ..1 >"$WORLD/answer.json" || true
     grep -q 'too old for one of the flags' "$WORLD/answer.json" || fail "--rating was not refused: $(cat "$WORLD/answer.json")"
     held "the released node refuses a flag that it does not know"
+  else
+    new as "$2" get-images --rating 1 >"$WORLD/answer.json" || fail "--rating was refused: $(cat "$WORLD/answer.json")"
+    grep -q '"name":"green.bmp"' "$WORLD/answer.json" || fail "--rating does not select the photo with one star"
+    if grep -q '"name":"blue.bmp"' "$WORLD/answer.json"; then fail "--rating selects a photo without stars"; fi
+    held "the released node obeys a flag that today's program passes on"
   fi
   old does "$2" rate-image green.bmp none
   meet new "$1" old "$2"

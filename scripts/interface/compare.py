@@ -253,7 +253,8 @@ class Comparison:
             self.pair_members(path, types, successor.children("items"))
 
 
-# docs/internals/interface.md says why these could not be avoided.
+# docs/internals/interface.md says why these could not be avoided. They occur only beside b0b019bd and earlier releases: in later ones
+# `Step` is non-exhaustive, so a new filter is no break.
 NEW_FILTERS = ["Enhance", "Balance", "Exposure", "Unfade", "Straighten", "Unskew", "Hide"]
 KNOWN_BREAKS = ["filters::Step has become non-exhaustive", *(f"filters::Step has the new variant {name}" for name in NEW_FILTERS)]
 
