@@ -18,7 +18,8 @@
 //! was wrong and is corrected, its answer in the JSON files is corrected by hand; `"…"` stands for any value. It is also written by
 //! hand for the `bytes` of a published link, which depend on how well its pictures are compressed, for its `files`, which count
 //! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
-//! `looks.json` too: the `warnings` of a silent phone, and what members are told of a guest link that will have ended.
+//! `looks.json` too: the `warnings` of a silent phone, what members are told of a guest link that will have ended, and the `copies`
+//! of an image, which leave out a computer that has been silent for 180 days.
 //!
 //! This module has what the tests share. They are in `homes.rs` and `libraries/`, which are quick, and in `calls.rs` and
 //! `going_on.rs`, which are slow.
