@@ -98,10 +98,10 @@ impl Seat {
         command.args(words.split_whitespace()).current_dir(world.path(""));
         command.env("HOME", world.path("")).env("XDG_RUNTIME_DIR", world.path("run")).env("NO_COLOR", "1");
         command.env("CALOTYPE_NO_DESKTOP", "1").env("CALOTYPE_NO_PORT_MAPPING", "1");
-        // An invitation would be told to the public DHT.
+        // An invitation would be announced in the developer's local network, and in the public DHT.
         let config = world.path("config/calotype");
         std::fs::create_dir_all(&config).unwrap();
-        std::fs::write(config.join("config.toml"), "internet = false\n").unwrap();
+        std::fs::write(config.join("config.toml"), "internet = false\nlan = false\n").unwrap();
         command.env("XDG_CONFIG_HOME", world.path("config"));
         let home = words.split_whitespace().skip_while(|word| *word != "--home").nth(1);
         Self {
@@ -163,10 +163,6 @@ impl Seat {
 #[test]
 fn the_tour_goes_as_the_page_says() {
     let world = World::new();
-    // Nobody's network hears of a test.
-    let config = world.path(".config/calotype");
-    std::fs::create_dir_all(&config).unwrap();
-    std::fs::write(config.join("config.toml"), "lan = false\n").unwrap();
     copy_samples(&world);
     let mut seats: BTreeMap<String, Seat> = BTreeMap::new();
     let (mut typed, mut seen) = (0, 0);
