@@ -4,14 +4,14 @@
 #
 #   scripts/e2e/owner_gone.sh [PROGRAM]
 #
-# PROGRAM is the released calotype, by default CALOTYPE_RELEASED. Without either, one is built in target/released.
+# PROGRAM is the calotype of b0b019bd, the last release that knows no heirs. Without it, that release is built in target/released.
 # With SERVER=gone the family's central server ran on the owner's computer.
 set -euo pipefail
 SERVER="${SERVER:-stays}"
 cd "$(dirname "$0")/../.."
 
 # Inside the namespaces nothing could be downloaded for a build.
-CALOTYPE_RELEASED="$(realpath -e "${1:-$(bash scripts/lib/build_release.sh)}")"
+CALOTYPE_RELEASED="$(realpath -e "${1:-$(bash scripts/lib/build_release.sh b0b019bd)}")"
 export CALOTYPE_RELEASED
 source scripts/lib/machines.sh
 for tool in exiftool jq; do
