@@ -12,7 +12,10 @@
 #
 # The output of each group is kept in target/checks/GROUP.log. It needs Python 3.11 or newer; .ci/run installs the other tools.
 set -euo pipefail
+# With this variable, `cd` could lead into another checkout.
+unset CDPATH
 cd "$(dirname "$0")/.."
+[ -n "${CARGO_TARGET_DIR:-}" ] || unset CARGO_TARGET_DIR
 export CARGO_TERM_COLOR="${CARGO_TERM_COLOR:-never}"
 export CALOTYPE_NO_DESKTOP=1 CALOTYPE_NO_PORT_MAPPING=1
 
@@ -22,11 +25,11 @@ export RUST_TEST_THREADS="${RUST_TEST_THREADS:-4}"
 # The lints have a build folder of their own, so that they can run beside a build without waiting for its lock.
 export LINT_DIR="${CARGO_TARGET_DIR:-target}/lints"
 
-case "${1:-}" in
-  -h | --help)
+case " $* " in
+  *" -h "* | *" --help "*)
     sed -n '2,/^set /s/^# \{0,1\}//p' scripts/check.sh
     ;;
-  quick)
+  " quick "*)
     exec bash scripts/checks/quick.sh "${2:-}"
     ;;
   *)

@@ -32,7 +32,7 @@ calls_of_part="$(bash scripts/check.sh --nightly-for-bash)"
 eval "$calls_of_part"
 
 refuse() {
-  echo "$1; --list names parts and sizes" >&2
+  echo "$1; scripts/nightly.sh --list names parts and sizes" >&2
   exit 2
 }
 
@@ -55,7 +55,8 @@ verdict() {
   figures="$(lines "${figure[$1]}" "$LOGS/$1.log")"
   missing="$(lines '(skipped|not run): ' "$LOGS/$1.log")"
   case "$2,${figures:+figures},${missing:+missing}" in
-    0,figures,*) echo "$figures${missing:+; $missing}" ;;
+    0,figures,) echo "$figures" ;;
+    0,figures,missing) echo "only partly run: $missing; $figures" ;;
     0,,missing | 77,*) echo "not run: ${missing#not run: }" ;;
     0,,) echo "FAILED: it printed no figure" ;;
     124,*) echo "FAILED: not done after ${minutes[$1]} min" ;;
@@ -82,14 +83,16 @@ run() {
   text="$(sized "$1")"
   [ "$text" = "$(sized "$name")" ] || note=" (usually $(grep -oE '\{[0-9]+\}' <<<"${command[$name]}" | tr -d '{}'))"
   # timeout makes a process group of its own, and ends all of it.
-  timeout -k 10 "${minutes[$name]}m" bash -c "$text" </dev/null >"$LOGS/$name.log" 2>&1 &
+  timeout -k 10 "${minutes[$name]}m" bash -e -o pipefail -c "$text" </dev/null >"$LOGS/$name.log" 2>&1 &
   child=$!
   wait "$child" || code=$?
   child=""
   result="$(verdict "$name" "$code")"
   echo "$name: $result ($((SECONDS - began)) s)"
   case "$result" in
-    "not run"*) failed=1; return ;;
+    "not run"*) failed=1 ;;
+    # A skip can be harmless, such as that of a test without its optional photos. A part that did not run is not.
+    "only partly run"*"not run: "*) failed=1 ;;
     FAILED*) failed=1; tail -n 20 "$LOGS/$name.log" >&2 ;;
   esac
   record "$name" "| $name | \`$text\`$note | $result | $((SECONDS - began)) s | $(date -u +%F) |"

@@ -19,13 +19,19 @@ jobs:
       matrix:
         part: [lints, tests, browser, networks]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    # Longer than scripts/check.sh waits for a group that hangs, so that its summary is printed.
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/run-checks
         with:
           groups: ${{ matrix.part }}
-          cache: ${{ matrix.part == 'lints' && 'lints' || 'build' }}
+          cache: ${{ matrix.part }}
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs-${{ matrix.part }}
+          path: target/checks/*.log
 
   # The README's `cargo test` on other systems, and the crates that call the system or must give the same bytes on each.
   native:

@@ -68,6 +68,8 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -qq -y dpkg-dev msitools wixl zip
       - uses: actions/download-artifact@v7
         with:
+          # Not the logs of the checks.
+          pattern: "{x86_64,aarch64}-*"
           path: programs
       - name: pack
         run: |

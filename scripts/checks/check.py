@@ -4,41 +4,40 @@
 CHECK_TABLE names another table than scripts/checks.toml, which the tests of this program use.
 """
 
+import fcntl
 import json
 import os
 import shlex
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import IO
 
 import summary
 from group_table import TIERS, Group, Table, UsageError, read_table
-from scheduler import Scheduler
+from scheduler import STOP_SIGNALS, Scheduler
 
 # The exit code that shells give to a program that Ctrl-C has ended.
 INTERRUPTED = 130
 
 
-def list_groups(table: Table, tiers: list[str]) -> None:
-    """Prints the groups that these tiers run, or all groups, one a line."""
-    for tier in tiers:
-        if tier not in TIERS:
-            raise UsageError(f"there is no tier called {tier}; the tiers are {', '.join(TIERS)}")
+def list_groups(table: Table, words: list[str]) -> None:
+    """Prints the groups that these tiers, parts and names would run, or all groups, one a line."""
+    words = words or list(TIERS)
+    nightly_groups = [group for group in table.nightly if "nightly" in words or group.name in words]
+    nightly_words = {"nightly", *(group.name for group in nightly_groups)}
+    groups = table.select([word for word in words if word not in nightly_words])
 
-    tiers = tiers or list(TIERS)
     print(f"{'group':<18} {'tier':<8} {'part':<9} {'time':>10}  command")
-
-    for group in table.select([tier for tier in tiers if tier != "nightly"]):
+    for group in groups:
         print(f"{group.name:<18} {group.tier:<8} {group.part:<9} {group.seconds:>8} s  {group.command}")
 
-    if "nightly" in tiers:
-        for long_group in table.nightly:
-            limit = f"<= {long_group.limit_minutes} min"
-            print(f"{long_group.name:<18} {'nightly':<8} {'-':<9} {limit:>10}  {long_group.command}")
+    for nightly_group in nightly_groups:
+        limit = f"<= {nightly_group.limit_minutes} min"
+        print(f"{nightly_group.name:<18} {'nightly':<8} {'-':<9} {limit:>10}  {nightly_group.command}")
 
 
 def print_nightly_for_bash(table: Table) -> None:
@@ -58,56 +57,76 @@ def make_build_folder(folder: Path) -> None:
         (folder / "CACHEDIR.TAG").write_text("Signature: 8a477f597d28d172789f06886806bc55\n")
 
 
-def run_groups(table: Table, groups: list[Group]) -> bool:
-    """Runs the groups, prints the summary, and says whether all have passed."""
+def lock_logs(log_folder: Path) -> IO[str]:
+    """Waits until no other run uses the logs. The lock lasts until the returned file is closed."""
+    lock_file = (log_folder / "lock").open("w")
+
+    try:
+        fcntl.flock(lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        print(f"Waiting for another run of the checks, which uses {log_folder}.", flush=True)
+        fcntl.flock(lock_file, fcntl.LOCK_EX)
+
+    return lock_file
+
+
+def run_groups(table: Table, groups: list[Group]) -> int:
+    """Runs the groups, prints the summary, and returns the exit code."""
     build_folder = Path(os.environ.get("CARGO_TARGET_DIR", "target"))
     make_build_folder(build_folder)
 
     log_folder = build_folder / "checks"
     log_folder.mkdir(exist_ok=True)
-    started_at = time.monotonic()
 
-    with tempfile.TemporaryDirectory() as scratch:
-        skips_file = Path(scratch, "skips")
-        skips_file.touch()
+    with lock_logs(log_folder), tempfile.TemporaryDirectory() as report_folder:
+        os.environ["CALOTYPE"] = str(build_folder / "debug" / "calotype")
+        os.environ["CALOTYPE_TEST_REPORTS"] = report_folder
+        os.environ["SYSTEM_PYTHON"] = shutil.which("/usr/bin/python3") or "python3"
 
-        os.environ.update(
-            CALOTYPE=str(build_folder / "debug" / "calotype"),
-            CALOTYPE_SKIPS=str(skips_file),
-            CALOTYPE_TEST_REPORTS=scratch,
-            SYSTEM_PYTHON=shutil.which("/usr/bin/python3") or "python3",
-        )
-        outcomes = Scheduler(groups, log_folder).run()
+        scheduler = Scheduler(groups, log_folder)
+        was_interrupted = False
+        try:
+            scheduler.run()
+        except KeyboardInterrupt:
+            was_interrupted = True
 
+        outcomes = list(scheduler.outcomes.values())
         summary.print_times(outcomes)
-        summary.print_slowest_tests(Path(scratch))
-        summary.print_skips(skips_file)
+        summary.print_slowest_tests(Path(report_folder))
+        summary.print_left_out(table, outcomes)
+        summary.print_skips(outcomes)
 
-    summary.print_left_out(table, outcomes)
+        failed = [outcome for outcome in outcomes if outcome.failure]
+        if failed:
+            summary.print_failures(failed)
 
-    failed = [outcome for outcome in outcomes if outcome.failure]
-    if failed:
-        summary.print_failures(failed)
+    if was_interrupted:
+        print(f"\nThe run was interrupted after {len(outcomes)} of {len(groups)} groups.")
+        return INTERRUPTED
 
-    print(f"\nThe run took {time.monotonic() - started_at:.0f} s.")
-    print(f"groups: {len(outcomes) - len(failed)} passed, {len(failed)} failed", flush=True)
-    return not failed
+    print(f"\nThe run took {time.monotonic() - scheduler.started_at:.0f} s.")
+    summary.print_counts(outcomes)
+    return 1 if failed else 0
 
 
-def run(table: Table, words: list[str]) -> bool:
-    """Runs what the words name, and says whether all has passed. Nightly groups come last."""
+def run(table: Table, words: list[str]) -> int:
+    """Runs what the words name, and returns the exit code."""
     nightly_names = [group.name for group in table.nightly]
     nightly_words = [word for word in words if word == "nightly" or word.partition("=")[0] in nightly_names]
     groups = table.select([word for word in words if word not in nightly_words])
 
-    has_passed = run_groups(table, groups) if groups else True
+    if not nightly_words:
+        return run_groups(table, groups)
 
-    if nightly_words:
-        # Without arguments, that script runs the whole tier.
-        arguments = [] if "nightly" in nightly_words else nightly_words
-        has_passed &= subprocess.run(["bash", "scripts/nightly.sh", *arguments], check=False).returncode == 0
+    if groups or ("nightly" in words and len(words) > 1):
+        raise UsageError(f"{nightly_words[0]} has its own build and report; name either the tier nightly, or only groups of it")
 
-    return has_passed
+    # That script takes the place of this process. Without arguments, it runs the whole tier.
+    arguments = [] if words == ["nightly"] else words
+
+    # Python ignores SIGPIPE, and the script's pipelines would inherit that.
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    os.execvp("bash", ["bash", "scripts/nightly.sh", *arguments])
 
 
 def main(words: list[str]) -> int:
@@ -115,22 +134,24 @@ def main(words: list[str]) -> int:
     table = read_table(Path(os.environ.get("CHECK_TABLE", "scripts/checks.toml")))
 
     match words:
-        case ["list", *tiers]:
-            list_groups(table, tiers)
+        case ["list" | "--list", *names]:
+            list_groups(table, names)
         case ["--nightly-for-bash"]:
             print_nightly_for_bash(table)
         case ["--nightly-for-github"]:
             print(json.dumps([group.name for group in table.nightly if not group.not_on_github]))
         case _:
-            return 0 if run(table, words or ["gate"]) else 1
+            return run(table, words or ["gate"])
 
     return 0
 
 
 if __name__ == "__main__":
     # These signals take the way of Ctrl-C, on which the scheduler ends the processes that it has started.
-    for signal_number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(signal_number, signal.default_int_handler)
+    # One that is ignored stays so, because that is how `nohup` protects a run.
+    for signal_number in STOP_SIGNALS:
+        if signal.getsignal(signal_number) != signal.SIG_IGN:
+            signal.signal(signal_number, signal.default_int_handler)
 
     try:
         sys.exit(main(sys.argv[1:]))
@@ -138,7 +159,6 @@ if __name__ == "__main__":
         print(error, file=sys.stderr)
         sys.exit(2)
     except KeyboardInterrupt:
-        print("\nThe checks were interrupted.", file=sys.stderr)
         sys.exit(INTERRUPTED)
     except BrokenPipeError:
         # The reader of our output, such as `head`, has gone. Python would complain once more when it flushes at its exit.

@@ -1,5 +1,6 @@
 """Reads the table of checks, scripts/checks.toml, and finds the groups that a command line asks for."""
 
+import difflib
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -55,7 +56,7 @@ class Table:
             # Every group here is in `full`, because that tier includes the gate.
             found = {group.name for group in self.groups if word in (group.name, group.part, group.tier, "full")}
             if not found:
-                raise UsageError(f"there is no group, part or tier called {word}; `scripts/check.sh list` names them")
+                raise UsageError(f"there is no group, part or tier called {word}; {self.advice_for(word)}")
             wanted |= found
 
         # A group needs only groups above it, so one pass from the bottom also finds what those need.
@@ -65,12 +66,19 @@ class Table:
 
         return [group for group in self.groups if group.name in wanted]
 
+    def advice_for(self, unknown_word: str) -> str:
+        """Offers the name that is most like a mistyped one."""
+        names = [*TIERS, *PARTS, "list", *(group.name for group in self.groups), *(group.name for group in self.nightly)]
+        similar = difflib.get_close_matches(unknown_word.lower(), names, n=1)
+
+        return f"did you mean {similar[0]}?" if similar else "`scripts/check.sh list` names them"
+
 
 def read_table(path: Path) -> Table:
     """Reads the table, and refuses it if a row is incomplete or ambiguous."""
     try:
-        sections = tomllib.loads(path.read_text(encoding="utf-8"))
-    except (OSError, tomllib.TOMLDecodeError) as error:
+        sections = tomllib.loads(path.read_text(encoding="utf-8-sig"))
+    except (OSError, UnicodeDecodeError, tomllib.TOMLDecodeError) as error:
         raise UsageError(f"{path} cannot be read: {error}") from error
 
     table = Table(groups=[], nightly=[])
@@ -95,6 +103,9 @@ def read_table(path: Path) -> Table:
 
 def add_row(table: Table, tier: str, name: str, row: dict) -> None:
     """Appends a row to the table. An unknown or missing field raises a TypeError."""
+    if not isinstance(row, dict) or not row.get("command"):
+        raise UsageError("it has no command")
+
     if tier == "nightly":
         table.nightly.append(NightlyGroup(name=name, **row))
         return

@@ -1,11 +1,12 @@
 """What a run of checks prints at its end: times, skips, the groups that were left out, and failures."""
 
+import contextlib
 import textwrap
 from pathlib import Path
 from xml.etree import ElementTree
 
 from group_table import Table
-from scheduler import Outcome
+from running_group import Outcome
 
 # How much of a failed group's output is repeated at the end, where a reader of a long log looks first.
 FAILURE_LINES = 40
@@ -26,8 +27,10 @@ def print_slowest_tests(report_folder: Path) -> None:
     """Prints the slowest tests of the JUnit reports that scripts/lib/run_tests.sh has left in the folder."""
     tests = []
     for report in report_folder.glob("*.xml"):
-        for case in ElementTree.parse(report).iter("testcase"):
-            tests.append((float(case.get("time", 0)), f"{case.get('classname')} {case.get('name')}"))
+        # A group that was killed may have left half a report. That must not cost us the rest of the summary.
+        with contextlib.suppress(ElementTree.ParseError):
+            for case in ElementTree.parse(report).iter("testcase"):
+                tests.append((float(case.get("time", 0)), f"{case.get('classname')} {case.get('name')}"))
 
     if tests:
         print("\n== the ten slowest tests")
@@ -35,17 +38,17 @@ def print_slowest_tests(report_folder: Path) -> None:
         print(f"{seconds:7.0f} s  {name}")
 
 
-def print_skips(skips_file: Path) -> None:
+def print_skips(outcomes: list[Outcome]) -> None:
     """Prints the tests and scripts that could not run on this computer."""
-    skips = sorted(set(skips_file.read_text(errors="replace").splitlines()))
+    lines = [f"  {outcome.group.name}: {skip}" for outcome in outcomes for skip in outcome.skips]
 
-    print(f"\n== {len(skips)} skipped" if skips else "\n== no test or script skipped itself")
-    for skip in skips:
-        print(f"  {skip}")
+    print("\n== skipped" if lines else "\n== no test or script skipped itself")
+    for line in lines:
+        print(line)
 
 
 def print_left_out(table: Table, outcomes: list[Outcome]) -> None:
-    """Names the groups that were not asked for, so that nobody takes a passed run for more than it is."""
+    """Names the groups that have not run, so that nobody takes a passed run for more than it is."""
     selected = {outcome.group.name for outcome in outcomes}
     left_out = {
         "gate": [group.name for group in table.groups if group.tier == "gate" and group.name not in selected],
@@ -62,7 +65,7 @@ def print_left_out(table: Table, outcomes: list[Outcome]) -> None:
 def print_failures(failed: list[Outcome]) -> None:
     """Prints the end of each failed group's output, then the list of failures and the command that repeats them."""
     for outcome in failed:
-        if outcome.log is not None:
+        if outcome.log is not None and outcome.log.exists():
             print(f"\n== the end of {outcome.log}")
             lines = outcome.log.read_text(errors="replace").splitlines()
             print("\n".join(lines[-FAILURE_LINES:]))
@@ -73,3 +76,13 @@ def print_failures(failed: list[Outcome]) -> None:
 
     names = " ".join(outcome.group.name for outcome in failed)
     print(f"To repeat them: scripts/check.sh {names}")
+
+
+def print_counts(outcomes: list[Outcome]) -> None:
+    """Prints the last line. A group that has skipped something does not count as passed."""
+    failed_count = sum(1 for outcome in outcomes if outcome.failure)
+    skipped_count = sum(1 for outcome in outcomes if outcome.skips and not outcome.failure)
+    passed_count = len(outcomes) - failed_count - skipped_count
+
+    skipped = f", {skipped_count} skipped" if skipped_count else ""
+    print(f"groups: {passed_count} passed, {failed_count} failed{skipped}", flush=True)

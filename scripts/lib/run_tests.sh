@@ -4,7 +4,15 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-cargo nextest --version >/dev/null 2>&1 || exec cargo test --locked --no-fail-fast "$@"
+if ! cargo nextest --version >/dev/null 2>&1; then
+  output="$(mktemp)"
+  trap 'rm -f "$output"' EXIT
+  cargo test --locked --no-fail-fast "$@" | tee "$output"
+
+  # Unlike nextest, cargo is content if a filter matches no test.
+  grep -q '^test result: ok\. [1-9]' "$output" || { echo "no test has run" >&2; exit 1; }
+  exit
+fi
 
 # nextest writes this report (.config/nextest.toml). scripts/check.sh takes the slowest tests from it.
 report=target/nextest/default/junit.xml

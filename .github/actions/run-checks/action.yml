@@ -5,7 +5,7 @@ inputs:
     description: The arguments for scripts/check.sh.
     required: true
   cache:
-    description: Jobs that give the same name here share their built dependencies.
+    description: The name under which the job keeps its built dependencies for its next run.
     required: true
 runs:
   using: composite

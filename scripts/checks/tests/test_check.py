@@ -18,6 +18,12 @@ def row(name: str, command: str, fields: str = "") -> str:
     return f"{name} = {{ part = 'tests', seconds = 7, {fields} command = '{command}' }}\n"
 
 
+def waits(name: str) -> str:
+    """A command that waits for a signal, and then needs a moment to clean up. It leaves a file at each stage."""
+    clean_up = f"touch $HERE/{name}-ending; sleep 0.5; touch $HERE/{name}-ended"
+    return f'trap "{clean_up}" EXIT; touch $HERE/{name}-started; sleep 600 & wait'
+
+
 class CheckTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -98,7 +104,8 @@ class CheckTest(unittest.TestCase):
         code, output = self.check(table, CI="")
 
         self.assertEqual(code, 0, output)
-        self.assertIn("1 skipped\n  bash: no such tool\n", output)
+        self.assertIn("== skipped\n  lacking: bash: no such tool\n", output)
+        self.assertIn("0 passed, 0 failed, 1 skipped\n", output)
 
     def test_a_group_that_hangs_fails(self) -> None:
         code, output = self.check("[gate]\n" + row("hanging", "sleep 600"), CHECK_HANG_SECONDS="1")
@@ -106,20 +113,76 @@ class CheckTest(unittest.TestCase):
         self.assertEqual(code, 1, output)
         self.assertIn("  hanging: not done after 1 s\n", output)
 
-    def test_an_interruption_ends_the_running_groups(self) -> None:
-        command = 'trap "touch $HERE/ended" EXIT; touch $HERE/started; sleep 600 & wait'
-        process = self.start("[gate]\n" + row("long", command))
-
+    def wait_for(self, name: str) -> None:
         deadline = time.monotonic() + DEADLINE_SECONDS
-        while not self.has_run("started"):
+        while not self.has_run(name):
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.1)
 
+    def test_an_interruption_ends_the_running_groups_and_lists_earlier_failures(self) -> None:
+        table = "[gate]\n" + row("broken", "false")
+        table += row("one", waits("one"), "at_once = 2,") + row("two", waits("two"), "at_once = 2,")
+        process = self.start(table)
+        self.wait_for("one-started")
+        self.wait_for("two-started")
+
+        # The second signal comes while the groups clean up.
+        process.send_signal(signal.SIGTERM)
+        self.wait_for("one-ending")
         process.send_signal(signal.SIGTERM)
         output, _ = process.communicate(timeout=DEADLINE_SECONDS)
 
         self.assertEqual(process.returncode, 130, output)
-        self.assertTrue(self.has_run("ended"))
+        self.assertTrue(self.has_run("one-ended") and self.has_run("two-ended"))
+        self.assertIn("scripts/check.sh broken\n", output)
+        self.assertNotIn(" passed, ", output)
+
+    def test_the_groups_end_when_the_runner_is_killed(self) -> None:
+        process = self.start("[gate]\n" + row("long", waits("long")))
+        self.wait_for("long-started")
+
+        process.kill()
+        process.communicate(timeout=DEADLINE_SECONDS)
+
+        self.wait_for("long-ended")
+
+    def test_a_process_that_a_group_leaves_behind_is_ended(self) -> None:
+        command = f"({waits('child')}) & until [ -e $HERE/child-started ]; do sleep 0.1; done"
+
+        code, output = self.check("[gate]\n" + row("leaking", command))
+
+        self.assertEqual(code, 0, output)
+        self.assertTrue(self.has_run("child-ended"))
+
+    def test_two_runs_take_turns(self) -> None:
+        table = "[gate]\n" + row("alone", "mkdir $HERE/busy; until [ -e $HERE/go ]; do sleep 0.1; done; rmdir $HERE/busy")
+        first = self.start(table)
+        self.wait_for("busy")
+
+        second = self.start(table)
+        assert second.stdout is not None
+        self.assertIn("Waiting for another run", second.stdout.readline())
+        (self.folder / "go").touch()
+
+        for process in (first, second):
+            output, _ = process.communicate(timeout=DEADLINE_SECONDS)
+            self.assertEqual(process.returncode, 0, output)
+
+    def test_a_nightly_group_gets_its_size_and_reports_what_did_not_run(self) -> None:
+        table = "[gate]\n" + row("small", "true") + "[nightly]\n"
+        for name, command in [("sized", "echo figure {5}"), ("lacking", "echo figure 1; echo not run: no tool")]:
+            table += f"{name} = {{ limit_minutes = 5, own_build = true, figures = 'figure', command = '{command}' }}\n"
+
+        code, output = self.check(table, "sized=7")
+        self.assertEqual(code, 0, output)
+        self.assertIn("sized: figure 7 ", output)
+
+        code, output = self.check(table, "lacking")
+        self.assertEqual(code, 1, output)
+        self.assertIn("only partly run", output)
+
+        for words in (["sized=many"], ["small", "sized"], ["nightly", "sized=7"]):
+            self.assertEqual(self.check(table, *words)[0], 2, words)
 
     def test_list_prints_a_tier_and_runs_nothing(self) -> None:
         table = "[gate]\n" + row("small", "touch $HERE/small") + "[full]\n" + row("large", "touch $HERE/large")
@@ -137,7 +200,7 @@ class CheckTest(unittest.TestCase):
             code, output = self.check(table, *words)
 
             self.assertEqual(code, 2, output)
-            self.assertIn("called smal;", output)
+            self.assertIn("called smal; did you mean small?", output)
             self.assertFalse(self.has_run("small"))
 
     def test_a_wrong_table_is_refused(self) -> None:
