@@ -26,6 +26,8 @@ DEFINITION = re.compile(
 KNOWN = {"default", "deserialize_with", "flatten", "rename", "rename_all", "skip", "skip_serializing_if", "tag", "transparent"}
 # These are right only for a type that has the shape of what it is converted to. The goldens tell.
 KNOWN |= {"into", "try_from"}
+# These belong to a field that is never written.
+KNOWN |= {"skip_deserializing", "serialize_with"}
 STANDARD = {
     "String|str|PathBuf|SocketAddr|IpAddr": "string",
     r"[uif](\d+|size)": "number",
@@ -84,7 +86,7 @@ def members_of(body: str, case: str | None) -> list[tuple[dict[str, str], str, s
             joint = {"lowercase": "", "snake_case": "_", "kebab-case": "-"}[case]
             name = re.sub(r"_|\B(?=[A-Z])", joint, name).lower()
         options = serde_of(attributes)
-        if "skip" not in options:
+        if "skip" not in options and "skip_deserializing" not in options:
             members.append((options, json.dumps(options.get("rename", name)), rest))
     return members
 
@@ -158,14 +160,20 @@ def main() -> None:
     print("// Written by scripts/lint/reply_types.py.")
     types = Types()
     for name in re.findall(r"\bRust\.(\w+)", PAGE_TYPES.read_text("utf-8")):
-        types.of(name, REGISTRY)
+        # This one is put together below, from the keys that the commands declare.
+        if name != "AddedKeys":
+            types.of(name, REGISTRY)
     listed = REGISTRY.read_text("utf-8").partition("\ncommands! {")[2].partition("\n}")[0]
     replies = re.findall(r"\w\(([\w<>]+)\)", re.sub(r"typed \S+|//.*", "", listed))
     # The envelope is never printed: its keys stand beside those of the reply in it.
     replies.remove("ExtendedReply")
-    added_keys = types.of("AddedKeys", REGISTRY)
+    key_types = []
+    for file in sorted(Path("crates/commands/src").rglob("*.rs")):
+        for name in re.findall(r"^impl ReplyKeys for (\w+)", file.read_text("utf-8"), re.MULTILINE):
+            key_types.append(types.of(name, file))
+    print(f"export type AddedKeys = {' & '.join(key_types)};")
     # A key that is added to some replies may have the name of another reply's own key, which keeps its type there.
-    print(f"type WithKeys<R> = R extends unknown ? R & Omit<{added_keys}, keyof R> : never;")
+    print("type WithKeys<R> = R extends unknown ? R & Omit<AddedKeys, keyof R> : never;")
     print(f"type Reply = {{schema: 1}} & WithKeys<{' | '.join(types.of(name, REGISTRY) for name in replies)}>;")
     for name, text in re.findall(r"^## (.*?)\n(.*?^\})", GOLDENS.read_text("utf-8"), re.MULTILINE | re.DOTALL):
         print(f"({json.dumps(json.loads(text))}) satisfies Reply; // {name}")

@@ -6,6 +6,7 @@ use std::future::Future;
 
 use messages::{Code, Failure};
 
+use crate::extension::{AddedKeys, FlagReceiver};
 use crate::printing::page::Page;
 use crate::registry::{Reply, Request};
 use crate::selection::select::SelectFlags;
@@ -97,6 +98,12 @@ pub trait Command: Into<Request> + Send + Sized {
         None
     }
 
+    /// The request itself, if it has added flags (`extension/flags.rs`). `takes_flags!` writes this method.
+    #[doc(hidden)]
+    fn flag_receiver(&mut self) -> Option<&mut dyn FlagReceiver> {
+        None
+    }
+
     /// The request for the next part of a list, if the reply has only a part of it.
     fn next_page(&self, _reply: &Reply) -> Option<Self> {
         None
@@ -148,15 +155,10 @@ pub trait Show {
         None
     }
 
-    /// As `page`, for a reply whose added keys belong inside its page, such as rows of its table.
+    /// As `page`, for a reply that came with added keys (`extension/mod.rs`). It reads those that it knows.
     #[doc(hidden)]
-    fn page_with_keys(
-        &self,
-        _keys: &crate::extension::AddedKeys,
-        paint: Paint,
-        columns: Option<usize>,
-    ) -> Page {
-        self.page(paint, columns)
+    fn page_with_keys(&self, _keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(self.page(paint, columns))
     }
 
     /// The failure to report to a script if the reply is incomplete or not as it should be.
@@ -190,12 +192,7 @@ impl<T: Show> Show for Box<T> {
         (**self).page(paint, columns)
     }
 
-    fn page_with_keys(
-        &self,
-        keys: &crate::extension::AddedKeys,
-        paint: Paint,
-        columns: Option<usize>,
-    ) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
         (**self).page_with_keys(keys, paint, columns)
     }
 

@@ -21,7 +21,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio_util::sync::CancellationToken;
 
 use crate::command::Result;
-use crate::extension::AddedFlags;
+use crate::extension::TypedLine;
 use crate::registry::{Reply, Request};
 use crate::selection::at_place::AtPlace;
 
@@ -34,8 +34,8 @@ pub struct Control {
     home: PathBuf,
     /// The sockets of this process's own node, if it has one. They are made anew if their files have disappeared.
     own_sockets: Option<Sockets>,
-    /// Those of the command that is being carried out. They go along with each request that they concern.
-    added_flags: AddedFlags,
+    /// The command that is being carried out. Its added flags go along with each request that they concern.
+    typed_line: TypedLine,
     /// Whether replies may come with added keys.
     reads_keys: bool,
 }
@@ -51,7 +51,7 @@ impl Control {
         Control {
             home: home.to_owned(),
             own_sockets: None,
-            added_flags: AddedFlags::default(),
+            typed_line: TypedLine::default(),
             reads_keys: false,
         }
     }
@@ -60,10 +60,10 @@ impl Control {
         Control { own_sockets: Some(running.sockets()), ..Control::for_home(home) }
     }
 
-    /// The same connection, for a command that was typed with these flags.
+    /// The same connection, for a command that was typed as this line.
     #[doc(hidden)]
-    pub fn with_flags(&self, added_flags: &AddedFlags) -> Self {
-        Control { added_flags: added_flags.clone(), ..self.clone() }
+    pub fn with_flags(&self, typed_line: &TypedLine) -> Self {
+        Control { typed_line: typed_line.clone(), ..self.clone() }
     }
 
     /// The same connection, for a caller that only prints the reply, or knows `Reply::Extended`.
@@ -95,11 +95,9 @@ impl Control {
         stop: &CancellationToken,
         mut progress: impl FnMut(&Progress),
     ) -> Result<T> {
-        let flags = self.added_flags.meant_for(&mut request);
-        let has_flags = !flags.is_empty();
-        let may_be_left_out = flags.may_be_left_out();
+        let (flags, may_be_left_out) = request.take_typed_flags(&self.typed_line);
 
-        if has_flags || self.reads_keys {
+        if !flags.is_empty() || self.reads_keys {
             match Box::pin(self.exchange(request.clone().with_flags(flags), stop, &mut progress)).await {
                 // An older node has no keys to add, so it is asked without the envelope. A flag that matters to it is never left out.
                 Err(failure) if was_not_understood(&failure) && may_be_left_out => {}

@@ -102,6 +102,11 @@ pub use system::notices::start_notifier;
 pub use system::{central, demo, fsck, up};
 pub use viewing::show::load_recipe;
 pub use web::gallery;
+#[doc(hidden)]
+pub use {
+    changes::overruled::OverruledKeys, common::persons_report::PersonsReport, common::safety::CautionKeys,
+    editing::nobody::NobodyFound, system::offline::OfflineKey,
+};
 
 pub use arguments::check::did_you_mean;
 pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};

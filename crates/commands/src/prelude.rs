@@ -27,6 +27,8 @@ pub(crate) use crate::command::selects_by;
 pub use crate::command::{Access, Command, Result, Show};
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
+pub use crate::extension::{AddedKeys, ReplyKeys, TypedLine};
+pub(crate) use crate::extension::{TakesFlags, arguments_of, takes_flags};
 pub use crate::printing::done::reply_done;
 pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;

@@ -9,9 +9,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::perform::ask_with_progress;
 use super::{Invocation, block_on, exit_code_of_output, run_blocking};
+use commands::PersonsReport;
 use commands::api::{Code, Failure, HomeReport, Progress, Reply, Request, Result};
 use commands::control::Control;
-use commands::extension::PersonsReport;
+use commands::fsck::CheckKeys;
 use commands::ui::{Meter, Ui};
 use node::missing::{self, MissingOriginal};
 
@@ -51,10 +52,7 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
             household.push(entry);
         }
 
-        let reply = Reply::Checked(report).change_keys(|keys| {
-            keys.household = household;
-            keys.missing_originals = missing;
-        });
+        let reply = Reply::Checked(report).with_keys(&CheckKeys { household, missing_originals: missing });
         match failure {
             None => Ok(exit_code_of_output(ui.print_reply(&reply))),
             Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
@@ -80,7 +78,7 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Vec<MissingOri
     let answer = ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await;
     let ((missing, report), healing_hint) = match answer {
         Ok(reply) => (
-            (reply.added_keys().missing_originals, HomeReport::try_from(reply)?),
+            (reply.keys::<CheckKeys>()?.missing_originals, HomeReport::try_from(reply)?),
             "calotype fetches it again from other members or a vault",
         ),
         // No node runs, it has ended meanwhile, or it is too old to know the request.

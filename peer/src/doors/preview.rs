@@ -14,6 +14,7 @@ use super::apply::filter_progress;
 use super::image_file::media_for;
 use super::new_file::replace_file;
 use super::run_blocking;
+use commands::NobodyFound;
 use commands::api::{PreviewReport, Reply, Result, ShownImage};
 use commands::apply::finds_nobody;
 use commands::turned;
@@ -72,7 +73,7 @@ fn filter_for_preview(
     // In a clip somebody may come in after the first frame.
     let found_nobody = !source.probe.frames_ignored && finds_nobody(&options.recipe, &source.raster);
     let nobody_found = Vec::from_iter(found_nobody.then(|| shown.image.name.clone()));
-    let to_reply = |report| Reply::Previewed(report).with_nobody_found(nobody_found);
+    let to_reply = |report| Reply::Previewed(report).with_keys(&NobodyFound { nobody_found });
 
     let mut report = PreviewReport {
         album: shown.album.clone(),

@@ -8,7 +8,6 @@ use node::sign_in;
 use crate::account::CENTRAL_WAIT;
 use crate::account::returning::AlbumSearch;
 use crate::albums::entering::knows_own_role;
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// How long to wait for the histories of the albums.
@@ -110,12 +109,53 @@ async fn wait_for_albums(
     }
 }
 
+/// The added keys of `recover --vault`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RecoveryKeys {
+    /// How many different photos came, if `vault.photos` counts some of them more than once.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub distinct_photos: Option<u64>,
+    /// The people of the household who are back too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recovered_people: Vec<String>,
+    /// The people who need their own words, each with the command that brings them back.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub people_to_recover: BTreeMap<String, String>,
+    /// The published links of the recovered accounts, in words. A vault does not have their keys.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub links_left_behind: Vec<String>,
+}
+
+impl ReplyKeys for RecoveryKeys {}
+
+impl RecoveryKeys {
+    pub(crate) fn links_warning(&self) -> Option<String> {
+        if self.links_left_behind.is_empty() {
+            return None;
+        }
+
+        let links = self.links_left_behind.join("; ");
+        Some(format!(
+            "a vault does not bring published links back: {}. If their computer is lost, they stay online, and nobody \
+             gets what visitors send: restore a backup, or delete their folders on the web space",
+            terminal::clean::clean_uncut(&links)
+        ))
+    }
+}
+
 impl Show for RecoveredAccount {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&RecoveryKeys::default())
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?))
+    }
+}
+
+impl RecoveredAccount {
+    fn render(&self, keys: &RecoveryKeys) -> Page {
         let albums_text = match self.albums.len() as u64 {
             0 => "no albums yet".to_owned(),
             n => format!("{}: {}", human::count(n, "album", "albums"), human::list_names(&self.albums, 5)),
@@ -126,6 +166,17 @@ impl Show for RecoveredAccount {
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
         let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(keys.distinct_photos)));
         let next = "/list shows your albums; /revokeDevice shuts a lost machine out";
-        Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) }
+        let mut page = Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) };
+
+        if !keys.recovered_people.is_empty() {
+            page.out += &format!("also back: {}\n", human::list_names(&keys.recovered_people, 10));
+            page.notes += "each of their phones needs a new code: calotype household code NAME\n";
+        }
+        for (name, command) in &keys.people_to_recover {
+            let command = terminal::clean::clean_uncut(command);
+            page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
+        }
+        page.notes.extend(keys.links_warning().map(|warning| format!("warning: {warning}\n")));
+        page
     }
 }

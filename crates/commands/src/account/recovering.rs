@@ -205,8 +205,8 @@ impl FoundVaults {
         let reply = Reply::Recovered(reply.await??);
 
         match shortfall {
-            Some(failure) => Err(Failure { reply: reply.with_keys(keys).for_failure(), ..failure }),
-            None => Ok(reply.with_keys(keys)),
+            Some(failure) => Err(Failure { reply: reply.with_keys(&keys).for_failure(), ..failure }),
+            None => Ok(reply.with_keys(&keys)),
         }
     }
 }

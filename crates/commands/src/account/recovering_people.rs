@@ -12,11 +12,11 @@ use node::household::{FIRST_PASSWORD, Household, PersonsHome};
 use node::vaults::{Place, SpareKey};
 use platform::disk;
 
+use super::new_device::RecoveryKeys;
 use super::recover::Recover;
 use crate::common::covering;
 use crate::control::Control;
 use crate::entrances::{GalleryFolder, new_secret};
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 fn disk_failure(error: &io::Error) -> Failure {
@@ -30,8 +30,8 @@ pub(super) async fn bring_all(
     place: &Place,
     problems: &mut Vec<String>,
     progress_sender: &ProgressSender,
-) -> Result<AddedKeys> {
-    let mut keys = AddedKeys::default();
+) -> Result<RecoveryKeys> {
+    let mut keys = RecoveryKeys::default();
     let home = node.with(|node| node.home.path().to_owned()).await?;
     if people.is_empty() || Household::person_of(&home).is_some() {
         return Ok(keys);
@@ -67,7 +67,7 @@ pub(super) async fn bring_all(
 
                 if let Some(reply) = reply {
                     keys.recovered_people.push(person.name);
-                    keys.links_left_behind.extend(reply.added_keys().links_left_behind);
+                    keys.links_left_behind.extend(reply.keys::<RecoveryKeys>()?.links_left_behind);
                 }
             }
             None if has_account => {}

@@ -7,8 +7,8 @@ use tokio::time::{Instant, sleep};
 
 use crate::albums::entering::{ENTER_WAIT, open_album, refresh_album_list};
 use crate::albums::list::{known_albums, pick_known_album};
-use crate::extension::succession::{ALL_ALBUMS_FLAG, all_albums_flag};
 use crate::prelude::*;
+use crate::selection::all_albums::AllAlbumsFlag;
 
 /// How long a script waits for the news that it was let in, which may be on its way. A person at a terminal does not
 /// wait: the name may be misspelt.
@@ -28,11 +28,11 @@ const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
   calotype enter-album trip
   calotype enter-album trip@bob --yes
   /enterAlbum Summer in Rome")]
-#[command(arg = all_albums_flag("Follow all albums that a member has continued; with ALBUM, those of its owner"))]
+#[command(arg = AllAlbumsFlag::argument("Follow all albums that a member has continued; with ALBUM, those of its owner"))]
 pub struct Arguments {
     /// Album, by name or id
     // `album` is the id of the flag `--album`.
-    #[arg(id = "name", value_name = "ALBUM", required_unless_present = ALL_ALBUMS_FLAG)]
+    #[arg(id = "name", value_name = "ALBUM", required_unless_present = AllAlbumsFlag::ID)]
     pub album: Vec<String>,
 }
 
@@ -67,6 +67,7 @@ impl EnterAlbum {
 
 impl Command for EnterAlbum {
     const ACCESS: Access = Access::Visitor;
+    takes_flags!();
 
     // It writes nothing, but a node that runs for this command alone has to stay until images have come.
     fn changes(&self) -> bool {

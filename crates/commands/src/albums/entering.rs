@@ -6,6 +6,8 @@
 
 use tokio::time::{Instant, sleep, timeout_at};
 
+use crate::albums::heir_warning::HeirWarning;
+use crate::albums::succession_texts::FollowedAlbum;
 use crate::prelude::*;
 use crate::selection::twins;
 
@@ -150,6 +152,22 @@ pub async fn open_album(
     node.with(make_current).await?
 }
 
+/// The added keys of `enter-album`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct EnteringKeys {
+    /// What has changed, if it has followed the album instead of another.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub followed: Vec<FollowedAlbum>,
+    /// Why it has only entered an album that claims to be a successor.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_followed: Option<String>,
+    #[serde(flatten)]
+    pub heir: HeirWarning,
+}
+
+impl ReplyKeys for EnteringKeys {}
+
 impl Show for EnteredAlbum {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = clean(&self.album);
@@ -167,6 +185,18 @@ impl Show for EnteredAlbum {
         }
         let notes = format!("you {}\n", rights::describe_role(&self.role));
         Page { notes, ..page_with_next(out, next_steps(&self.role)) }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: EnteringKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.out.extend(keys.followed.iter().map(FollowedAlbum::lines));
+        if let Some(why) = &keys.not_followed {
+            page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));
+        }
+        page.notes.extend(keys.heir.line());
+        Ok(page)
     }
 }
 

@@ -6,7 +6,7 @@
 use crdt::succession::Offer;
 
 use super::succession_notes::{is_former_member, leaves_me_out, note, open_offers};
-use crate::extension::succession::{SuccessionKind, SuccessionNote};
+use super::succession_texts::{SuccessionKind, SuccessionNote};
 use crate::prelude::*;
 
 /// The database's space that has a key for each album and heir with whom the user has chosen to stay.
@@ -126,4 +126,22 @@ pub(crate) fn announce(node: &Node, told: &BTreeSet<String>) -> BTreeSet<String>
         }
     }
     holding
+}
+
+/// The added key of `enter-album` and `add-image`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct HeirWarning {
+    /// That the user has followed an heir who was removed, or whom the owner did not name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub heir_warning: Option<String>,
+}
+
+impl ReplyKeys for HeirWarning {}
+
+impl HeirWarning {
+    pub(crate) fn line(&self) -> Option<String> {
+        let warning = self.heir_warning.as_deref()?;
+        Some(format!("warning: {}\n", terminal::clean::clean_uncut(warning)))
+    }
 }

@@ -6,8 +6,8 @@ use node::view::{NamedAlbum, pick_album_here};
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
 use crate::albums::succession_notes::{self, leaves_me_out, open_offers};
+use crate::albums::succession_texts::SuccessionNote;
 use crate::entrances::announcements::{Publication, links_text};
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::twins;
 
@@ -87,9 +87,20 @@ impl List {
     }
 }
 
+/// The added keys of `list`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct ListKeys {
+    /// Hand-overs and successors.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    successions: Vec<SuccessionNote>,
+}
+
+impl ReplyKeys for ListKeys {}
+
 async fn with_successions(list: Albums, node: &Handle) -> Result<Reply> {
-    let notes = node.with(|node| succession_notes::quick(node)).await?;
-    Ok(Reply::Albums(list).change_keys(|keys| keys.successions = notes))
+    let successions = node.with(|node| succession_notes::quick(node)).await?;
+    Ok(Reply::Albums(list).with_keys(&ListKeys { successions }))
 }
 
 /// Finds the album that a label means among the [`known_albums`].
@@ -179,10 +190,12 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
 }
 
 impl Show for Albums {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: ListKeys = keys.read()?;
         let mut page = self.page(paint, columns);
-        page.notes.extend(keys.successions.iter().map(|note| note.line()));
-        page
+
+        page.notes.extend(keys.successions.iter().map(SuccessionNote::line));
+        Ok(page)
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {

@@ -12,6 +12,7 @@ pub(crate) mod list;
 pub(crate) mod rename_album;
 pub(crate) mod set_cover;
 pub(crate) mod succession_notes;
+pub(crate) mod succession_texts;
 
 use crate::prelude::*;
 

@@ -5,9 +5,9 @@ use crdt::succession::Offer;
 use node::custody::Custody;
 use node::vaults::{LinkState, links_of};
 
+use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use crate::common::holders::gone_on_from;
 use crate::entrances::announcements::{Publication, links_text};
-use crate::extension::succession::{SuccessionKind as Kind, SuccessionNote};
 use crate::prelude::*;
 
 /// The database's space that has, for each successor, the removed members whom its owner has chosen to keep.

@@ -2,7 +2,7 @@
 //! `node::backup` does the work.
 
 pub(crate) mod first_start;
-pub(crate) mod moving_out;
+mod moving_out;
 mod restore;
 
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
@@ -11,7 +11,7 @@ pub use restore::RestoreBackup;
 use std::ffi::OsString;
 
 use crate::common::covering;
-use crate::extension::{AddedFlags, AddedKeys};
+use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// Most lacking images that are named for one album and reason; `--json` has all.
@@ -56,9 +56,21 @@ pub struct Backup {
     pub verify: bool,
 }
 
+/// The added keys of `backup`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct BackupKeys {
+    /// The images whose originals this computer had lost, and has got back from the backup.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    given_back: Vec<String>,
+}
+
+impl ReplyKeys for BackupKeys {}
+
 impl Command for Backup {
     const ACCESS: Access = Access::Local;
     const IS_AWAITED_AFTER_STOP: bool = true;
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { dir, settings, verify } = self;
@@ -83,7 +95,9 @@ impl Command for Backup {
                 Backup { dir: store::backup::folder_of_person(&dir, &person.name), settings, verify };
             let request = Request::from(request).with_flags(AddedFlags::default());
             let reply = covering::ask(&person, request, progress_sender).await;
-            given_back.extend(reply.iter().flat_map(|reply| reply.added_keys().given_back));
+            if let Ok(reply) = &reply {
+                given_back.extend(reply.keys::<BackupKeys>()?.given_back);
+            }
 
             let failure = match reply.map(Reply::without_keys).and_then(BackupReport::try_from) {
                 Ok(part) => {
@@ -99,7 +113,7 @@ impl Command for Backup {
 
         given_back.sort();
         given_back.dedup();
-        Ok(Reply::BackedUp(report).with_keys(AddedKeys { given_back, ..AddedKeys::default() }))
+        Ok(Reply::BackedUp(report).with_keys(&BackupKeys { given_back }))
     }
 }
 
@@ -164,6 +178,17 @@ impl Show for BackupReport {
             }
         };
         Page { out, notes, next: None }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: BackupKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        if !keys.given_back.is_empty() {
+            let names = human::list_names(&keys.given_back, 10);
+            page.out += &format!("copied back from the backup, as this computer had lost them: {names}\n");
+        }
+        Ok(page)
     }
 
     fn shortfall(&self) -> Option<Failure> {

@@ -5,6 +5,7 @@ use node::backup::Purpose;
 use node::household::Household;
 
 use super::Backup;
+use crate::command::run_boxed;
 use crate::common::transfers;
 use crate::extension::AddedFlags;
 use crate::prelude::*;
@@ -12,19 +13,40 @@ use crate::prelude::*;
 /// About how much is fetched from the household's vaults before it is put into the backup, and may be freed again.
 const BATCH_BYTES: u64 = 1 << 30;
 
+/// Nobody types this flag. `household remove --to` sends it.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct BackupFlags {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    moving_out: bool,
+}
+
+impl TakesFlags for Backup {
+    type Flags = BackupFlags;
+
+    async fn run_with_flags(
+        self,
+        flags: BackupFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if flags.moving_out {
+            Box::pin(back_up(self, node, progress_sender)).await
+        } else {
+            run_boxed(self, node, progress_sender).await
+        }
+    }
+}
+
 impl Backup {
     /// This request, for the home of a person who moves out.
     #[doc(hidden)]
     pub fn for_moving_out(self) -> Request {
-        Request::from(self).with_flags(AddedFlags { moving_out: true, ..AddedFlags::default() })
+        Request::from(self).with_flags(AddedFlags::of(&BackupFlags { moving_out: true }))
     }
 }
 
-pub(crate) async fn back_up(
-    request: Backup,
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> Result<Reply> {
+async fn back_up(request: Backup, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
     node::household::open_to_family(node).await?;
 
     let mut fetched = Vec::new();

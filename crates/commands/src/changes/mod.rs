@@ -1,6 +1,7 @@
 //! Reads what the commands in an album's history did, and puts it into words.
 
 pub(crate) mod arrivals;
+pub(crate) mod carried;
 pub(crate) mod effects;
 pub(crate) mod history_reader;
 pub(crate) mod link_notes;

@@ -13,7 +13,6 @@ pub mod man;
 pub mod names;
 pub(crate) mod parse;
 pub(crate) mod plain_words;
-mod succession;
 mod suggest;
 pub mod usage;
 #[cfg(test)]

@@ -8,10 +8,12 @@ use clap::{CommandFactory, FromArgMatches};
 
 use super::aliases::{self, with_aliases};
 use crate::arguments::dashed_words;
+use crate::arguments::flags::GlobalFlags;
 use crate::cli::names::{self, Spelling};
 use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
-use crate::extension::AddedFlags;
+use crate::extension::TypedLine;
 use crate::people::set_role::{accepting_owner, refusing_owner};
+use crate::registry::CommonCommand;
 
 /// Parses the arguments of the process, the program's name first.
 pub fn parse_shell<I, T>(words: I) -> Result<Cli, clap::Error>
@@ -22,8 +24,8 @@ where
     parse_shell_with_flags(words).map(|(parsed, _)| parsed)
 }
 
-/// As [`parse_shell`], with the flags for which the command's struct has no field.
-pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, AddedFlags), clap::Error>
+/// As [`parse_shell`], with the line from which the command reads its added flags.
+pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, TypedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -35,18 +37,23 @@ where
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
-    let matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
+    let mut matches = match with_aliases(with_spellings(Cli::command())).try_get_matches_from(&words) {
         Err(error) if !crate::cli::usage::is_answer(&error) => {
             with_aliases(parser_for(Spelling::Shell).clone()).try_get_matches_from(&words)
         }
         result => result,
     }?;
 
-    let mut parsed = Cli::from_arg_matches(&matches)?;
-    if let Some(ShellCommand::Common(command)) = &mut parsed.command {
-        super::succession::replace(command, &matches)?;
-    }
-    Ok((parsed, AddedFlags::read(&matches)?))
+    let line = TypedLine::new(&matches);
+    let parsed = match CommonCommand::from_form(&line)? {
+        Some(command) => {
+            // The words do not fit the struct of the command under whose name they were typed.
+            matches.remove_subcommand();
+            Cli { command: Some(ShellCommand::Common(command)), ..Cli::from_arg_matches(&matches)? }
+        }
+        None => Cli::from_arg_matches(&matches)?,
+    };
+    Ok((parsed, line))
 }
 
 /// Parses the words of a line, the command's name (without its slash) first.
@@ -58,8 +65,8 @@ where
     parse_line_with_flags(words).map(|(parsed, _)| parsed)
 }
 
-/// As [`parse_line`], with the flags for which the command's struct has no field.
-pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, AddedFlags), clap::Error>
+/// As [`parse_line`], with the line from which the command reads its added flags.
+pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, TypedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -73,11 +80,16 @@ where
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;
 
-    let mut parsed = PromptLine::from_arg_matches(&matches)?;
-    if let PromptCommand::Common(command) = &mut parsed.command {
-        super::succession::replace(command, &matches)?;
-    }
-    Ok((parsed, AddedFlags::read(&matches)?))
+    let line = TypedLine::new(&matches);
+    let parsed = match CommonCommand::from_form(&line)? {
+        Some(command) => PromptLine {
+            flags: GlobalFlags::from_arg_matches(&matches)?,
+            verbose: matches.get_flag("verbose"),
+            command: PromptCommand::Common(command),
+        },
+        None => PromptLine::from_arg_matches(&matches)?,
+    };
+    Ok((parsed, line))
 }
 
 /// The parser of the shell's command line. It refuses `set-role NAME owner`, which only [`parse_shell`] can read.

@@ -33,7 +33,7 @@ impl Arguments {
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
-        let (parsed, added_flags) = crate::cli::parse::parse_line_with_flags(&words)
+        let (parsed, typed_line) = crate::cli::parse::parse_line_with_flags(&words)
             .map_err(|error| crate::cli::usage::failure(&error, names::Spelling::Slash))?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
         let flags = crate::arguments::flags::GlobalFlags {
@@ -51,12 +51,13 @@ impl Arguments {
             }
             _ => None,
         };
-        let Some(request) = repeatable_request else {
+        let Some(mut request) = repeatable_request else {
             let typed_name = words.first().map(String::as_str).unwrap_or_default();
             let name = names::to_camel_case(&names::to_kebab_case(typed_name));
             let message = format!("/{} cannot be repeated: it may change something", clean(&name));
             return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
         };
+        let (added_flags, _) = request.take_typed_flags(&typed_line);
         let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
         Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
     }

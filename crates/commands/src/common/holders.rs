@@ -3,7 +3,6 @@
 use node::custody::{Custody, HomePlace, Location, is_in_any_vault, was_removed_from};
 use node::view::Losses;
 
-use crate::extension::kept::GoneOn;
 use crate::prelude::*;
 
 /// Most machines that a line names. `--json` has all.
@@ -12,6 +11,29 @@ const HOLDERS_SHOWN: usize = 4;
 /// What to do about a lost image.
 pub(crate) const LOST_HINT: &str =
     "`calotype backup DIR` gets it from a backup; from a memory card, /addImage FILE puts it back";
+
+/// Members who have left an album for a successor. Their copies do not count in it, but may well exist.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct GoneOn {
+    pub album: String,
+    #[serde(default)]
+    pub album_id: String,
+    pub users: Vec<String>,
+    /// Of `status`: whether some of its `unlocated_images` are in this album.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unlocated_images: bool,
+    /// Of `status`: whether this album has photos of which only this computer's copy counts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_photos_only_here: bool,
+}
+
+impl GoneOn {
+    /// What to do about an original of which no copy is known.
+    pub(crate) fn advice(&self) -> String {
+        let users = human::list_names(&self.users, 5);
+        format!("{users} went on in another album and may have a copy: ask them, or follow them")
+    }
+}
 
 /// For a user who has stayed in an album: the members who have gone on in a successor, if there are any.
 pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {

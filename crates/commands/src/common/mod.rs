@@ -7,4 +7,6 @@ pub(crate) mod holders;
 pub(crate) mod named;
 pub(crate) mod only_here;
 pub(crate) mod password;
+pub(crate) mod persons_report;
+pub(crate) mod safety;
 pub(crate) mod transfers;

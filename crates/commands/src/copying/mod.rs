@@ -343,9 +343,8 @@ async fn copy(
         });
     }
 
-    let stars_left = plan.stars_left.clone();
-    let reply =
-        move |report| Reply::Copied(report).change_keys(|keys| keys.of_carrying.stars_left = stars_left);
+    let keys = CopyKeys { stars_left: plan.stars_left.clone() };
+    let reply = move |report| Reply::Copied(report).with_keys(&keys);
     if !is_move {
         return Ok(reply(report));
     }
@@ -366,6 +365,17 @@ async fn copy(
     }
     Ok(reply(CopiedImages { moved: true, ..report }))
 }
+
+/// The added keys of `copy-image` and `move-image`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct CopyKeys {
+    /// The users whose stars stay behind, since they are not members of both albums.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stars_left: Vec<String>,
+}
+
+impl ReplyKeys for CopyKeys {}
 
 impl Show for CopiedImages {
     fn undo_id(&self) -> Option<&str> {
@@ -396,5 +406,17 @@ impl Show for CopiedImages {
             (false, None) => format!("/getImages {other_album}"),
         };
         Page { out, notes: notes + &left_note(&self.left) + &audience_line(&self.seen_by), next: Some(next) }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: CopyKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        if !keys.stars_left.is_empty() {
+            let users = human::list_names(&keys.stars_left, 10);
+            page.notes +=
+                &format!("the stars of {users} stay behind: only those of members of both albums go along\n");
+        }
+        Ok(page)
     }
 }

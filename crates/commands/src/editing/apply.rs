@@ -8,6 +8,7 @@ use crate::arguments::recipe_words::{liked_name, outline};
 use crate::editing::generated_background::BackgroundWish;
 #[doc(hidden)]
 pub use crate::editing::loose_file::LastTouches;
+use crate::editing::nobody::NobodyFound;
 use crate::prelude::*;
 #[doc(hidden)]
 pub use versions::person_search::finds_nobody;
@@ -110,6 +111,14 @@ impl Show for ApplyReport {
             notes: damaged + &unsure,
             next: None,
         }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: NobodyFound = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes.extend(keys.line());
+        Ok(page)
     }
 }
 

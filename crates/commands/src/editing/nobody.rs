@@ -4,14 +4,35 @@ use crdt::fact::Image;
 use filters::Recipe;
 use versions::person_search::{finds_nobody, steps_before_search};
 
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
-impl Reply {
-    /// This reply, saying that nobody was found in these photos.
-    #[doc(hidden)]
-    pub fn with_nobody_found(self, nobody_found: Vec<String>) -> Reply {
-        self.with_keys(AddedKeys { nobody_found, ..AddedKeys::default() })
+/// The added key of `filter`, `preview`, `apply` and `stage keep`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[doc(hidden)]
+pub struct NobodyFound {
+    /// The photos in which `background` or `backdrop` has found no person.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub nobody_found: Vec<String>,
+}
+
+impl ReplyKeys for NobodyFound {}
+
+impl NobodyFound {
+    /// What people read. `None` if somebody was found in each photo.
+    pub(crate) fn note(&self) -> Option<String> {
+        if self.nobody_found.is_empty() {
+            return None;
+        }
+
+        let photos = human::list_names(&self.nobody_found, 5);
+        Some(format!(
+            "nobody was found in {photos}, or only somebody very small: nearly all was treated as background"
+        ))
+    }
+
+    pub(crate) fn line(&self) -> Option<String> {
+        self.note().map(|note| note + "\n")
     }
 }
 

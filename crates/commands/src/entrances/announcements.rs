@@ -14,7 +14,6 @@ use crdt::note::{Field, Note, NoteView};
 
 use super::time_text;
 use crate::changes::link_notes::{GUEST_PLACE, id_in, is_permit};
-use crate::extension::editing::MembersLink;
 use crate::outsiders::is_edited;
 use crate::prelude::*;
 
@@ -312,4 +311,39 @@ pub(crate) fn is_of_guest_link(fact: &Fact) -> bool {
 
 pub(super) fn notes_of(album: &Album, id: &str) -> Vec<NoteView> {
     album.publications().into_iter().filter(|view| id_in(&view.note.key) == id).collect()
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct MembersLink {
+    pub by: String,
+    /// As in `bob's link at example.org`.
+    pub link: String,
+}
+
+/// The added key of the commands that make the album show another picture.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct HideWarning {
+    /// Set if a picture with a `hide` is shown now: the links of other members, whose programs may not know that filter.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub links_of_others: Option<Vec<MembersLink>>,
+}
+
+impl ReplyKeys for HideWarning {}
+
+impl HideWarning {
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let Some(links) = &self.links_of_others else { return Vec::new() };
+        let mut warnings = vec!["members can still open the original, with all that is hidden".to_owned()];
+
+        if !links.is_empty() {
+            let links: Vec<&str> = links.iter().map(|served| served.link.as_str()).collect();
+            let links = links.join(", ");
+            warnings.push(format!(
+                "these links may give it out too, if an older calotype serves them: {}",
+                clean(&links)
+            ));
+        }
+        warnings
+    }
 }

@@ -1,132 +1,179 @@
-//! The flags that commands got after their structs were released, and the envelope in which they reach the node.
+//! Carries the flags that commands got after their structs were released.
 
-use clap::ArgMatches;
-use clap::error::ErrorKind;
+use std::future::Future;
+use std::pin::Pin;
+
+use messages::{Code, Failure};
+use node::ProgressSender;
+use node::run::Handle;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::editing::{self, EditKind};
-use super::rating::{self, RatingChoice};
-use crate::registry::Request;
+use super::TypedLine;
+use super::fields::Fields;
+use crate::command::{Command, Result};
+use crate::registry::{Reply, Request};
 
-/// The id of the argument behind [`AddedFlags::room_of_all`].
-pub(crate) const ROOM_OF_ALL: &str = "room-of-all";
+/// A request that has added flags. Its `impl Command` also needs the line `takes_flags!();`.
+pub(crate) trait TakesFlags: Command + Clone + Sync + 'static {
+    /// The flags as they travel. It has `#[serde(default)]`, and leaves out each flag that was not given, so that an older node
+    /// refuses only what it would have to obey.
+    type Flags: Default + Serialize + DeserializeOwned + Send + 'static;
 
-/// The added flags of one typed command. A flag that was not given is not sent, so that only a node which would have to obey it
-/// refuses it.
+    /// Whether a node that does not know the flags does what they ask anyway. The request is then sent again without them.
+    const MAY_BE_LEFT_OUT: bool = false;
+
+    /// In the door: the flags that were typed for this request.
+    fn typed_flags(_line: &TypedLine) -> Option<Self::Flags> {
+        None
+    }
+
+    /// In the node: changes the request, before the images that it selects are looked up.
+    fn apply(&mut self, _flags: &Self::Flags) {}
+
+    /// In the node: takes the place of `Command::run`. A request that came without flags gets their defaults.
+    fn run_with_flags(
+        self,
+        _flags: Self::Flags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> impl Future<Output = Result<Reply>> + Send {
+        self.run(node, progress_sender)
+    }
+}
+
+/// Says in an `impl Command` that the request implements [`TakesFlags`].
+macro_rules! takes_flags {
+    () => {
+        fn flag_receiver(&mut self) -> Option<&mut dyn $crate::extension::FlagReceiver> {
+            Some(self)
+        }
+    };
+}
+pub(crate) use takes_flags;
+
+/// The flags of a struct that derives `clap::Args`, for `#[command(args = …)]` on the released struct of a command.
+pub(crate) fn arguments_of<T: clap::Args>() -> Vec<clap::Arg> {
+    let parser = T::augment_args(clap::Command::new("added"));
+
+    // Without a position of their own, the help lists them after the released flags.
+    parser.get_arguments().map(|argument| argument.clone().display_order(None)).collect()
+}
+
+type BoxedRun<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
+
+/// `TakesFlags` without the type of the flags, so that the registry can treat all requests alike.
+pub trait FlagReceiver: Send {
+    /// Adds the flags that were typed for this request to `flags`.
+    fn add_typed_flags(&self, line: &TypedLine, flags: &mut AddedFlags);
+
+    fn may_go_without_flags(&self) -> bool;
+
+    /// Adds those of the `sent` flags that this request knows to `known`.
+    fn add_known_flags(&self, sent: &AddedFlags, known: &mut AddedFlags) -> Result<()>;
+
+    fn apply_flags(&mut self, flags: &AddedFlags) -> Result<()>;
+
+    fn start<'a>(
+        &self,
+        flags: &AddedFlags,
+        node: &'a Handle,
+        progress_sender: &'a ProgressSender,
+    ) -> Result<BoxedRun<'a>>;
+}
+
+impl<T: TakesFlags> FlagReceiver for T {
+    fn add_typed_flags(&self, line: &TypedLine, flags: &mut AddedFlags) {
+        if let Some(typed) = T::typed_flags(line) {
+            flags.add(&typed);
+        }
+    }
+
+    fn may_go_without_flags(&self) -> bool {
+        T::MAY_BE_LEFT_OUT
+    }
+
+    fn add_known_flags(&self, sent: &AddedFlags, known: &mut AddedFlags) -> Result<()> {
+        known.add(&sent.read::<T::Flags>()?);
+        Ok(())
+    }
+
+    fn apply_flags(&mut self, flags: &AddedFlags) -> Result<()> {
+        self.apply(&flags.read()?);
+        Ok(())
+    }
+
+    fn start<'a>(
+        &self,
+        flags: &AddedFlags,
+        node: &'a Handle,
+        progress_sender: &'a ProgressSender,
+    ) -> Result<BoxedRun<'a>> {
+        Ok(Box::pin(self.clone().run_with_flags(flags.read()?, node, progress_sender)))
+    }
+}
+
+/// The added flags of one request.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
-pub struct AddedFlags {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) rating: Option<RatingChoice>,
-    /// `filter --show` or `filter --separate`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) edit: Option<EditKind>,
-    /// `export --shown`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) shown: bool,
-    /// `export --all-albums`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) tree: bool,
-    /// Of `backup`, when `household remove --to` sends it.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) moving_out: bool,
-    /// `enter-album --yes`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) follow: bool,
-    /// Of `remove-vault`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) only_copies: Option<OnlyCopies>,
-    /// `--all-albums` of `storage` and `free-space`.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) room_of_all: bool,
-}
-
-/// What `remove-vault` does about originals that only the vault has. Without this it refuses.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum OnlyCopies {
-    /// It goes on, as `--yes` was given.
-    GiveUp,
-    /// It refuses, and changes nothing even if there are none.
-    CheckOnly,
-}
+#[serde(transparent)]
+pub struct AddedFlags(Fields);
 
 impl AddedFlags {
-    /// Reads them from a parsed line.
-    pub(crate) fn read(line: &ArgMatches) -> Result<Self, clap::Error> {
-        let Some((command, matches)) = line.subcommand() else { return Ok(Self::default()) };
-
-        // clap gives an error for a command that does not have the flag.
-        let rating = matches.try_get_one::<RatingChoice>(rating::FLAG).ok().flatten().copied();
-
-        // A link stores its selection, and an older program that opens the home would publish it without the flag.
-        if rating.is_some() && matches!(command, "publish" | "published") {
-            let why = "a published link cannot follow --rating; choose its photos by --min-rating or --tag";
-            return Err(clap::Error::raw(ErrorKind::ValueValidation, why));
-        }
-
-        let edit = editing::read_edit_kind(command, matches);
-        let shown = editing::read_shown(command, matches);
-        let tree = command == "export" && matches.get_flag("all_albums");
-
-        let says_yes = matches!(matches.try_get_one::<bool>("yes"), Ok(Some(true)));
-        let only_copies =
-            (says_yes && matches!(command, "remove-vault" | "removeVault")).then_some(OnlyCopies::GiveUp);
-
-        let room_of_all = matches!(matches.try_get_one::<bool>(ROOM_OF_ALL), Ok(Some(true)));
-
-        let follow = says_yes && matches!(command, "enter-album" | "enterAlbum");
-
-        Ok(Self { follow, room_of_all, rating, edit, shown, tree, moving_out: false, only_copies })
+    pub(crate) fn of(flags: &impl Serialize) -> Self {
+        let mut added = Self::default();
+        added.add(flags);
+        added
     }
 
-    /// Those that concern this request. One command may send several, as `browse` does for its list and for each key.
-    pub(crate) fn meant_for(&self, request: &mut Request) -> Self {
-        let mut flags = Self::default();
-        if matches!(request, Request::EnterAlbum(_)) {
-            flags.follow = self.follow;
-        }
-        if matches!(request, Request::Storage(_) | Request::TrustVault(_) | Request::FreeSpace(_)) {
-            flags.room_of_all = self.room_of_all;
-        }
-        if matches!(request, Request::RemoveVault(_)) {
-            flags.only_copies = self.only_copies;
-        }
-
-        if request.selection().is_some_and(|(_, select)| rating::is_awaited(select.min_rating)) {
-            flags.rating = self.rating;
-        }
-        if matches!(request, Request::Filter(_) | Request::FilterNamed(_) | Request::FilterMany(_)) {
-            flags.edit = self.edit;
-        }
-        if matches!(request, Request::Export(_) | Request::ExportZip(_)) {
-            flags.shown = self.shown;
-            flags.tree = self.tree;
-        }
-
-        flags
+    pub(crate) fn add(&mut self, flags: &impl Serialize) {
+        self.0.add(flags);
     }
 
-    /// Whether a node that knows none of them does what they ask anyway.
-    pub(crate) fn may_be_left_out(&self) -> bool {
-        self.is_empty()
-            || *self == Self { follow: true, ..Self::default() }
-            || *self == Self { only_copies: Some(OnlyCopies::GiveUp), ..Self::default() }
+    /// The flags that this struct knows.
+    pub(crate) fn read<T: DeserializeOwned>(&self) -> Result<T> {
+        self.0.read().map_err(|error| Failure::new(Code::Usage, error.to_string(), "leave that flag out"))
+    }
+
+    /// The name of a flag that is set here, but not in `others`.
+    pub(crate) fn first_beyond(&self, others: &AddedFlags) -> Option<&str> {
+        self.0.names().find(|name| others.0.names().all(|other| other != *name))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        *self == Self::default()
+        self.0.is_empty()
     }
 }
 
 /// A request with its added flags. Whoever sends it can also read an [`super::ExtendedReply`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(try_from = "UncheckedRequest")]
 #[non_exhaustive]
 pub struct ExtendedRequest {
     pub(crate) flags: AddedFlags,
     pub(crate) request: Box<Request>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct UncheckedRequest {
+    flags: AddedFlags,
+    request: Box<Request>,
+}
+
+/// An unknown flag is refused while the request is parsed. The node then answers as it does for an unknown request, and the door
+/// knows that nothing was done.
+impl TryFrom<UncheckedRequest> for ExtendedRequest {
+    type Error = String;
+
+    fn try_from(unchecked: UncheckedRequest) -> Result<Self, String> {
+        let UncheckedRequest { flags, mut request } = unchecked;
+
+        let known = request.known_flags(&flags).map_err(|failure| failure.message)?;
+        if let Some(unknown) = flags.first_beyond(&known) {
+            return Err(format!("unknown field `{unknown}`"));
+        }
+        Ok(ExtendedRequest { flags, request })
+    }
 }
 
 impl Request {
@@ -136,20 +183,5 @@ impl Request {
             Request::Extended(_) => self,
             request => Request::Extended(ExtendedRequest { flags, request: Box::new(request) }),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_flag_of_a_later_release_is_refused() {
-        let known = r#"{"extended":{"flags":{"rating":"none"},"request":"status"}}"#;
-        let request: Request = serde_json::from_str(known).unwrap();
-        assert_eq!(serde_json::to_string(&request).unwrap(), known);
-
-        let error = serde_json::from_str::<Request>(&known.replace("rating", "mood")).unwrap_err();
-        assert!(error.to_string().contains("unknown field `mood`"), "{error}");
     }
 }

@@ -9,7 +9,6 @@ use crate::changes::effects::{LogEntry, effects_text, inherited_text};
 use crate::changes::history_reader::{HistoryReader, find_past_image};
 use crate::changes::overruled::OverruledWork;
 use crate::changes::summaries::{self, Summary};
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::select::{parse_count, users_named};
 
@@ -56,6 +55,23 @@ pub struct History {
     pub more: bool,
 }
 
+/// The added keys of `log`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LogKeys {
+    /// The position of the first entry that is from an album which this one continues.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archived_from: Option<usize>,
+    /// Changes that do not show because they lost a conflict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub overruled: Vec<OverruledWork>,
+    /// The ids of the entries that only repeat what was done in an old album.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub inherited: BTreeSet<String>,
+}
+
+impl ReplyKeys for LogKeys {}
+
 impl Command for Log {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -92,10 +108,7 @@ impl Command for Log {
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_overruled(overruled).change_keys(|keys| {
-            keys.archived_from = archived_from;
-            keys.of_carrying.inherited = inherited;
-        }))
+        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited }))
     }
 }
 
@@ -177,17 +190,23 @@ impl Log {
 }
 
 impl Show for History {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&LogKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl History {
+    fn render(&self, keys: &LogKeys, paint: Paint) -> Page {
         let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let row = |entry: &LogEntry| {
             let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
             let without_effect = entry.undone_by.is_some() || entry.held.is_some();
             let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
-            let text = match keys.of_carrying.inherited.contains(&entry.id) {
+            let text = match keys.inherited.contains(&entry.id) {
                 true => text_around(entry, inherited_text(&entry.did)),
                 false => entry_text(entry),
             };

@@ -6,7 +6,6 @@
 //! not change it. If a prompt is killed, the number is that of the last typed line; so something may be reported twice,
 //! but nothing is left out.
 
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// Notes that a person at a prompt has seen the album as it is now, and asks what others did since the last time.
@@ -50,7 +49,7 @@ impl Command for Seen {
         let (id, changes) = node.read_snapshot(mark_seen).await??;
 
         let not_shown = Box::pin(node::overruled::for_next_prompt(node, id)).await?;
-        Ok(Reply::Away(changes).change_keys(|keys| keys.not_shown.extend(not_shown)))
+        Ok(Reply::Away(changes).with_keys(&MissedKeys { not_shown: Vec::from_iter(not_shown) }))
     }
 }
 
@@ -105,11 +104,24 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
     changes
 }
 
+/// The added keys of what a prompt says when it opens.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct MissedKeys {
+    /// How many of this user's changes lost a conflict, by album.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_shown: Vec<node::overruled::NotShown>,
+}
+
+impl ReplyKeys for MissedKeys {}
+
 impl Show for MissedChanges {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: MissedKeys = keys.read()?;
         let mut page = self.page(paint, columns);
+
         page.out.extend(keys.not_shown.iter().map(|work| work.text("/") + "\n"));
-        page
+        Ok(page)
     }
 
     /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`; empty if nothing happened.

@@ -16,7 +16,6 @@ use crate::changes::overruled::later_work::TouchedWork;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::LOST_HINT;
 use crate::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
-use crate::extension::AddedKeys;
 use crate::history::last_change::first_by_person;
 use crate::prelude::*;
 use crate::purge::call_back::require_right_and_time;
@@ -103,18 +102,32 @@ fn with_outcome(node: &Snapshot, report: UndoReport) -> Reply {
         Some((album, album.history().find(|command| command.id == id)?))
     };
 
-    let mut keys = AddedKeys::default();
+    let mut keys = UndoKeys::default();
     for (album, undo) in std::iter::once(&report).chain(report.also.as_deref()).filter_map(find) {
         let outcome = album.undo_outcome(&undo);
         let shows_the_same = outcome.shows_the_same || Removals::of(album).undoes_only_twins(&undo);
         keys.shows_the_same = shows_the_same && report.also.is_none();
         keys.later_work.extend(TouchedWork::list(node, album, outcome.later_work));
     }
-    Reply::Undone(report).with_keys(keys)
+    Reply::Undone(report).with_keys(&keys)
 }
 
+/// The added keys of `undo`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct UndoKeys {
+    /// The later work that it has touched.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub later_work: Vec<TouchedWork>,
+    /// Whether the album shows the same values as before.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shows_the_same: bool,
+}
+
+impl ReplyKeys for UndoKeys {}
+
 /// What an undo did, in words.
-pub(crate) fn outcome_text(report: &UndoReport, keys: &AddedKeys) -> String {
+pub(crate) fn outcome_text(report: &UndoReport, keys: &UndoKeys) -> String {
     if keys.shows_the_same {
         "the album shows the same as before".to_owned()
     } else {
@@ -386,10 +399,16 @@ impl Show for UndoReport {
     }
 
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+        self.render(&UndoKeys::default(), paint, columns)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint, columns))
+    }
+}
+
+impl UndoReport {
+    fn render(&self, keys: &UndoKeys, paint: Paint, columns: Option<usize>) -> Page {
         let undone_effects = effects_text(&self.undone.did);
         let undone = match &self.undone.undoes {
             Some(id) if undone_effects.is_empty() => format!("the undo of {}", human::short_id(id)),

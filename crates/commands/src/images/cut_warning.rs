@@ -3,13 +3,19 @@
 //! Both write files byte for byte. So the name of a cropped photo gives the whole original, and even the file of the crop may have
 //! the camera's preview of the whole photo inside.
 
-use crate::extension::editing::EditKeys;
 use crate::outsiders::cuts::{Edits, has_cut};
 use crate::prelude::*;
 
-/// The names of such files.
-#[derive(Default)]
-pub(super) struct CutWarning(pub Vec<String>);
+/// The added key of `save` and `export`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct CutWarning {
+    /// The names of such files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub may_show_more: Vec<String>,
+}
+
+impl ReplyKeys for CutWarning {}
 
 impl CutWarning {
     /// For stored files, each with its name.
@@ -31,17 +37,33 @@ impl CutWarning {
                 names.push(name.clone());
             }
         }
-        CutWarning(names)
+        CutWarning { may_show_more: names }
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        if self.may_show_more.is_empty() {
+            return Vec::new();
+        }
+
+        let images = human::list_names(&self.may_show_more, 5);
+        vec![
+            format!(
+                "what an edit crops or hides may still be in these files, if only as a preview: {images}"
+            ),
+            "to pass on just an edit, have the album show it, and export with --shown".to_owned(),
+        ]
+    }
+
+    pub fn notes(&self) -> String {
+        self.warnings().iter().map(|warning| format!("{warning}\n")).collect()
     }
 
     pub fn add_to(self, result: Result<Reply>) -> Result<Reply> {
-        let keys = EditKeys { may_show_more: self.0, ..EditKeys::default() };
-
         match result {
-            Ok(reply) => Ok(reply.change_keys(|added| *added.of_edits = keys)),
+            Ok(reply) => Ok(reply.with_keys(&self)),
             // Some files were written, and the reply inside a failure has no added keys.
             Err(mut failure) if failure.code == Code::Partial => {
-                failure.hint.extend(keys.warnings().iter().map(|warning| format!("; {warning}")));
+                failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
                 Err(failure)
             }
             Err(failure) => Err(failure),

@@ -4,13 +4,17 @@ use std::ffi::OsString;
 
 use node::stacks::Reach;
 
+use crate::command::run_boxed;
 use crate::images::cut_warning::CutWarning;
 use crate::images::export_follow::Followed;
+use crate::images::export_shown::ExportShown;
+use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
 use crate::images::writing::{
     ArchiveWriter, FolderWriter, ImageToWrite, ImageWriter, images_to_write, write_images,
 };
 use crate::prelude::*;
+use crate::selection::all_albums::AllAlbumsFlag;
 use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Write all images into a folder, byte for byte
@@ -40,7 +44,7 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
 /// its versions along; with --json only if you add --stacks.
 #[derive(Debug, Args)]
-#[command(arg = crate::extension::editing::shown_flag(), arg = all_albums_flag())]
+#[command(args = arguments_of::<ExportFlags>())]
 #[command(after_help = "Example:
   calotype export ~/trip-backup
   calotype export /media/disk/photos --all-albums
@@ -74,13 +78,21 @@ pub struct Arguments {
     pub stacks: StackFlags,
 }
 
-fn all_albums_flag() -> clap::Arg {
-    clap::Arg::new("all_albums")
-        .long("all-albums")
-        .help("Write each album into a folder of its own, with all that was typed")
-        .help_heading(None::<&str>)
-        .action(clap::ArgAction::SetTrue)
+// The flags for which the released structs have no field.
+#[derive(Default, Args, Serialize, Deserialize)]
+#[command(mut_arg(AllAlbumsFlag::ID, |flag| {
+    flag.help("Write each album into a folder of its own, with all that was typed")
         .conflicts_with_all(["zip", "web", "follow", "shown", "lightroom"])
+}))]
+#[serde(default)]
+pub(crate) struct ExportFlags {
+    /// Write one file for each photo: edited and turned as the album shows it
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    shown: bool,
+    #[command(flatten)]
+    #[serde(rename = "tree", skip_serializing_if = "AllAlbumsFlag::is_unset")]
+    all_albums: AllAlbumsFlag,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -180,6 +192,7 @@ impl Command for Export {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (dir, replace_files) = (self.dir.clone(), false);
@@ -188,10 +201,34 @@ impl Command for Export {
     }
 }
 
+impl TakesFlags for Export {
+    type Flags = ExportFlags;
+
+    fn typed_flags(line: &TypedLine) -> Option<ExportFlags> {
+        line.read("export")
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: ExportFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if flags.all_albums.is_set() {
+            run_boxed(ExportTree::instead_of(self)?, node, progress_sender).await
+        } else if flags.shown {
+            run_boxed(ExportShown::for_folder(self), node, progress_sender).await
+        } else {
+            run_boxed(self, node, progress_sender).await
+        }
+    }
+}
+
 impl Command for ExportZip {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let zip = self.zip.clone();
@@ -199,6 +236,29 @@ impl Command for ExportZip {
             ArchiveWriter::open(zip)
         })
         .await
+    }
+}
+
+impl TakesFlags for ExportZip {
+    type Flags = ExportFlags;
+
+    fn typed_flags(line: &TypedLine) -> Option<ExportFlags> {
+        line.read("export")
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: ExportFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if flags.all_albums.is_set() {
+            Err(Failure::new(Code::Usage, "an archive cannot hold all albums", "export into a folder"))
+        } else if flags.shown {
+            run_boxed(ExportShown::for_archive(self), node, progress_sender).await
+        } else {
+            run_boxed(self, node, progress_sender).await
+        }
     }
 }
 
@@ -263,5 +323,13 @@ impl Show for ExportReport {
             )
             + &crate::images::save::turned_note(self.turned);
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: CutWarning = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes += &keys.notes();
+        Ok(page)
     }
 }

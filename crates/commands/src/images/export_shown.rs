@@ -53,17 +53,15 @@ impl Command for ExportShown {
 }
 
 impl ExportShown {
-    /// What a request of `export` means with the flag. `None` for any other request.
-    pub(crate) fn instead_of(request: Request) -> Option<Self> {
-        let (album, path, select, layout, is_archive) = match request {
-            Request::Export(Export { album, dir, select, layout }) => (album, dir, select, layout, false),
-            Request::ExportZip(ExportZip { album, zip, select, layout }) => {
-                (album, zip, select, layout, true)
-            }
-            _ => return None,
-        };
+    pub(super) fn for_folder(export: Export) -> Self {
+        let Export { album, dir, select, layout } = export;
         let select = SelectFlags { stacks: true, ..select };
-        Some(ExportShown { album, path, is_archive, select, by_date: layout.by_date })
+        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date }
+    }
+
+    pub(super) fn for_archive(export: ExportZip) -> Self {
+        let ExportZip { album, zip, select, layout } = export;
+        ExportShown { is_archive: true, ..Self::for_folder(Export { album, dir: zip, select, layout }) }
     }
 
     fn list(&self, node: &Snapshot) -> Result<Listing> {
@@ -94,7 +92,7 @@ impl ExportShown {
 
             // Whoever selects a crop that the album does not show may expect to get that crop.
             if selected.iter().all(|file| edits.shows_more(lineage.as_ref(), *file)) {
-                warning.0.push(name);
+                warning.may_show_more.push(name);
             }
             pictures.push(picture);
         }

@@ -7,9 +7,8 @@ use crdt::note::Field;
 use node::find::index::camera_name;
 use node::stacks::Part;
 
+use crate::changes::carried::CarriedBy;
 use crate::changes::overruled::OverruledWork;
-use crate::extension::AddedKeys;
-use crate::extension::carried::CarryKeys;
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
 use crate::notes::source::CameFrom;
@@ -69,6 +68,19 @@ pub struct Exposure {
     pub focal_length: Option<f64>,
 }
 
+/// The added keys of `info`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct InfoKeys {
+    /// Changes that do not show because they lost a conflict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overruled: Vec<OverruledWork>,
+    #[serde(flatten)]
+    carried: CarriedBy,
+}
+
+impl ReplyKeys for InfoKeys {}
+
 impl Command for Info {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -85,7 +97,7 @@ impl Command for Info {
             let place_from = std::iter::once(file).chain(top).find_map(|file| {
                 Some(CameFrom::of(node, album, &file, Field::Place, album.noted(&file, Field::Place)?))
             });
-            let carried = CarryKeys::of(node, album.carried_by(&view.id).map(|_| (view.user, view.added_by)));
+            let carried = CarriedBy::of(node, album.carried_by(&view.id).map(|_| (view.user, view.added_by)));
             let added = match album.fact(&view.id).map(|element| element.fact) {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
@@ -113,8 +125,7 @@ impl Command for Info {
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
         }))
-        .with_overruled(overruled)
-        .change_keys(|keys| keys.of_carrying = carried))
+        .with_keys(&InfoKeys { overruled, carried }))
     }
 }
 
@@ -158,11 +169,17 @@ fn label_of(work: &OverruledWork) -> &str {
 }
 
 impl Show for ImageInfo {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&InfoKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl ImageInfo {
+    fn render(&self, keys: &InfoKeys, paint: Paint) -> Page {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
@@ -241,6 +258,6 @@ impl Show for ImageInfo {
             }
         };
         notes.extend(keys.overruled.iter().filter_map(|work| Some(work.settle.as_ref()?.text())));
-        Page { out, notes, next: None }
+        Page { out: out + &keys.carried.lines(), notes, next: None }
     }
 }

@@ -213,6 +213,14 @@ impl Show for SavedFile {
         }
         Page { out: format!("saved {name} as {path} ({})\n", human::bytes(self.size)), notes, next: None }
     }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: CutWarning = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes += &keys.notes();
+        Ok(page)
+    }
 }
 
 /// A note that the files of so many turned images are not turned; empty if there are none.

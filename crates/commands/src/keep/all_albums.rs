@@ -1,24 +1,59 @@
 //! The flag `--all-albums` of `storage` and `free-space`.
 
-use clap::{Arg, ArgAction};
-
-use crate::extension::ROOM_OF_ALL;
+use super::free_space::FreeSpace;
+use super::storage::Storage;
 use crate::prelude::*;
-use crate::selection::all_albums::ALL_ALBUMS;
+use crate::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag};
+use crate::vaults::trust_vault::TrustVault;
 
-pub(super) fn flag(help: &'static str) -> Arg {
-    Arg::new(ROOM_OF_ALL).long("all-albums").help(help).help_heading(None::<&str>).action(ArgAction::SetTrue)
+#[derive(Default, Args, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ScopeFlags {
+    #[command(flatten)]
+    #[serde(rename = "room_of_all", skip_serializing_if = "AllAlbumsFlag::is_unset")]
+    all_albums: AllAlbumsFlag,
 }
 
-/// Makes a request one for all albums. `None` if it does not take the flag.
-pub(crate) fn widen(request: &mut Request) -> Option<()> {
-    let album = match request {
-        Request::Storage(request) => &mut request.album,
-        Request::TrustVault(request) => &mut request.album,
-        Request::FreeSpace(request) => &mut request.album,
-        _ => return None,
-    };
+impl ScopeFlags {
+    fn widen(&self, album: &mut Option<String>) {
+        if self.all_albums.is_set() {
+            *album = Some(ALL_ALBUMS.to_owned());
+        }
+    }
+}
 
-    *album = Some(ALL_ALBUMS.to_owned());
-    Some(())
+impl TakesFlags for Storage {
+    type Flags = ScopeFlags;
+
+    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+        line.read("storage")
+    }
+
+    fn apply(&mut self, flags: &ScopeFlags) {
+        flags.widen(&mut self.album);
+    }
+}
+
+impl TakesFlags for TrustVault {
+    type Flags = ScopeFlags;
+
+    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+        line.read("storage")
+    }
+
+    fn apply(&mut self, flags: &ScopeFlags) {
+        flags.widen(&mut self.album);
+    }
+}
+
+impl TakesFlags for FreeSpace {
+    type Flags = ScopeFlags;
+
+    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+        line.read("free-space")
+    }
+
+    fn apply(&mut self, flags: &ScopeFlags) {
+        flags.widen(&mut self.album);
+    }
 }

@@ -3,7 +3,6 @@
 use node::purge::keepers::{KeptFor, kept_for_others};
 use platform::deleting::{Permit, Reason};
 
-use crate::extension::kept::kept_for_text;
 use crate::prelude::*;
 
 /// Most names of a folder that people are shown. `--json` has all.
@@ -146,4 +145,10 @@ impl Show for DeletedSetAside {
         }
         .into()
     }
+}
+
+/// What people read before they delete these files.
+fn kept_for_text(kept: &KeptFor) -> String {
+    let user = shorten(&kept.user, CHOSEN_NAME_COLUMNS);
+    format!("kept for {user}, who first added {} and may have no copy", human::list_names(&kept.files, 10))
 }

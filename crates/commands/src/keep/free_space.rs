@@ -5,7 +5,7 @@ use node::keep;
 
 use crate::common::only_here::count_copied_only_here;
 use crate::prelude::*;
-use crate::selection::all_albums::{Meant, Shelf};
+use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
@@ -15,7 +15,7 @@ use crate::selection::select::SelectFlags;
 /// another machine has read its own copy and proved it, so that machine must be online. /storage copies 2 asks for two. Without
 /// names or flags: all of the album but the pinned ones. /pin brings originals back, and /storage keep all brings all.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(arg = super::all_albums::flag("Free originals in all albums; --limit counts in each"))]
+#[command(arg = AllAlbumsFlag::argument("Free originals in all albums; --limit counts in each"))]
 #[command(after_help = "Example:
   calotype free-space --sort size --limit 10
   calotype free-space --all-albums
@@ -98,6 +98,7 @@ fn albums_without_copy(node: &Snapshot, files: &BTreeSet<BlobHash>) -> (Vec<Stri
 impl Command for FreeSpace {
     const ACCESS: Access = Access::Paired;
     selects_by!(select);
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;

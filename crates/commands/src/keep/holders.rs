@@ -3,8 +3,7 @@
 use node::custody::{Archives, Custody};
 use node::view::Losses;
 
-use crate::common::holders::{Holder, holders_in, list};
-use crate::extension::{AddedKeys, ImageSafety};
+use crate::common::holders::{GoneOn, Holder, holders_in, list};
 use crate::prelude::*;
 use crate::selection::entries::{ListPart, heads};
 use crate::selection::image_choice::ImageChoice;
@@ -94,6 +93,34 @@ fn other_albums(node: &Snapshot, id: AlbumId) -> Vec<(&Album, Custody<'_>)> {
     others.map(|album| (album, Custody::of(node, album))).collect()
 }
 
+/// The verdict about one image.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+struct ImageSafety {
+    /// Number of computers and vaults that count.
+    places: u32,
+    safe: bool,
+    /// Whether it is not safe, and has more places in an album that this one continues.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    in_old_album: bool,
+    /// Whether it is not safe in this album, but in another one of this home. `status` then counts it as safe.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    safe_in_other_album: bool,
+}
+
+/// The added keys of `holders`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct HoldersKeys {
+    /// One for each of its images, in their order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    verdicts: Vec<ImageSafety>,
+    /// The members who use a successor that the user does not follow.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gone_on: Vec<GoneOn>,
+}
+
+impl ReplyKeys for HoldersKeys {}
+
 impl Command for Holders {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -169,8 +196,7 @@ impl Command for Holders {
                 in_album: self.select.count_in(album),
             };
             let gone_on = Vec::from_iter(crate::common::holders::gone_on_from(node, album));
-            let reply = Reply::Holders(list).change_keys(|keys| keys.verdicts = verdicts);
-            Ok(reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on))
+            Ok(Reply::Holders(list).with_keys(&HoldersKeys { verdicts, gone_on }))
         };
         node.read_snapshot(read).await?
     }
@@ -178,12 +204,18 @@ impl Command for Holders {
 
 impl Show for HolderList {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+        self.render(&HoldersKeys::default(), paint, columns)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint, columns))
+    }
+}
+
+impl HolderList {
+    fn render(&self, keys: &HoldersKeys, paint: Paint, columns: Option<usize>) -> Page {
         // The reply is about one album.
-        let gone_on = keys.of_keepers.gone_on.first();
+        let gone_on = keys.gone_on.first();
         let row = |(position, image): (usize, &ImageHolders)| {
             // An older node sends no verdicts.
             let verdict = keys.verdicts.get(position);

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use node::household::{Household, files_in};
 
 use crate::common::covering;
-use crate::extension::PersonsReport;
+use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
 
 /// One report for each person; none outside a first home. A file that homes share counts for the first of them.

@@ -4,9 +4,9 @@ use clap::ValueEnum;
 use node::keep;
 
 use super::delete_set_aside::SetAsideFolder;
-use crate::extension::AddedKeys;
+use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
-use crate::selection::all_albums::{ALL_ALBUMS, Meant};
+use crate::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant};
 
 /// The smallest limit. The database alone takes some megabytes.
 const LIMIT_MIN: f64 = 20e6;
@@ -21,7 +21,7 @@ const MEMBERS_SHOWN: usize = 6;
 /// an original freed only if two other machines have it. Originals are fetched when you need them, and a last copy always stays.
 /// "trust NAME" lets a vault of this album count as one of those copies; "distrust NAME" ends that.
 #[derive(Debug, Args)]
-#[command(arg = super::all_albums::flag("Keep or trust in all albums, later ones too"))]
+#[command(arg = AllAlbumsFlag::argument("Keep or trust in all albums, later ones too"))]
 #[command(after_help = "Example:
   calotype storage --json
   calotype storage limit 20GB
@@ -192,8 +192,23 @@ impl StorageUse {
     }
 }
 
+/// The added keys of `storage`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct StorageKeys {
+    /// In the first home of a household: the other homes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    household: Vec<PersonsReport>,
+    /// The files that are set aside for other members.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept_for: Vec<node::purge::keepers::KeptFor>,
+}
+
+impl ReplyKeys for StorageKeys {}
+
 impl Command for Storage {
     const ACCESS: Access = Access::Paired;
+    takes_flags!();
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -208,8 +223,7 @@ impl Command for Storage {
         let household = super::household_room::measure(node).await?;
         let kept_for = node::purge::keepers::kept_for_others(node).await?;
 
-        let reply = reply.change_keys(|keys| keys.of_keepers.kept_for = kept_for);
-        Ok(reply.change_keys(|keys| keys.household = household))
+        Ok(reply.with_keys(&StorageKeys { household, kept_for }))
     }
 }
 
@@ -305,11 +319,17 @@ fn use_of(node: &Snapshot, album: &Album, earlier: &[&Album], total: &mut u64) -
 }
 
 impl Show for StorageUse {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&StorageKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl StorageUse {
+    fn render(&self, keys: &StorageKeys, paint: Paint) -> Page {
         let row = |name: String, bytes: u64, remark: String| {
             vec![left(name), right(human::bytes(bytes)), left(remark).paint(|t| paint.dim(t))]
         };
@@ -362,8 +382,7 @@ impl Show for StorageUse {
             rows.push(row("all".to_owned(), together, remark.to_owned()));
         }
 
-        let mut notes: String =
-            self.set_aside.iter().map(|folder| folder.advice(&keys.of_keepers.kept_for)).collect();
+        let mut notes: String = self.set_aside.iter().map(|folder| folder.advice(&keys.kept_for)).collect();
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);
         }

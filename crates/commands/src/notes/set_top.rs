@@ -4,12 +4,11 @@ use crdt::note::{Field, Note};
 use node::stacks::{self, Stacks};
 
 use super::writing::write_notes;
-use crate::entrances::announcements::Publication;
-use crate::extension::editing::EditKeys;
+use crate::entrances::announcements::{HideWarning, Publication};
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
-use crate::selection::select::SelectFlags;
+use crate::selection::select::{RatingFlag, SelectFlags};
 
 /// Show a version in the place of its original, or the original again
 ///
@@ -31,19 +30,49 @@ pub struct SetTop {
     pub select: SelectFlags,
 }
 
-impl SetTop {
-    /// `--rating` chooses by the ids of entries, as the gallery does for the picture that somebody has clicked on. A pattern tells
-    /// the two apart.
-    pub(crate) fn mark_as_selection(&mut self) {
-        if self.names.is_empty() {
+impl TakesFlags for SetTop {
+    type Flags = RatingFlag;
+
+    /// `--rating` chooses by the ids of entries, as the gallery does for the picture that somebody has clicked on. Only a click
+    /// may undo a crop, so the rating is made a selection among all names.
+    fn apply(&mut self, flags: &RatingFlag) {
+        if flags.rating.is_some() && self.names.is_empty() {
             self.names.push("*".to_owned());
         }
+    }
+}
+
+/// The added keys of `set-top`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct SetTopKeys {
+    /// The photos that keep their edit, since the selected picture may show what that leaves out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept_edits: Vec<String>,
+    #[serde(flatten)]
+    hide: HideWarning,
+}
+
+impl ReplyKeys for SetTopKeys {}
+
+impl SetTopKeys {
+    pub(super) fn notes(&self) -> String {
+        let mut notes = String::new();
+
+        if !self.kept_edits.is_empty() {
+            let photos = human::list_names(&self.kept_edits, 20);
+            notes += &format!("skipped, since that would show what their edits leave out: {photos}\n");
+            notes += "/filter NAME RECIPE --show adds steps to an edit; /setTop NAME replaces it\n";
+        }
+        notes.extend(self.hide.warnings().iter().map(|warning| format!("{warning}\n")));
+        notes
     }
 }
 
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    takes_flags!();
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which =
@@ -95,13 +124,13 @@ impl Command for SetTop {
                 unchanged.filter_map(|top| Some(album.images_of_blob(top).pop()?.name)).collect();
             let hides = chosen.iter().any(|(top, (file, _))| file != top && edits.hides(*file));
             let links_of_others = hides.then(|| Publication::names_of_others(node, album));
-            let _ = keys_sender.send(EditKeys { kept_edits, links_of_others, ..EditKeys::default() });
+            let _ = keys_sender.send(SetTopKeys { kept_edits, hide: HideWarning { links_of_others } });
             Ok(())
         })
         .await?;
 
-        let of_edits = keys.await.unwrap_or_default();
-        Ok(reply.change_keys(|keys| *keys.of_edits = of_edits))
+        let keys = keys.await.unwrap_or_default();
+        Ok(reply.with_keys(&keys))
     }
 }
 

@@ -4,6 +4,7 @@
 use crdt::ImageView;
 use crdt::note::{self, Field, Note};
 
+use super::set_top::SetTopKeys;
 use crate::arguments::note_texts::refusal;
 use crate::changes::notes::{NamedNote, Notes};
 use crate::common::apart;
@@ -256,5 +257,13 @@ impl Show for NotedImages {
             notes,
             next: Some("/undo takes it back".to_owned()),
         }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: SetTopKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes += &keys.notes();
+        Ok(page)
     }
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::api::{Effect, LogEntry, PageImage, Reply};
 use crate::changes::effects::{effects_text, inherited_text};
+use crate::history::log::LogKeys;
 use crate::printing::json_line::to_line;
 
 /// Most images that an entry of the history shows.
@@ -17,7 +18,7 @@ pub fn page_answer(reply: &Reply) -> String {
     let command = reply.as_show().undo_id();
     answer.entry("commands").or_insert(json!(Vec::from_iter(command)));
 
-    let keys = reply.added_keys();
+    let keys: LogKeys = reply.keys().unwrap_or_default();
     let reply = if let Reply::Extended(extended) = reply { &*extended.reply } else { reply };
     if let (Reply::Log(history), Some(Value::Array(entries))) = (reply, answer.get_mut("entries")) {
         for (entry, shown) in history.entries.iter().zip(entries) {
@@ -25,7 +26,7 @@ pub fn page_answer(reply: &Reply) -> String {
             shown["pictures"] = json!(pictures(entry));
 
             // From the effects, the page would make a sentence that credits the carrier with them.
-            if keys.of_carrying.inherited.contains(&entry.id) {
+            if keys.inherited.contains(&entry.id) {
                 shown["text"] = json!(inherited_text(&entry.did));
                 shown["did"] = json!([]);
             }

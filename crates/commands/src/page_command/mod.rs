@@ -16,9 +16,10 @@ pub use self::input::PageFields;
 use self::rule::{Rule, anywhere, at_home};
 use crate::api::*;
 use crate::common::codes;
-use crate::extension::OnlyCopies;
-use crate::extension::editing::EditKind;
+use crate::editing::filter::EditKind;
 use crate::prelude::*;
+use crate::system::health::HealthKeys;
+use crate::vaults::remove_vault::OnlyCopies;
 
 /// How long a join looks for its code, and waits for an answer, in milliseconds.
 const JOIN_TIMEOUT_MS: u64 = 60_000;
@@ -722,7 +723,9 @@ impl PageCommand {
                 Ok(Reply::Storage(blocking(move || used.without_other_people()).await))
             }
             reply if tells_of_household => {
-                Ok(Box::pin(crate::system::health::people::add_reports(node, reply)).await)
+                let mut keys: HealthKeys = reply.keys()?;
+                Box::pin(keys.add_household(node)).await;
+                Ok(reply.with_keys(&keys))
             }
             reply => Ok(reply),
         }

@@ -1,30 +1,73 @@
 //! `set-role`: gives a member another role.
 
-use clap::ValueEnum as _;
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser};
+use clap::error::ErrorKind;
+use clap::{ArgMatches, FromArgMatches, ValueEnum as _};
 
-use crate::extension::succession::{OWNER, all_albums_flag};
 use crate::people::membership::{GivenRole, change_role};
 use crate::prelude::*;
+use crate::selection::all_albums::AllAlbumsFlag;
+
+/// The role that makes the command a hand-over (`succession/hand_over.rs`).
+pub(crate) const OWNER: &str = "owner";
 
 /// Give a member another role
 ///
 /// What they did so far stays. After a step down, changes that had not arrived here yet and go beyond the new role are
 /// put on hold. The role owner hands the album over, and asks for your password. It takes effect when that member types
 /// /continueAlbum; until then your own name takes it back.
-#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[derive(Args)]
 #[command(after_help = "Example:
   calotype set-role bob viewer
   calotype set-role bob owner --all-albums
   /setRole carol curator")]
-#[command(arg = all_albums_flag("With the role owner: hand over all your albums that they are a member of"))]
-pub struct SetRole {
-    #[arg(skip)]
-    pub album: Option<String>,
+#[command(arg = AllAlbumsFlag::argument("With the role owner: hand over all your albums that they are a member of"))]
+struct Arguments {
     /// A member's name
-    pub user: String,
+    user: String,
     /// What they may do from now on
+    role: GivenRole,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SetRole {
+    pub album: Option<String>,
+    /// A member's name.
+    pub user: String,
+    /// What they may do from now on.
     pub role: GivenRole,
+}
+
+impl Args for SetRole {
+    fn augment_args(parser: clap::Command) -> clap::Command {
+        Arguments::augment_args(parser)
+    }
+
+    fn augment_args_for_update(parser: clap::Command) -> clap::Command {
+        Arguments::augment_args_for_update(parser)
+    }
+}
+
+/// This is not derived, because the parser that accepts the role owner keeps the role as a word.
+impl FromArgMatches for SetRole {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut request = SetRole { album: None, user: String::new(), role: GivenRole::Viewer };
+        request.update_from_arg_matches(matches)?;
+        Ok(request)
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        if let Some(user) = matches.get_one::<String>("user") {
+            self.user.clone_from(user);
+        }
+
+        if let Some(word) = matches.get_raw("role").into_iter().flatten().next() {
+            let ignores_case = false;
+            let role = GivenRole::from_str(&word.to_string_lossy(), ignores_case);
+            self.role = role.map_err(|why| clap::Error::raw(ErrorKind::InvalidValue, why))?;
+        }
+        Ok(())
+    }
 }
 
 /// Lets the parser of this command accept the role owner, which the derived one refuses.
@@ -40,14 +83,11 @@ pub(crate) fn refusing_owner(parser: clap::Command) -> clap::Command {
     parser.mut_subcommands(|sub| if sub.get_name() == "set-role" { sub.mut_args(restrict) } else { sub })
 }
 
-/// [`GivenRole`] has no owner, so that word is read as the next role. `cli/succession.rs` then replaces the whole command.
-fn roles_with_owner() -> impl TypedValueParser<Value = GivenRole> {
+fn roles_with_owner() -> PossibleValuesParser {
     let roles = GivenRole::value_variants().iter().filter_map(GivenRole::to_possible_value);
     let owner = PossibleValue::new(OWNER).help("Take the album over from you");
 
-    let ignores_case = false;
     PossibleValuesParser::new(roles.chain([owner]))
-        .map(move |word| GivenRole::from_str(&word, ignores_case).unwrap_or(GivenRole::Curator))
 }
 
 impl Command for SetRole {

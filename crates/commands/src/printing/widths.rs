@@ -7,3 +7,6 @@ pub const IMAGE_NAME_COLUMNS: usize = 48;
 pub const RECIPE_COLUMNS: usize = 60;
 /// Width of a sentence that says why something is so.
 pub const REASON_COLUMNS: usize = 200;
+
+/// Most columns of a name that a visitor or a member has chosen, within a sentence.
+pub(crate) const CHOSEN_NAME_COLUMNS: usize = 40;

@@ -98,6 +98,8 @@ impl ChangeFlags {
 
     /// `None` without `--change`.
     pub(super) fn into_task(self, context: &Context<'_>) -> Result<Option<DoorTask>> {
+        self.select.require_storable()?;
+
         let Some(id) = self.change.clone() else {
             self.refuse_any_flag()?;
             return Ok(None);

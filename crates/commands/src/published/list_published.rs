@@ -14,6 +14,7 @@ use crate::entrances::{URL_COLUMNS, folder_of, time_text};
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::outsiders::left_out::LeftOut;
 use crate::prelude::*;
+use crate::published::answering::outside_album::OutsideAnswers;
 use crate::selection::select::SelectFlags;
 
 /// List the published links and their state, or change or end one
@@ -475,5 +476,13 @@ impl Show for PublishedList {
         notes += &Caution::lines(&self.cautions);
         let next = out.is_empty().then(|| "/publish PLACE --url ADDRESS".to_owned());
         Page { notes: if out.is_empty() { "nothing is published\n".to_owned() } else { notes }, out, next }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: OutsideAnswers = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.out += &keys.lines();
+        Ok(page)
     }
 }

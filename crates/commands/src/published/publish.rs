@@ -78,6 +78,8 @@ pub struct Arguments {
 
 impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        self.select.require_storable()?;
+
         // Flattened, they would ask for the `--place` that selects images.
         let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };
         let url = self.url.as_deref().map(remote::web::secure_address).transpose()?;

@@ -11,8 +11,6 @@ pub use super::destination::Destination;
 use super::destination::Trial;
 use super::link::LinkFiles;
 use crate::entrances::{GalleryFolder, URL_COLUMNS, folder_of};
-use crate::extension::AddedKeys;
-use crate::extension::links::SendingResult;
 use crate::outsiders::Grant;
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
@@ -193,7 +191,7 @@ impl ManageWebSpace {
                 WebSpaceReport::default()
             }
         };
-        Ok(Reply::WebSpace(Box::new(report)).with_keys(AddedKeys { sending, ..AddedKeys::default() }))
+        Ok(Reply::WebSpace(Box::new(report)).with_keys(&WebSpaceKeys { sending }))
     }
 }
 
@@ -244,8 +242,45 @@ async fn describe(
     })
 }
 
+/// How it went when a piece was sent to a web space as a visitor sends it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct SendingResult {
+    /// `None` if visitors can send, and can do no harm.
+    pub problem: Option<Failure>,
+}
+
+/// The added keys of `web-space`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct WebSpaceKeys {
+    /// Whether visitors can send, if that was tried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sending: Option<Box<SendingResult>>,
+}
+
+impl ReplyKeys for WebSpaceKeys {}
+
 impl Show for WebSpaceReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&WebSpaceKeys::default())
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?))
+    }
+
+    fn warning(&self) -> Option<String> {
+        let mut lines = Caution::lines(&self.cautions);
+        if let Some(Failure { message, hint, .. }) = &self.problem {
+            lines += &format!("browsers do not get its files yet: {}\n", shorten(message, URL_COLUMNS));
+            lines += &format!("{}\n", shorten(hint, URL_COLUMNS));
+        }
+        (!lines.is_empty()).then_some(lines)
+    }
+}
+
+impl WebSpaceReport {
+    fn render(&self, keys: &WebSpaceKeys) -> Page {
         let (Some(place), Some(url)) = (&self.place, &self.url) else {
             let next = Some("/webSpace PLACE --url ADDRESS".to_owned());
             return Page { out: "no web space is set up\n".to_owned(), notes: String::new(), next };
@@ -258,19 +293,23 @@ impl Show for WebSpaceReport {
         if self.has_answer_key {
             out += "it has a second key for answers\n";
         }
+
+        let sending_problem = keys.sending.as_ref().and_then(|sending| sending.problem.as_ref());
         if self.tested && self.problem.is_none() {
-            out += "it works: a test file was written, fetched and deleted\n";
+            let verdict = if sending_problem.is_some() { "links open" } else { "it works" };
+            out += &format!("{verdict}: a test file was written, fetched and deleted\n");
         }
 
-        Page { out, notes: self.warning().unwrap_or_default(), next: Some("/publish".to_owned()) }
-    }
-
-    fn warning(&self) -> Option<String> {
-        let mut lines = Caution::lines(&self.cautions);
-        if let Some(Failure { message, hint, .. }) = &self.problem {
-            lines += &format!("browsers do not get its files yet: {}\n", shorten(message, URL_COLUMNS));
-            lines += &format!("{}\n", shorten(hint, URL_COLUMNS));
+        let mut notes = self.warning().unwrap_or_default();
+        if let Some(problem) = sending_problem {
+            out += &format!("visitors cannot send photos there: {}\n", clean(&problem.message));
+            notes += &format!("{}\n", clean(&problem.hint));
+            return Page { out, notes, next: None };
         }
-        (!lines.is_empty()).then_some(lines)
+
+        if keys.sending.is_some() {
+            out += "visitors can send photos there\n";
+        }
+        Page { out, notes, next: Some("/publish".to_owned()) }
     }
 }

@@ -11,16 +11,16 @@ use node::purge::for_adders;
 use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
+use super::kept_by_adder::KeptByAdder;
 use super::purges::{DeviceState, device_rows, device_states};
 use crate::albums::succession_notes::of_purges_out_of_reach;
+use crate::albums::succession_texts::{SuccessionKind, SuccessionNote};
 use crate::arguments::period;
 use crate::changes::overruled::OverruledWork;
-use crate::extension::AddedKeys;
-use crate::extension::kept::KeptByAdder;
-use crate::extension::succession::SuccessionKind;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
+use crate::vaults::continued::FormerVault;
 
 /// How long the reply waits for the members' devices to confirm.
 const CONFIRM_WAIT: Duration = Duration::from_secs(2);
@@ -158,10 +158,10 @@ impl Purge {
         let custody = Custody::of(node, album);
         let (set_aside_by, kept_here) = kept_by_adders(node, album, &user, &plans);
         let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !plans.is_empty());
-        let keys = AddedKeys {
+        let keys = PurgeKeys {
             set_aside_by,
             successions: out_of_reach.into_iter().collect(),
-            ..AddedKeys::default()
+            ..PurgeKeys::default()
         };
         let last_copies = plans
             .iter()
@@ -175,7 +175,7 @@ impl Purge {
         match self.consent {
             Consent::Ask if !plans.is_empty() => {
                 let question = PurgeQuestion { album, images, last_copies, delay, fingerprint };
-                let reply = Reply::PurgeQuestion(question).with_keys(keys).with_overruled(overruled);
+                let reply = Reply::PurgeQuestion(question).with_keys(&PurgeKeys { overruled, ..keys });
                 return Ok((reply, id, Wish::draft(Vec::new(), Vec::new())));
             }
             Consent::Listed(listed) if listed != fingerprint => {
@@ -186,10 +186,30 @@ impl Purge {
         }
         let purged =
             PurgedImages { album, id: None, purged: images, left, last_copies, delay, devices: Vec::new() };
-        let reply = Reply::Purged(purged).with_keys(keys);
+        let reply = Reply::Purged(purged).with_keys(&keys);
         Ok((reply, id, Wish::Draft(draft)))
     }
 }
+
+/// The added keys of `purge` and `empty-trash`, and of their question.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct PurgeKeys {
+    /// That members use another album instead, and keep there what is purged in this one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    successions: Vec<SuccessionNote>,
+    /// The members whose computers set some of the images aside.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    set_aside_by: Vec<KeptByAdder>,
+    /// The vaults from before the album was continued that keep some of the files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_vaults: Vec<FormerVault>,
+    /// Of the question: the changes to these images that lost a conflict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overruled: Vec<OverruledWork>,
+}
+
+impl ReplyKeys for PurgeKeys {}
 
 impl Command for Purge {
     const ACCESS: Access = Access::Paired;
@@ -200,7 +220,7 @@ impl Command for Purge {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (reply, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
-        let mut keys = reply.added_keys();
+        let mut keys: PurgeKeys = reply.keys()?;
         let mut reply = reply.without_keys();
 
         let (album, command) = (edit.album(), edit.write(node).await?);
@@ -223,7 +243,7 @@ impl Command for Purge {
             note_confirmed(node, album, &purged.purged, &mut keys.set_aside_by).await?;
             keys.former_vaults = crate::vaults::continued::with_purged_files(node, album).await?;
         }
-        Ok(reply.with_keys(keys))
+        Ok(reply.with_keys(&keys))
     }
 }
 
@@ -484,7 +504,8 @@ fn images_text(images: &[PurgedImage], album: &str) -> String {
 }
 
 impl Show for PurgeQuestion {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: PurgeKeys = keys.read()?;
         let hashes: BTreeSet<_> = keys.overruled.iter().map(|work| &work.hash).collect();
         let names = names_of(&self.images, |image| hashes.contains(&image.hash));
 
@@ -495,7 +516,9 @@ impl Show for PurgeQuestion {
                 &format!("Somebody worked on {names} without knowing of the removal. That work goes too.\n");
         }
         page.out.extend(keys.successions.iter().map(|note| note.line()));
-        page
+        page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
+        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
+        Ok(page)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
@@ -517,7 +540,17 @@ impl Show for PurgeQuestion {
 }
 
 impl Show for PurgedImages {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&PurgeKeys::default(), paint)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl PurgedImages {
+    fn render(&self, keys: &PurgeKeys, paint: Paint) -> Page {
         let have_others_gone_on =
             keys.successions.iter().any(|note| matches!(note.kind, SuccessionKind::PurgeOutOfReach));
         let nobody = if have_others_gone_on {
@@ -528,11 +561,9 @@ impl Show for PurgedImages {
 
         let mut page = self.report(paint, nobody);
         page.notes.extend(keys.successions.iter().map(|note| note.line()));
+        page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
+        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
         page
-    }
-
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
     }
 }
 

@@ -6,12 +6,13 @@ use engine::purge::Progress;
 
 use super::call_back;
 use crate::albums::succession_notes::{of_purges_behind, of_purges_out_of_reach};
+use crate::albums::succession_texts::SuccessionNote;
 use crate::arguments::period;
 use crate::changes::effects::RemovedEntry;
 use crate::changes::without_copy;
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::selection::select::parse_count;
+use crate::vaults::continued::FormerVault;
 
 /// How long the list waits for the answers of linked devices.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
@@ -129,12 +130,12 @@ impl Command for Purges {
 
             let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
             let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !commands.is_empty());
-            let notes = note.into_iter().chain(out_of_reach);
-            Ok::<_, Failure>(reply.change_keys(|keys| keys.successions.extend(notes)))
+            let successions = note.into_iter().chain(out_of_reach).collect();
+            Ok::<_, Failure>((reply, successions))
         };
         let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
-        let reply = node.read_snapshot(read_list).await??;
-        Ok(reply.change_keys(|keys| keys.former_vaults = former_vaults))
+        let (reply, successions) = node.read_snapshot(read_list).await??;
+        Ok(reply.with_keys(&PurgeListKeys { successions, former_vaults }))
     }
 }
 
@@ -301,11 +302,28 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
     }
 }
 
+/// The added keys of `purges`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct PurgeListKeys {
+    /// The purges that do not reach an earlier or a later album.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    successions: Vec<SuccessionNote>,
+    /// The vaults from before the album was continued that have purged files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_vaults: Vec<FormerVault>,
+}
+
+impl ReplyKeys for PurgeListKeys {}
+
 impl Show for PurgeList {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: PurgeListKeys = keys.read()?;
         let mut page = self.page(paint, columns);
-        page.notes.extend(keys.successions.iter().map(|note| note.line()));
-        page
+
+        page.notes.extend(keys.successions.iter().map(SuccessionNote::line));
+        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
+        Ok(page)
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {

@@ -5,7 +5,6 @@ use crate::changes::arrivals::{fill_arrival_times, time_text};
 use crate::changes::effects;
 use crate::changes::overruled::OverruledWork;
 use crate::changes::removers::{Removers, is_inherited_removal};
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 use crate::purge::expiry::ExpireTrash;
 use crate::selection::select::parse_count;
@@ -83,6 +82,20 @@ pub struct TrashEntry {
     pub local: bool,
 }
 
+/// The added keys of `trash`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct TrashKeys {
+    /// Changes that do not show because they lost a conflict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overruled: Vec<OverruledWork>,
+    /// The ids of the removals that only repeat what was done in an old album.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    inherited: BTreeSet<String>,
+}
+
+impl ReplyKeys for TrashKeys {}
+
 impl Command for Trash {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -98,9 +111,7 @@ impl Command for Trash {
             node.read_snapshot(move |node| self.read_trash(node)).await??;
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
         fill_arrival_times(node, album_id, removals).await?;
-        Ok(Reply::Trash(trash)
-            .with_overruled(overruled)
-            .change_keys(|keys| keys.of_carrying.inherited = inherited))
+        Ok(Reply::Trash(trash).with_keys(&TrashKeys { overruled, inherited }))
     }
 }
 
@@ -154,11 +165,17 @@ impl Trash {
 }
 
 impl Show for TrashList {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&TrashKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl TrashList {
+    fn render(&self, keys: &TrashKeys, paint: Paint) -> Page {
         let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.hash, work)).collect();
         let row = |image: &TrashEntry| {
             let work = overruled.get(&image.hash).map(|work| work.remark());
@@ -195,8 +212,7 @@ impl Show for TrashList {
         let expiry = self.expires_after.map(|seconds| {
             let exception =
                 if overruled.is_empty() { "" } else { ", but not those that were worked on meanwhile" };
-            let inherited =
-                if keys.of_carrying.inherited.is_empty() { "" } else { "; the old album's trash stays" };
+            let inherited = if keys.inherited.is_empty() { "" } else { "; the old album's trash stays" };
             format!(
                 "images are purged after {} in the trash{exception}{inherited}\n",
                 period::text(Duration::from_secs(seconds))

@@ -52,6 +52,14 @@ macro_rules! commands {
         }
 
         impl CommonCommand {
+            /// The command that a line means, if that is typed as a form of another one.
+            pub(crate) fn from_form(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+                $($(if let Some(request) = $file::$Form::from_line(line)? {
+                    return Ok(Some(Self::$Form(request)));
+                })?)*
+                Ok(None)
+            }
+
             /// What the typed command leads to. Paths are made absolute, and everything is checked that can be checked
             /// without the node.
             pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
@@ -169,6 +177,15 @@ macro_rules! commands {
                 match self {$(
                     $(Self::$Ask(request) => request.selection(),)*
                     $(Self::$Change(request) => request.selection(),)*
+                    $(Self::$Say => None,)*
+                )*}
+            }
+
+            /// The request itself, if it has added flags.
+            fn flag_receiver(&mut self) -> Option<&mut dyn FlagReceiver> {
+                match self {$(
+                    $(Self::$Ask(request) => request.flag_receiver(),)*
+                    $(Self::$Change(request) => request.flag_receiver(),)*
                     $(Self::$Say => None,)*
                 )*}
             }

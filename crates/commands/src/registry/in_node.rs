@@ -10,8 +10,10 @@ use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
 use super::{Reply, Request};
+use crate::account::new_device::RecoveryKeys;
 use crate::api::{Code, Failure, GalleryChange, Result};
 use crate::edits;
+use crate::extension::AddedFlags;
 use crate::published::still_shown::ShownBefore;
 use crate::registry::short_names;
 
@@ -48,11 +50,25 @@ impl Request {
         node: Handle,
         progress_sender: ProgressSender,
     ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-        Box::pin(self.check_and_run(node, progress_sender))
+        self.carry_out_with_flags(AddedFlags::default(), node, progress_sender)
+    }
+
+    pub(super) fn carry_out_with_flags(
+        self,
+        flags: AddedFlags,
+        node: Handle,
+        progress_sender: ProgressSender,
+    ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
+        Box::pin(self.check_and_run(flags, node, progress_sender))
     }
 
     /// The reply may have added keys.
-    async fn check_and_run(mut self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
+    async fn check_and_run(
+        mut self,
+        flags: AddedFlags,
+        node: Handle,
+        progress_sender: ProgressSender,
+    ) -> Result<Reply> {
         if self.changes() {
             refuse_if_revoked(&node).await?;
         }
@@ -63,12 +79,11 @@ impl Request {
             None => None,
         };
 
-        let result = match self {
-            Request::EnterAlbum(enter) => {
-                let says_yes = false;
-                Box::pin(crate::succession::entering::enter(enter, says_yes, &node)).await
-            }
-            request => request.run(&node, &progress_sender).await,
+        let run_with_flags =
+            self.flag_receiver().map(|receiver| receiver.start(&flags, &node, &progress_sender));
+        let result = match run_with_flags {
+            Some(run) => run?.await,
+            None => self.run(&node, &progress_sender).await,
         };
         let reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
 
@@ -137,7 +152,8 @@ impl Requests for Request {
 /// The failure with the reply that it carries as that was released.
 fn without_keys(mut failure: Failure) -> Failure {
     if let Some(reply @ Reply::Extended(_)) = Reply::from_failure(&failure) {
-        failure.hint.extend(reply.added_keys().links_warning().map(|warning| format!("; also, {warning}")));
+        let recovery: RecoveryKeys = reply.keys().unwrap_or_default();
+        failure.hint.extend(recovery.links_warning().map(|warning| format!("; also, {warning}")));
         failure.reply = reply.without_keys().for_failure();
     }
     failure
@@ -149,15 +165,6 @@ async fn refuse_if_revoked(node: &Handle) -> Result<()> {
         true => Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked))),
         false => Ok(()),
     }
-}
-
-/// `enter-album --yes`
-pub(super) async fn enter_with_yes(request: crate::api::EnterAlbum, node: &Handle) -> Result<Reply> {
-    refuse_if_revoked(node).await?;
-
-    let says_yes = true;
-    let result = crate::succession::entering::enter(request, says_yes, node).await;
-    result.map_err(|failure| with_offline_hint(failure, node))
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.

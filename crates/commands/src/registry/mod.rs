@@ -25,7 +25,7 @@
 //! | `typed Name(Arguments)` | clap reads the struct `Arguments`; its method `into_task` says what happens next |
 //! | `plain Name` | clap reads the struct `Name`, which is sent as the request |
 //! | `in_album Name` | as `plain`; the field `album` is filled from the flag `--album` |
-//! | `form Name` | it is typed as a form of another command; `cli/succession.rs` makes the struct, which has `into_task` |
+//! | `form Name` | it is typed as a form of another command; the struct has the methods `from_line` and `into_task` |
 //!
 //! **Its requests**, any number of them. Each is a struct that implements the trait `Command`.
 //!
@@ -73,6 +73,7 @@ use crate::command::{Command as _, Show};
 use crate::copying::{copy_image, move_image};
 use crate::dates::{set_date, timeline};
 use crate::editing::{apply, filter, filters, recipe_names, stage, stage_made, verify};
+use crate::extension::{FlagReceiver, TypedLine};
 use crate::find::faces::{index_faces, list_faces, name_faces};
 use crate::find::{duplicates, index, keep_best, places, search, similar};
 use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};

@@ -6,14 +6,11 @@
 use node::loading::{AlbumUse, OneAlbum};
 
 use super::{DoorTask, Request};
-use crate::extension::AddedFlags;
 
 impl Request {
     pub(super) fn only_album(&self) -> Option<OneAlbum> {
         if let Request::Extended(extended) = self {
-            // The other flags turn a request into another one.
-            let other_flags = AddedFlags { rating: None, ..extended.flags.clone() };
-            return extended.request.only_album().filter(|_| other_flags.is_empty());
+            return extended.request.only_album().filter(|_| !extended.has_flags_of_command());
         }
 
         let (label, usage) = self.album_and_use()?;

@@ -1,4 +1,4 @@
-//! Lists over all albums: the flag `--all-albums`, and the albums that a request's label then stands for.
+//! The flag `--all-albums`, and the albums that a request's label then stands for.
 
 use std::cell::OnceCell;
 use std::sync::Arc;
@@ -18,7 +18,9 @@ pub const ALL_ALBUMS: &str = "\0all albums";
 /// What replies then have in place of an album's name.
 const NAME: &str = "All photos";
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Args)]
+// A command flattens this into its arguments or its added flags. In an envelope it is sent as a plain `true`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
+#[serde(transparent)]
 pub struct AllAlbumsFlag {
     /// Look in all albums on this machine; a file that several have counts once
     #[arg(long)]
@@ -26,6 +28,22 @@ pub struct AllAlbumsFlag {
 }
 
 impl AllAlbumsFlag {
+    /// The flag's id in clap.
+    pub(crate) const ID: &str = "all_albums";
+
+    /// The flag alone, for a released struct that has no field for it. `help` says what it means for that command.
+    pub(crate) fn argument(help: &'static str) -> clap::Arg {
+        arguments_of::<Self>().remove(0).help(help)
+    }
+
+    pub(crate) fn is_set(&self) -> bool {
+        self.all_albums
+    }
+
+    pub(crate) fn is_unset(&self) -> bool {
+        !self.all_albums
+    }
+
     /// The request's field `album`. The flag goes before `--album`, which a script may have been given for all its lines.
     pub(crate) fn label(self, context: &Context<'_>) -> Option<String> {
         if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() }

@@ -5,9 +5,38 @@ use crdt::succession::Unfit;
 use super::exchange;
 use super::follow_albums::{FollowConsent, check_fit, explain, follow, replaced_by, wait_for_ops};
 use crate::albums::enter_album::EnterAlbum;
-use crate::albums::heir_warning;
+use crate::albums::entering::EnteringKeys;
+use crate::albums::heir_warning::{self, HeirWarning};
 use crate::albums::list::known_albums;
 use crate::prelude::*;
+
+/// `enter-album --yes`, for which the released struct has no field.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct EnteringFlags {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    follow: bool,
+}
+
+impl TakesFlags for EnterAlbum {
+    type Flags = EnteringFlags;
+
+    // An older node knows no successors, and so asks no question.
+    const MAY_BE_LEFT_OUT: bool = true;
+
+    fn typed_flags(line: &TypedLine) -> Option<EnteringFlags> {
+        Some(EnteringFlags { follow: line.says_yes_to("enter-album") })
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: EnteringFlags,
+        node: &Handle,
+        _progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        enter(self, flags.follow, node).await
+    }
+}
 
 /// Carries out each `enter-album`.
 pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) -> Result<Reply> {
@@ -40,7 +69,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
                 true => heir_warning::stay(node, id).await?,
                 false => heir_warning::warning_for(node, Some(id.hex())).await?,
             };
-            return Ok(entered.change_keys(|keys| keys.heir_warning = warning));
+            return Ok(entered.with_keys(&HeirWarning { heir_warning: warning }));
         }
 
         if consent == FollowConsent::CannotAsk {
@@ -59,7 +88,8 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
 
     match Box::pin(follow(node, vec![id], consent)).await? {
         Reply::Followed(done) => {
-            Ok(request.open(node, id).await?.change_keys(|keys| keys.followed = done.albums))
+            let entered = request.open(node, id).await?;
+            Ok(entered.with_keys(&EnteringKeys { followed: done.albums, ..EnteringKeys::default() }))
         }
         question => Ok(question),
     }
@@ -68,7 +98,7 @@ pub(crate) async fn enter(request: EnterAlbum, says_yes: bool, node: &Handle) ->
 /// Adds that the album looks like one of the user's, but belongs to somebody who was shut out of that.
 fn warn_of_disowned(entered: Reply) -> Reply {
     let why = format!("{}; what you add to it goes to its owner", explain(Unfit::Disowned).message);
-    entered.change_keys(|keys| keys.not_followed = Some(why))
+    entered.with_keys(&EnteringKeys { not_followed: Some(why), ..EnteringKeys::default() })
 }
 
 /// If an album is not here: those here that have its name.

@@ -7,11 +7,13 @@ use node::succession;
 use tokio::time::{Instant, sleep};
 
 use super::{exchange, keeper, names_of};
+use crate::albums::enter_album;
 use crate::albums::entering::ENTER_WAIT;
 use crate::albums::list::pick_known_album;
 use crate::albums::succession_notes::{has_lost_member, leaves_me_out, open_offers};
-use crate::extension::succession::FollowedAlbum;
+use crate::albums::succession_texts::FollowedAlbum;
 use crate::prelude::*;
+use crate::selection::all_albums::AllAlbumsFlag;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -48,6 +50,17 @@ pub struct FollowedAlbums {
 }
 
 impl FollowAlbums {
+    /// This command is typed as `enter-album --all-albums`.
+    pub(crate) fn from_line(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+        let Some(typed) = line.read::<enter_album::Arguments>("enter-album") else { return Ok(None) };
+        if line.read::<AllAlbumsFlag>("enter-album").unwrap_or_default().is_unset() {
+            return Ok(None);
+        }
+
+        let albums = Vec::from_iter((!typed.album.is_empty()).then(|| typed.album.join(" ")));
+        Ok(Some(FollowAlbums { albums, all_albums: true, ..FollowAlbums::default() }))
+    }
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let consent = FollowConsent::of(context.flags.yes, context.can_ask());
         Ok(DoorTask::Ask(FollowAlbums { consent, ..self }.into()))

@@ -3,7 +3,9 @@
 use crate::arguments::context::PasswordSource;
 use crate::common::named::find_member;
 use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::people::set_role::OWNER;
 use crate::prelude::*;
+use crate::selection::all_albums::AllAlbumsFlag;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -30,6 +32,21 @@ pub struct HandedOver {
 }
 
 impl HandOver {
+    /// This command is typed as `set-role NAME owner`.
+    pub(crate) fn from_line(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+        let Some(flag) = line.read::<AllAlbumsFlag>("set-role") else { return Ok(None) };
+
+        if line.word("role") == Some(OWNER) {
+            let user = line.word("user").unwrap_or_default().to_owned();
+            return Ok(Some(HandOver { user, all_albums: flag.is_set(), ..HandOver::default() }));
+        }
+        if flag.is_set() {
+            let why = "--all-albums goes only with the role owner";
+            return Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, why));
+        }
+        Ok(None)
+    }
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let password_from = Some(context.own_password_source("/setRole USER owner")?);
         Ok(DoorTask::Ask(HandOver { album: context.album(), password_from, ..self }.into()))

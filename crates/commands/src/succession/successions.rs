@@ -1,6 +1,6 @@
 //! The gallery's request for the notes about hand-overs and successors.
 
-use crate::extension::succession::SuccessionNote;
+use crate::albums::succession_texts::SuccessionNote;
 use crate::prelude::*;
 
 #[non_exhaustive]

@@ -4,7 +4,7 @@
 use node::fsck::HomeReport;
 use node::missing::MissingOriginal;
 
-use crate::extension::AddedKeys;
+use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
 
 /// Check all stored files, and set aside what is damaged
@@ -37,9 +37,24 @@ impl Command for CheckHome {
         let is_database_sound =
             report.problems.is_empty() && report.bad_ops == 0 && report.bad_settings.is_empty();
         let missing = if is_database_sound { missing? } else { missing.unwrap_or_default() };
-        Ok(Reply::Checked(report).change_keys(|keys| keys.missing_originals = missing))
+        Ok(Reply::Checked(report).with_keys(&CheckKeys { missing_originals: missing, household: Vec::new() }))
     }
 }
+
+/// The added keys of `fsck`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[doc(hidden)]
+pub struct CheckKeys {
+    /// In the first home of a household: the other homes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub household: Vec<PersonsReport>,
+    /// The originals that the home is to keep and does not have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_originals: Vec<MissingOriginal>,
+}
+
+impl ReplyKeys for CheckKeys {}
 
 fn missing_lines(missing: &[MissingOriginal]) -> String {
     let mut groups: BTreeMap<(&str, bool), Vec<String>> = BTreeMap::new();
@@ -57,7 +72,8 @@ fn missing_lines(missing: &[MissingOriginal]) -> String {
 }
 
 impl Show for HomeReport {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: CheckKeys = keys.read()?;
         let mut page = self.page(paint, columns);
         page.out += &missing_lines(&keys.missing_originals);
 
@@ -71,7 +87,7 @@ impl Show for HomeReport {
             };
             page.out += &format!("{}: {outcome}", shorten(&person.name, USER_NAME_COLUMNS));
         }
-        page
+        Ok(page)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {

@@ -67,9 +67,30 @@ pub(super) async fn stored_marks(node: &Handle) -> Result<Marks> {
     Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
 }
 
-/// The reply, saying so if this peer is offline.
-pub(super) fn with_offline_key(reply: Reply, node: &Handle) -> Reply {
-    let mut keys = reply.added_keys();
-    keys.offline = node.is_offline();
-    reply.without_keys().with_keys(keys)
+/// The added key of `status`, `peers` and the prompt.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[doc(hidden)]
+pub struct OfflineKey {
+    /// Whether `offline` has cut all syncing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
+}
+
+impl ReplyKeys for OfflineKey {}
+
+impl OfflineKey {
+    pub(super) fn of(node: &Handle) -> Self {
+        OfflineKey { offline: node.is_offline() }
+    }
+
+    /// The page, beginning with a notice if this peer is offline.
+    pub(super) fn mark(&self, page: Page) -> Page {
+        if !self.offline {
+            return page;
+        }
+
+        let out = format!("OFFLINE: this peer syncs with nobody\n{}", page.out);
+        Page { out, notes: page.notes, next: Some("/online".to_owned()) }
+    }
 }

@@ -6,8 +6,8 @@
 use engine::Standing;
 use tokio::time::{Instant, sleep};
 
-use crate::extension::AddedKeys;
 use crate::prelude::*;
+use crate::system::offline::OfflineKey;
 
 /// How long linked peers may take to compare their albums with ours. Then the list shows what is known.
 const COMPARE_WAIT: Duration = Duration::from_millis(300);
@@ -91,8 +91,8 @@ impl Command for Peers {
         };
         let program_versions = peers.iter().filter_map(version_of).collect();
 
-        let keys = AddedKeys { program_versions, ..AddedKeys::default() };
-        Ok(super::offline::with_offline_key(Reply::Peers(PeerList { peers }).with_keys(keys), node))
+        let keys = PeerKeys { offline: OfflineKey::of(node), program_versions };
+        Ok(Reply::Peers(PeerList { peers }).with_keys(&keys))
     }
 }
 
@@ -181,12 +181,32 @@ fn lag_in_album(node: &Node, album: &Album, device: &PublicKey) -> Option<Lag> {
     })
 }
 
+/// The added keys of `peers`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct PeerKeys {
+    #[serde(flatten)]
+    offline: OfflineKey,
+    /// The version of calotype that each device ran when it was linked last, by the device's id.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    program_versions: BTreeMap<String, String>,
+}
+
+impl ReplyKeys for PeerKeys {}
+
 impl Show for PeerList {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&PeerKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        let keys: PeerKeys = keys.read()?;
+        Ok(keys.offline.mark(self.render(&keys, paint)))
+    }
+}
+
+impl PeerList {
+    fn render(&self, keys: &PeerKeys, paint: Paint) -> Page {
         let row = |peer: &PeerEntry| {
             let state = left(match &*peer.state {
                 "away" => "offline",

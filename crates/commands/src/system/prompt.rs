@@ -2,6 +2,7 @@
 //! for them before each line, so the answer has to be cheap.
 
 use crate::prelude::*;
+use crate::system::offline::OfflineKey;
 
 pub struct Prompt {}
 
@@ -60,12 +61,17 @@ impl Prompt {
             }
         };
         let facts = node.with(read_facts).await?;
-        Ok(super::offline::with_offline_key(Reply::Prompt(facts), node))
+        Ok(Reply::Prompt(facts).with_keys(&OfflineKey::of(node)))
     }
 }
 
 impl Show for PromptFacts {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{}\n", clean(self.user.as_deref().unwrap_or("nobody"))).into()
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let key: OfflineKey = keys.read()?;
+        Ok(key.mark(self.page(paint, columns)))
     }
 }

@@ -3,25 +3,26 @@
 use node::custody::{Custody, Level};
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
+use node::overruled::NotShown;
+use node::purge::keepers::{PurgedByOthers, purged_by_others};
 use node::refused::{self, RefusedFrom};
 use node::strategy_name;
 use node::vaults::{VaultState, VaultStatus};
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
-use crate::common::holders::lost_hint_in;
+use crate::common::holders::{GoneOn, lost_hint_in};
+use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers};
 use crate::entrances::announcements::{Publication, links_text};
-use crate::extension::kept::GoneOn;
-use crate::extension::kept::purged_rows;
-use crate::extension::{AddedKeys, SafetyCautionKind};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
-use crate::published::answering::waiting_photos::with_waiting_photos;
+use crate::published::answering::waiting_photos::{self, WaitingPhotos};
 use crate::selection::twins::LaterTwins;
 use crate::system::health::safety::SafetyCount;
-use crate::system::health::{JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs, people};
+use crate::system::health::{HealthKeys, JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs};
 use crate::system::notices::alarms;
+use crate::system::offline::OfflineKey;
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
@@ -250,6 +251,33 @@ impl CopyCounts {
     }
 }
 
+/// The added keys of `status`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct StatusKeys {
+    #[serde(flatten)]
+    offline: OfflineKey,
+    #[serde(flatten)]
+    health: HealthKeys,
+    /// The size of the files that are set aside.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    set_aside_bytes: Option<u64>,
+    /// How many of this user's changes lost a conflict, by album.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_shown: Vec<NotShown>,
+    /// The albums in which photos of visitors wait for a member.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    waiting_photos: Vec<WaitingPhotos>,
+    /// The user's photos that others have purged, and that this computer lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    purged_by_others: Vec<PurgedByOthers>,
+    /// The members who use a successor that the user does not follow.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gone_on: Vec<GoneOn>,
+}
+
+impl ReplyKeys for StatusKeys {}
+
 impl Command for Status {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -360,17 +388,20 @@ impl Status {
         let state = node.with(read_state).await?;
         alarms::note_losses(node, !state.lost.is_empty()).await;
 
-        let reply = with_waiting_photos(Reply::Status(state), node).await?;
-        let reply = reply.change_keys(|keys| keys.cautions = cautions);
-        let reply = reply.change_keys(|keys| keys.set_aside_bytes = set_aside_bytes);
-        let purged = node.read_snapshot(node::purge::keepers::purged_by_others).await?;
-        let reply = reply.change_keys(|keys| keys.of_keepers.purged_by_others = purged);
-        let reply = reply.change_keys(|keys| keys.of_keepers.gone_on = gone_on);
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
-        let reply = reply.change_keys(|keys| keys.successions = successions);
-        let reply = reply.change_keys(|keys| keys.not_shown = not_shown);
-        let reply = Box::pin(people::add_reports(node, reply)).await;
-        Ok(super::offline::with_offline_key(reply, node))
+        let mut health = HealthKeys { cautions, household: Vec::new(), successions };
+        Box::pin(health.add_household(node)).await;
+
+        let keys = StatusKeys {
+            offline: OfflineKey::of(node),
+            health,
+            set_aside_bytes,
+            not_shown,
+            waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
+            purged_by_others: node.read_snapshot(purged_by_others).await?,
+            gone_on,
+        };
+        Ok(Reply::Status(state).with_keys(&keys))
     }
 }
 
@@ -387,14 +418,26 @@ async fn learn_own_devices(node: &Handle) -> Result<()> {
 }
 
 impl Show for NodeState {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&StatusKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        let keys: StatusKeys = keys.read()?;
+        Ok(keys.offline.mark(self.render(&keys, paint)))
+    }
+
+    fn names_commands(&self) -> bool {
+        true
+    }
+}
+
+impl NodeState {
+    fn render(&self, keys: &StatusKeys, paint: Paint) -> Page {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
         let was_removed_from = |album: &String| {
-            keys.cautions
+            keys.health
+                .cautions
                 .iter()
                 .any(|caution| caution.kind == SafetyCautionKind::Removed && caution.name == *album)
         };
@@ -424,8 +467,7 @@ impl Show for NodeState {
         }
         // While nobody is there, the line of the photos says enough.
         let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
-        let may_stay_unsent =
-            to_send.is_some_and(|unsent| unsent.bytes > 0) && !keys.of_keepers.gone_on.is_empty();
+        let may_stay_unsent = to_send.is_some_and(|unsent| unsent.bytes > 0) && !keys.gone_on.is_empty();
         let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
         if let Some(text) = to_send.as_mut().filter(|_| may_stay_unsent) {
             text.push_str(
@@ -433,7 +475,8 @@ impl Show for NodeState {
             );
         }
 
-        let was_removed = keys.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
+        let was_removed =
+            keys.health.cautions.iter().any(|caution| caution.kind == SafetyCautionKind::Removed);
         let has_unsent = self.to_send.is_some_and(|unsent| unsent.bytes > 0);
         if let Some(text) = to_send.as_mut().filter(|_| was_removed && has_unsent) {
             text.push_str("; nothing is sent in an album from which you were removed");
@@ -458,7 +501,7 @@ impl Show for NodeState {
         };
         let unlocated = match self.unlocated_images {
             0 => String::new(),
-            n if keys.of_keepers.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
+            n if keys.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
                 "no copy known of {}; members who went on in another album may have one; see /holders --copies 0",
                 images(n)
             ),
@@ -499,14 +542,14 @@ impl Show for NodeState {
             self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
         );
         if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
-            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, keys));
+            lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, &keys.health));
         }
         if !self.lost.is_empty() {
             let lost =
                 self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
             lines = lost.chain(lines).collect();
         }
-        lines.extend(keys.of_keepers.purged_by_others.iter().flat_map(purged_rows));
+        lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
@@ -529,14 +572,10 @@ impl Show for NodeState {
         };
         Page { out: lay_out_rows("", &rows), notes: String::new(), next: next.map(str::to_owned) }
     }
-
-    fn names_commands(&self) -> bool {
-        true
-    }
 }
 
 impl NodeState {
-    fn still_lacking(&self, keys: &AddedKeys) -> Option<StillLacking> {
+    fn still_lacking(&self, keys: &StatusKeys) -> Option<StillLacking> {
         let only_here = self.safety.as_ref().and_then(|safety| safety.risk(RiskKind::OnlyHere));
         let is_at_risk = |gone: &GoneOn| only_here.is_some() && gone.has_photos_only_here;
 
@@ -544,7 +583,7 @@ impl NodeState {
             Some(StillLacking::LostOriginals)
         } else if only_here.is_some_and(|risk| risk.in_several_homes > 0) {
             Some(StillLacking::OtherComputer)
-        } else if keys.of_keepers.gone_on.iter().any(is_at_risk) {
+        } else if keys.gone_on.iter().any(is_at_risk) {
             Some(StillLacking::CopyThatCounts)
         } else {
             StillLacking::in_jobs(&self.jobs)
@@ -654,4 +693,21 @@ fn refused_text(state: &NodeState) -> Option<String> {
         line.push_str(&format!(" ({share_word} from {})", shorten(&worst.user, USER_NAME_COLUMNS)));
     }
     Some(line)
+}
+
+/// The rows about the purged photos of one album.
+fn purged_rows(photos: &PurgedByOthers) -> [(&'static str, String); 2] {
+    let what = format!(
+        "{} purged {}, which you added to {}; this computer has no copy",
+        human::list_names(&photos.purged_by, 3),
+        human::list_names(&photos.images, 5),
+        shorten(&photos.album, CHOSEN_NAME_COLUMNS)
+    );
+    let keepers = if photos.kept_by.is_empty() {
+        String::from("no computer has said that it keeps one")
+    } else {
+        format!("{} may still have one to pass on", human::list_names(&photos.kept_by, 5))
+    };
+
+    [("purged", what), ("", format!("{keepers}; see /purges --album {}", as_argument(&photos.album)))]
 }

@@ -11,7 +11,6 @@ use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
 use super::for_household;
 use super::second_place::SecondPlace;
 use crate::common::covering;
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -284,8 +283,8 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
 }
 
 impl Show for AddedLibrary {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
-        super::words::page_with_warning(self.page(paint, columns), &keys.cautions)
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(super::words::page_with_warning(self.page(paint, columns), &keys.read()?))
     }
 
     fn warning(&self) -> Option<String> {

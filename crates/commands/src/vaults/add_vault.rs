@@ -9,7 +9,6 @@ use remote::Credentials;
 use super::PlaceFlags;
 use super::add_library::AddLibrary;
 use crate::common::password::{own_account, unseal_root_key, with_password};
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// Keep albums encrypted in a folder, a bucket or a share
@@ -284,8 +283,8 @@ pub(super) fn facts_of(album: &Album, id: crdt::id::VaultId) -> Vec<crdt::FactId
 }
 
 impl Show for AddedVault {
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Page {
-        super::words::page_with_warning(self.page(paint, columns), &keys.cautions)
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(super::words::page_with_warning(self.page(paint, columns), &keys.read()?))
     }
 
     fn warning(&self) -> Option<String> {

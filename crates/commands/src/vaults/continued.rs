@@ -8,13 +8,46 @@ use node::vaults::{Choices, Library, Place, Site, Vault, shared_vaults};
 use tokio::time::{Instant, timeout_at};
 use vault::continuing;
 
-use crate::extension::kept::FormerVault;
 use crate::prelude::*;
 
 /// The database's space of the successors whose members this computer has told of the vaults.
 const TOLD_SPACE: &str = "vaults-continued";
 /// How long a command waits for the vaults of offered successors. They go on being read after that.
 const OFFERED_WAIT: Duration = Duration::from_secs(20);
+
+/// The vault that an album had before it was continued.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FormerVault {
+    pub name: String,
+    /// That of the old album.
+    pub album_id: String,
+    pub place: String,
+    pub bytes: u64,
+    /// How many files it still has that were purged since.
+    pub purged_files: u64,
+}
+
+impl FormerVault {
+    pub(crate) fn delete_command(name: &str, album_id: &str) -> String {
+        format!("/removeVault {} --delete --album {}", terminal::as_argument(name), human::short_id(album_id))
+    }
+
+    pub(crate) fn line(&self) -> String {
+        let purged = match self.purged_files {
+            0 => String::new(),
+            count => format!(
+                ", with {} purged since (previews are counted too)",
+                human::count(count, "file", "files")
+            ),
+        };
+        format!(
+            "{} also has {} from before the album was continued{purged}; once nobody uses the old album: {}\n",
+            shorten(&self.name, CHOSEN_NAME_COLUMNS),
+            human::bytes(self.bytes),
+            Self::delete_command(&self.name, &self.album_id)
+        )
+    }
+}
 
 /// On the computer that has made a successor, tells its members where the shared vaults go on. That happens only once, so that no
 /// curator of the old album can add a vault to the successor later.

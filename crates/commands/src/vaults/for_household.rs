@@ -7,8 +7,9 @@ use node::vaults::Library;
 
 use super::add_library::AddLibrary;
 use super::remove_vault::{ONLY_THERE, RemoveVault};
+use super::remove_vault::{OnlyCopies, RemovalFlags};
 use crate::common::covering;
-use crate::extension::{AddedFlags, OnlyCopies};
+use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// Gives a new person's home the vaults for all albums that this one has. `household add` sends it to the first home.
@@ -94,7 +95,7 @@ pub(super) async fn remove_for_people(
     for person in covering::people_of(node).await? {
         let name = library.place.address.to_string();
         let request = RemoveVault { album: None, name, delete: false, all_albums: true };
-        let flags = AddedFlags { only_copies: Some(only_copies), ..AddedFlags::default() };
+        let flags = AddedFlags::of(&RemovalFlags { only_copies: Some(only_copies) });
 
         match covering::ask(&person, Request::from(request).with_flags(flags), progress_sender).await {
             Ok(Reply::Done(message)) => names.push(match message.done.rsplit_once(ONLY_THERE) {

@@ -5,6 +5,7 @@ use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
 
 use crate::prelude::*;
+use crate::vaults::continued::FormerVault;
 
 /// Most lost photos that an error names.
 const LOST_NAMED: usize = 5;
@@ -101,7 +102,7 @@ impl Command for Vaults {
         let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
         match results.into_values().find_map(Result::err).or(unrepaired).or(loss) {
             Some(failure) => Err(Failure { reply: Reply::Vaults(list).for_failure(), ..failure }),
-            None => Ok(Reply::Vaults(list).change_keys(|keys| keys.former_vaults = former_vaults)),
+            None => Ok(Reply::Vaults(list).with_keys(&VaultListKeys { former_vaults })),
         }
     }
 }
@@ -264,6 +265,17 @@ impl VaultList {
     }
 }
 
+/// The added keys of `vaults`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct VaultListKeys {
+    /// The vaults from before an album was continued.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_vaults: Vec<FormerVault>,
+}
+
+impl ReplyKeys for VaultListKeys {}
+
 impl Show for VaultList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         if self.album.is_empty() {
@@ -280,5 +292,13 @@ impl Show for VaultList {
             format!("{}\n{}", super::state_line(vault), lay_out_rows("  ", &rows))
         });
         texts.collect::<String>().into()
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: VaultListKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
+        Ok(page)
     }
 }

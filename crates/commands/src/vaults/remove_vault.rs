@@ -6,7 +6,6 @@ use super::NamedVault;
 use super::add_library::vaults_in;
 use super::add_vault::facts_of;
 use super::for_household;
-use crate::extension::OnlyCopies;
 use crate::prelude::*;
 
 /// In the reply this comes before the number of originals that only the vault may have.
@@ -66,6 +65,24 @@ pub struct RemoveVault {
     pub all_albums: bool,
 }
 
+/// What `remove-vault` does about originals that only the vault has. Without this it refuses.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum OnlyCopies {
+    /// It goes on, as `--yes` was given.
+    GiveUp,
+    /// It refuses, and changes nothing even if there are none.
+    CheckOnly,
+}
+
+/// The flag for which the released struct has no field.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RemovalFlags {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub only_copies: Option<OnlyCopies>,
+}
+
 /// What has come of removing one album's vault.
 struct Removal {
     is_for_all_members: bool,
@@ -77,9 +94,30 @@ struct Removal {
 
 impl Command for RemoveVault {
     const ACCESS: Access = Access::Paired;
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         Box::pin(self.run_with(None, node, progress_sender)).await
+    }
+}
+
+impl TakesFlags for RemoveVault {
+    type Flags = RemovalFlags;
+
+    // An older node does not refuse in the first place.
+    const MAY_BE_LEFT_OUT: bool = true;
+
+    fn typed_flags(line: &TypedLine) -> Option<RemovalFlags> {
+        line.says_yes_to("remove-vault").then_some(RemovalFlags { only_copies: Some(OnlyCopies::GiveUp) })
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: RemovalFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        self.run_with(flags.only_copies, node, progress_sender).await
     }
 }
 

@@ -13,6 +13,7 @@ pub struct TrustVault {
 
 impl Command for TrustVault {
     const ACCESS: Access = Access::Paired;
+    takes_flags!();
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, name, trusted } = self;

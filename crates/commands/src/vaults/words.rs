@@ -4,8 +4,8 @@ use std::path::Path;
 
 use node::household::{FIRST_PASSWORD, Household};
 
+use crate::common::safety::{CautionKeys, SafetyCaution, SafetyCautionKind};
 use crate::entrances::GalleryFolder;
-use crate::extension::{SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
 /// The warning, if this home uses a vault and nobody has shown that they have words which open it. It reads the disk.
@@ -32,12 +32,12 @@ pub(crate) fn unconfirmed_words(node: &Snapshot) -> Option<SafetyCaution> {
 /// The reply of a command that has added a vault, with that warning if it is due.
 pub(super) async fn with_warning(node: &Handle, reply: Reply) -> Result<Reply> {
     let caution = node.read_snapshot(unconfirmed_words).await?;
-    Ok(reply.change_keys(|keys| keys.cautions.extend(caution)))
+    Ok(reply.with_keys(&CautionKeys { cautions: Vec::from_iter(caution) }))
 }
 
 /// The page of such a reply.
-pub(super) fn page_with_warning(mut page: Page, cautions: &[SafetyCaution]) -> Page {
-    for caution in cautions {
+pub(super) fn page_with_warning(mut page: Page, keys: &CautionKeys) -> Page {
+    for caution in &keys.cautions {
         page.notes += &format!("warning: {}\n{}\n", caution.text(), shorten(&caution.fix, REASON_COLUMNS));
     }
     page

@@ -3,6 +3,7 @@
 
 use std::ffi::OsString;
 
+use crate::editing::nobody::NobodyFound;
 use crate::prelude::*;
 use crate::viewing::show::Picture;
 
@@ -91,6 +92,14 @@ impl Show for PreviewReport {
                 format!("/filter {source} {recipe} adds it to the album")
             }),
         }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: NobodyFound = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes.extend(keys.line());
+        Ok(page)
     }
 }
 

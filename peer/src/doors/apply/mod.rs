@@ -21,6 +21,7 @@ use self::clip::ClipKind;
 use super::image_file::{decode_file, media_for, read_file};
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
+use commands::NobodyFound;
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
 use commands::apply::{Apply, explain_missing_background, explain_missing_style};
 use commands::paths;
@@ -85,7 +86,7 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     }
 
     let nobody_found = Vec::from_iter(found_nobody.then(|| flags.from.display().to_string()));
-    Ok(exit_code_of_output(ui.print_reply(&Reply::Applied(report).with_nobody_found(nobody_found))))
+    Ok(exit_code_of_output(ui.print_reply(&Reply::Applied(report).with_keys(&NobodyFound { nobody_found }))))
 }
 
 /// Applies the recipe and writes the file. Returns `None` if it was cancelled.

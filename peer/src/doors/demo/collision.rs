@@ -49,7 +49,7 @@ async fn captions_at(peer: &Peer) -> Result<(String, Vec<(String, String)>)> {
     let request = Info { album: None, name: PHOTO.to_owned() };
     let reply = peer.control().reading_keys().ask_at_once(request.into()).await?;
 
-    let overruled = reply.added_keys().overruled.into_iter();
+    let overruled = reply.keys::<commands::OverruledKeys>()?.overruled.into_iter();
     let overruled = overruled.map(|work| (work.user, work.deed.value.unwrap_or_default())).collect();
     let info: Box<ImageInfo> = reply.try_into()?;
     Ok((info.details.image.caption.flatten().unwrap_or_default(), overruled))

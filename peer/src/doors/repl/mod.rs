@@ -27,7 +27,7 @@ use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
 use commands::api::{Code, Failure, PromptFacts, Reply, Request, Result, Seen};
 use commands::control::suspended_failure;
-use commands::extension::AddedFlags;
+use commands::extension::TypedLine;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::ui::{Ui, render_reply, screen_columns};
@@ -99,9 +99,9 @@ struct Prompt<'a> {
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
     /// The request for the next page of the last list, for `/more`, and the `--album` and the added flags of that list.
-    next_page: Option<(Request, Option<String>, AddedFlags)>,
-    /// Those of the line that is being carried out.
-    added_flags: AddedFlags,
+    next_page: Option<(Request, Option<String>, TypedLine)>,
+    /// The line that is being carried out, for its added flags.
+    typed_line: TypedLine,
     /// The user and the album for which missed changes were shown last.
     user_and_album: Option<(String, String)>,
 }
@@ -135,7 +135,7 @@ impl<'a> Prompt<'a> {
             is_offline: false,
             is_node_lost: false,
             next_page: None,
-            added_flags: AddedFlags::default(),
+            typed_line: TypedLine::default(),
             user_and_album: None,
         };
         prompt.greet().await;

@@ -4,9 +4,9 @@
 //! it opens, and from then on changes its album only by a command that is typed there. Each of its requests names the album by
 //! its id, so that a half-typed line goes where the prompt says.
 
+use commands::OfflineKey;
 use commands::api::{AtPrompt, Code, PromptFacts, PromptRequest, Request};
 use commands::control::Control;
-use commands::extension::AddedKeys;
 use commands::{DoorTask, GlobalFlags};
 use node::view::NO_ALBUM;
 
@@ -39,11 +39,11 @@ impl OwnAlbum {
     }
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.
-    pub async fn read_facts(&mut self, control: &Control) -> Option<(PromptFacts, AddedKeys)> {
+    pub async fn read_facts(&mut self, control: &Control) -> Option<(PromptFacts, OfflineKey)> {
         let request = AtPrompt { album: self.label(), request: PromptRequest::Prompt };
         match control.reading_keys().ask_at_once(request.into()).await {
             Ok(reply) => {
-                let keys = reply.added_keys();
+                let keys = reply.keys().ok()?;
                 let facts = PromptFacts::try_from(reply).ok()?;
 
                 let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
@@ -54,7 +54,7 @@ impl OwnAlbum {
             Err(failure) if failure.code == Code::Usage => {
                 self.label = None;
                 let facts = control.get(Request::Prompt).await.ok()?;
-                Some((facts, AddedKeys::default()))
+                Some((facts, OfflineKey::default()))
             }
             Err(_) => None,
         }

@@ -15,7 +15,7 @@ use crate::doors::password::{self, NoPassword};
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
 use commands::command_line::TypedLine;
-use commands::extension::AddedFlags;
+use commands::extension::TypedLine;
 use commands::ui::Ui;
 use commands::{
     DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
@@ -247,7 +247,7 @@ impl Script<'_> {
 
     async fn run_answered(&mut self, task: Result<DoorTask>, answers: &[Secret], ui: &Ui) -> u8 {
         match task.and_then(|task| complete(task, answers)) {
-            Ok(task) => Box::pin(self.run_task(task, &AddedFlags::default(), ui)).await,
+            Ok(task) => Box::pin(self.run_task(task, &TypedLine::default(), ui)).await,
             Err(failure) => report_failure(ui, &failure),
         }
     }

@@ -151,8 +151,14 @@ fn author_of_winner(album: &Album, work: &Overruled) -> Option<UserId> {
     album.noted_by(&file, note.field)
 }
 
-impl Reply {
-    pub(crate) fn with_overruled(self, overruled: Vec<OverruledWork>) -> Reply {
-        self.change_keys(|keys| keys.overruled = overruled)
-    }
+/// The added key of the replies that list such changes, and have no other.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[doc(hidden)]
+pub struct OverruledKeys {
+    /// Changes that do not show because they lost a conflict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub overruled: Vec<OverruledWork>,
 }
+
+impl ReplyKeys for OverruledKeys {}

@@ -8,9 +8,10 @@
 //! 2. `making.rs` makes their versions, and `progress.rs` tells the user how far that is.
 //! 3. The versions are added to the album, and `report.rs` says what came of each image.
 //!
-//! With `--show` or `--separate` the request goes to `edit/` instead.
+//! With `--show` or `--separate` (`flags.rs`) the request goes to `edit/` instead.
 
 mod edit;
+mod flags;
 mod making;
 mod named;
 mod plan;
@@ -22,16 +23,16 @@ use decoder::explain::ExplainedError as _;
 use filters::FilterError;
 use node::together::{SharedWork, load_background};
 
+use self::flags::EditSwitches;
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
+use self::report::FilterKeys;
 use crate::arguments::recipe_words::{outline, strict_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
-use crate::editing::nobody::{source_without_person, sources_without_person};
+use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
 use crate::editing::together;
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
-use crate::extension::editing::{separate_flag, show_flag};
-use crate::extension::{AddedKeys, nobody_note};
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
 };
@@ -42,6 +43,7 @@ use crate::selection::select::{FilterChoice, SelectFlags};
 pub(crate) use self::edit::Attention;
 #[doc(hidden)]
 pub use self::edit::EditPhotos;
+pub(crate) use self::flags::EditKind;
 pub use self::named::FilterNamed;
 pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
 pub use crate::editing::together::Share;
@@ -68,7 +70,7 @@ pub use crate::editing::together::Share;
 /// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
 /// parts of one large image. Some of their pixels are made here too and compared.
 #[derive(Debug, Args)]
-#[command(arg = show_flag(), arg = separate_flag())]
+#[command(args = arguments_of::<EditSwitches>())]
 #[command(override_usage = "calotype filter [OPTIONS] [NAME]... <RECIPE>")]
 #[command(after_help = "Example:
   calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
@@ -222,6 +224,7 @@ pub struct FilterMany {
 
 impl Command for Filter {
     const ACCESS: Access = Access::Terminal;
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
@@ -322,13 +325,15 @@ pub(crate) async fn add_version(
     let same_file_as = is_of_other_photo.then(|| filtered.image.name.clone());
 
     let nobody_found = Vec::from_iter(Box::pin(source_without_person(node, id, made)).await);
-    Ok(Reply::Filtered(filtered).with_keys(AddedKeys { nobody_found, same_file_as, ..AddedKeys::default() }))
+    let keys = FilterKeys { nobody: NobodyFound { nobody_found }, same_file_as, ..FilterKeys::default() };
+    Ok(Reply::Filtered(filtered).with_keys(&keys))
 }
 
 impl Command for FilterMany {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    takes_flags!();
 
     async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
@@ -354,14 +359,8 @@ impl Command for FilterMany {
             () = progress_sender.closed() => Vec::new(),
         };
 
-        match report.into_result() {
-            Ok(reply) => Ok(reply.with_nobody_found(nobody_found)),
-            Err(failure) if nobody_found.is_empty() => Err(failure),
-            // The reply inside a failure has no added keys.
-            Err(failure) => {
-                Err(Failure { hint: format!("{}; {}", failure.hint, nobody_note(&nobody_found)), ..failure })
-            }
-        }
+        let keys = FilterKeys { nobody: NobodyFound { nobody_found }, ..FilterKeys::default() };
+        keys.add_to(report.into_result())
     }
 }
 

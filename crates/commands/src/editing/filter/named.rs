@@ -19,6 +19,7 @@ pub struct FilterNamed {
 impl Command for FilterNamed {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
+    takes_flags!();
 
     fn changes(&self) -> bool {
         true

@@ -2,7 +2,9 @@
 //! A *version* is the image that a recipe of filters makes of a *source* image.
 
 use crate::editing::lab_hints::warn_of_filter_in_text;
+use crate::editing::nobody::NobodyFound;
 use crate::editing::together::{self, Share};
+use crate::entrances::announcements::HideWarning;
 use crate::outsiders::cuts::has_hide;
 use crate::prelude::*;
 use crate::printing::page;
@@ -52,6 +54,62 @@ pub struct FailedVersion {
     pub hint: String,
 }
 
+/// The added keys of `filter`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct FilterKeys {
+    #[serde(flatten)]
+    pub nobody: NobodyFound,
+    /// The image that has the very bytes of the result, though it was not made of this photo.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_file_as: Option<String>,
+    /// With `--show`: the photos that show another picture now.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub edited: Vec<String>,
+    #[serde(flatten)]
+    pub hide: HideWarning,
+    /// With `--separate`: the links that may show the new photos.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub public_links: Vec<String>,
+}
+
+impl ReplyKeys for FilterKeys {}
+
+impl FilterKeys {
+    fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::from_iter(self.nobody.note());
+        warnings.extend(self.hide.warnings());
+
+        if !self.public_links.is_empty() {
+            let links = self.public_links.join(", ");
+            warnings.push(format!("new photos may be seen by whoever has {}", clean(&links)));
+        }
+        warnings
+    }
+
+    /// The result of `filter` with these keys. The reply inside a failure has no added keys, so the hint gives their warnings.
+    pub(super) fn add_to(&self, result: Result<Reply>) -> Result<Reply> {
+        match result {
+            Ok(reply) => Ok(reply.with_keys(self)),
+            Err(mut failure) => {
+                failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
+                Err(failure)
+            }
+        }
+    }
+
+    /// Ends the page of one image or of many.
+    fn finish(&self, mut page: Page) -> Page {
+        if !self.edited.is_empty() {
+            page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
+            page.next = Some("/undo takes it back".to_owned());
+        }
+
+        page.notes.extend(self.warnings().iter().map(|warning| format!("{warning}\n")));
+        page
+    }
+}
+
 impl FilteredImages {
     /// The command's result. If some images could not be filtered, it is a failure that also carries what was made. If the
     /// user stopped the work, it is no failure.
@@ -81,12 +139,26 @@ impl Show for FilteredImage {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&FilterKeys::default())
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?))
+    }
+}
+
+impl FilteredImage {
+    fn render(&self, keys: &FilterKeys) -> Page {
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
         let recipe = shorten(self.image.recipe.as_deref().unwrap_or("a separate photo made"), RECIPE_COLUMNS);
         if !self.new {
             let open = format!("/open {}", as_argument(&self.image.name));
-            return page_with_next(format!("{name} is {recipe} of {source} already"), open);
+            let out = match &keys.same_file_as {
+                Some(other) => format!("nothing was added: the result is the same file as {}", clean(other)),
+                None => format!("{name} is {recipe} of {source} already"),
+            };
+            return keys.finish(page_with_next(out, open));
         }
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
@@ -96,7 +168,7 @@ impl Show for FilteredImage {
         } else {
             format!("/open {name}, /save {name} PATH, /rateImage {name} 5")
         };
-        Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) }
+        keys.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
     }
 }
 
@@ -150,5 +222,10 @@ impl Show for FilteredImages {
             "/undo takes them all back, /getImages --filter any lists them"
         };
         Page { out, notes, next: (made_count > 0).then(|| next.to_owned()) }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: FilterKeys = keys.read()?;
+        Ok(keys.finish(self.page(paint, columns)))
     }
 }

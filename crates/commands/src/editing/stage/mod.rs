@@ -19,9 +19,9 @@ use self::state::read_state;
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
 use crate::arguments::when::parse_duration;
 use crate::editing::generated_background::BackgroundWish;
+use crate::editing::nobody::NobodyFound;
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
-use crate::extension::AddedKeys;
 use crate::prelude::*;
 
 /// How long `propose` waits for the right to propose, after it has asked for it.
@@ -192,7 +192,7 @@ impl Command for Stage {
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
 
-        let mut keys = AddedKeys::default();
+        let mut keys = NobodyFound::default();
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
@@ -234,7 +234,7 @@ impl Command for Stage {
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
-        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)).with_keys(keys))).await?
+        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)).with_keys(&keys))).await?
     }
 }
 

@@ -6,6 +6,7 @@ use lab_client::AlgorithmCall;
 use messages::News;
 
 use crate::editing::lab_hints::warn_of_filter_in_text;
+use crate::editing::nobody::NobodyFound;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
 use crate::prelude::*;
@@ -165,6 +166,14 @@ impl Show for StageState {
             _ => "/stage propose RECIPE…, /stage close",
         };
         Page { out, notes, next: Some(next.to_owned()) }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: NobodyFound = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes.extend(keys.line());
+        Ok(page)
     }
 }
 

@@ -14,9 +14,9 @@ use crdt::note::{Field, NoteStanding};
 use crdt::story::{Scene, SceneAct};
 
 use crate::changes::arrivals::fill_arrival_times;
+use crate::changes::carried::CarriedBy;
 use crate::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
 use crate::changes::removers::Removers;
-use crate::extension::carried::CarryKeys;
 use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
 
@@ -109,6 +109,19 @@ pub struct Dot {
     pub user: String,
 }
 
+/// The added keys of `why`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct StoryKeys {
+    /// Its replies in the albums that this one continues.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    earlier: Vec<Reply>,
+    #[serde(flatten)]
+    carried: CarriedBy,
+}
+
+impl ReplyKeys for StoryKeys {}
+
 impl Command for Why {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
@@ -125,13 +138,12 @@ impl Command for Why {
             let label = move |node: &mut Node| album_here(node, archive).map(|it| node.name_with_owner(it));
             earlier.push(Reply::Why(Story { album: node.with(label).await??, ..story }));
         }
-        let reply = Reply::Why(story).change_keys(|keys| keys.of_carrying = carried);
-        Ok(reply.change_keys(|keys| keys.earlier = earlier))
+        Ok(Reply::Why(story).with_keys(&StoryKeys { earlier, carried }))
     }
 }
 
 impl Why {
-    async fn read(self, node: &Handle) -> Result<(AlbumId, Story, Box<CarryKeys>)> {
+    async fn read(self, node: &Handle) -> Result<(AlbumId, Story, CarriedBy)> {
         let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
         let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
@@ -140,13 +152,13 @@ impl Why {
     }
 
     /// Reads the story, still without the times of arrival.
-    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story, Box<CarryKeys>)> {
+    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story, CarriedBy)> {
         let album = node.album(self.album.as_deref())?;
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);
         let scenes = album.story(&hash).scenes.into_iter();
         let writer_and_author = |scene: &Scene| Some((album.author_of(&scene.header)?, scene.user));
-        let carried = CarryKeys::of(node, scenes.as_slice().iter().filter_map(writer_and_author));
+        let carried = CarriedBy::of(node, scenes.as_slice().iter().filter_map(writer_and_author));
         let present_view = album.images_of_blob(&hash).into_iter().next();
         let added_name = present_view.as_ref().map_or(&self.name, |view| &view.image.name);
         let mut hashes_with_name = album.files_named(added_name);

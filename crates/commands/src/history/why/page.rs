@@ -6,6 +6,7 @@
 
 use crdt::note::NoteStanding;
 
+use super::StoryKeys;
 use super::{Dot, Story, StoryEvent, StoryNote};
 use crate::changes::arrivals::time_text;
 use crate::changes::effects::short_name;
@@ -52,6 +53,17 @@ impl Show for Story {
             next: look_up
                 .or(can_be_restored.then(|| format!("/restore {}", terminal::as_argument(&self.name)))),
         }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: StoryKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        for reply in &keys.earlier {
+            page.out += &format!("before that: {}", reply.as_show().page(Paint::Plain, None).out);
+        }
+        page.out += &keys.carried.lines();
+        Ok(page)
     }
 }
 

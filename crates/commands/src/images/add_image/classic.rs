@@ -8,8 +8,8 @@ use std::ffi::OsStr;
 
 use crdt::fact::Image;
 
+use super::report::AddKeys;
 use super::{AddedImages, KnownImage, again};
-use crate::extension::AddedKeys;
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
@@ -173,7 +173,7 @@ impl AddedImages {
         let known = self.already.first().filter(|known| known.path == known.name);
         let added_again = known.map(|known| known.name.clone());
 
-        Reply::Added(self).with_keys(AddedKeys { added_again, ..AddedKeys::default() })
+        Reply::Added(self).with_keys(&AddKeys { added_again, ..AddKeys::default() })
     }
 }
 

@@ -24,11 +24,12 @@ use node::library::SentFolders;
 pub use self::classic::{AddClassic, AddClassics};
 pub(crate) use self::removed::FoundBy;
 pub use self::removed::RemovedFile;
+use self::report::AddKeys;
 pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
-use crate::extension::AddedKeys;
+use crate::albums::heir_warning::HeirWarning;
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
@@ -126,7 +127,7 @@ impl Command for AddImage {
             Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
             _ => None,
         };
-        Ok(report.into_result()?.with_keys(AddedKeys { added_again, heir_warning, ..AddedKeys::default() }))
+        Ok(report.into_result()?.with_keys(&AddKeys { heir: HeirWarning { heir_warning }, added_again }))
     }
 }
 

@@ -5,6 +5,7 @@ use node::import::{FailedFile, KnownFile};
 
 use super::removed::{self, RemovedFile};
 use super::words::{LostWords, WordCounts};
+use crate::albums::heir_warning::HeirWarning;
 use crate::entrances::announcements::{Publication, audience_line};
 use crate::images::adding::KnownEntry;
 use crate::prelude::*;
@@ -162,9 +163,7 @@ impl AddedImages {
                 lines.push(format!("{} ({size})", human::list_names(&names, NAMED_MAX)));
             }
         }
-        if !self.words.is_empty() {
-            lines.push(format!("came along: {}", self.words.text()));
-        }
+        lines.extend(self.came_along_text());
         match &self.already[..] {
             [] => {}
             [known] => {
@@ -177,6 +176,10 @@ impl AddedImages {
             }
         }
         lines.iter().map(|line| format!("  {line}\n")).collect()
+    }
+
+    fn came_along_text(&self) -> Option<String> {
+        (!self.words.is_empty()).then(|| format!("came along: {}", self.words.text()))
     }
 
     /// One remark for all files with the same reason.
@@ -281,8 +284,31 @@ impl AddedImages {
     }
 }
 
+/// The added keys of `add-image`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct AddKeys {
+    #[serde(flatten)]
+    pub heir: HeirWarning,
+    /// The name of an image that the album had already, and that has got a new entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub added_again: Option<String>,
+}
+
+impl ReplyKeys for AddKeys {}
+
 impl Show for AddedImages {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&AddKeys::default(), paint)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl AddedImages {
+    fn render(&self, keys: &AddKeys, paint: Paint) -> Page {
         let all_failed = self.added.is_empty()
             && self.already.is_empty()
             && self.waiting.is_none()
@@ -295,7 +321,17 @@ impl Show for AddedImages {
                 clean(&self.album)
             );
         }
-        out.push_str(&self.details(paint));
+        match &keys.added_again {
+            // The summary and the line about the file would say that nothing was added, or give the entry's long name.
+            Some(name) => {
+                out = format!(
+                    "added {} again; it stays even if somebody has removed it meanwhile\n",
+                    clean(name)
+                );
+                out.extend(self.came_along_text().map(|text| format!("  {text}\n")));
+            }
+            None => out.push_str(&self.details(paint)),
+        }
         let is_sure = |path: &&String| self.location_unsure.iter().all(|unsure| unsure.path != **path);
         let stripped: Vec<String> = self.stripped.iter().filter(is_sure).cloned().collect();
         if !stripped.is_empty() {
@@ -313,6 +349,11 @@ impl Show for AddedImages {
         // If a single file failed, the command's own failure says why.
         if !(all_failed && self.failed.len() == 1) {
             notes.push_str(&self.failures_text());
+        }
+        notes.extend(keys.heir.line());
+
+        if let Some(name) = &keys.added_again {
+            return Page { out, notes, next: Some(format!("/why {}", as_argument(name))) };
         }
         let next = self.added.first().map(|image| {
             let name = as_argument(&image.name);

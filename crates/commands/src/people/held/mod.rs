@@ -14,6 +14,7 @@ use store::Write;
 
 use self::revoked_owner::OwnPhotos;
 use crate::changes::history_reader::HistoryReader;
+use crate::changes::overruled::OverruledKeys;
 use crate::changes::overruled::OverruledWork;
 use crate::prelude::*;
 
@@ -161,8 +162,9 @@ impl Command for Held {
             found.retain(|work| {
                 listed.contains(&work.command) && matches!(album.read_fact(&work.id), Some(Fact::Note(_)))
             });
-            Reply::Held(held)
-                .with_overruled(OverruledWork::first_of_each(node, album, &found, |work| work.command))
+            Reply::Held(held).with_keys(&OverruledKeys {
+                overruled: OverruledWork::first_of_each(node, album, &found, |work| work.command),
+            })
         };
         node.read_snapshot(add_words).await
     }

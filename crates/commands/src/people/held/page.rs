@@ -3,16 +3,21 @@
 //! is on hold.
 
 use super::{HeldAct, HeldEntry, HeldList};
-use crate::changes::overruled::OverruledWork;
-use crate::extension::AddedKeys;
+use crate::changes::overruled::{OverruledKeys, OverruledWork};
 use crate::prelude::*;
 
 impl Show for HeldList {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&OverruledKeys::default(), paint)
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl HeldList {
+    fn render(&self, keys: &OverruledKeys, paint: Paint) -> Page {
         let album = clean(&self.album);
         let words: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
         let mut out = String::new();

@@ -9,6 +9,7 @@ use super::waiting_photos::waiting_files;
 use crate::images::remove_image::require_right_to_remove;
 use crate::outsiders::{WAITING_TAG, waiting_tags};
 use crate::prelude::*;
+use crate::published::answering::outside_album::OutsideAnswers;
 use crate::selection::page_image::PageImage;
 
 /// How many of a sender's waiting photos the reply names.
@@ -300,5 +301,13 @@ impl Show for AnswerList {
         let notes =
             if out.is_empty() { format!("no visitor has sent anything to {album}\n") } else { String::new() };
         Page { out, notes, next }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: OutsideAnswers = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.out += &keys.lines();
+        Ok(page)
     }
 }

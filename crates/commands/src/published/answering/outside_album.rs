@@ -1,14 +1,75 @@
 //! Tells of the answers that are not in the album: those that wait beyond a link's limit, and those that were refused.
 
-use answers::{Ledger, Refusal};
+use answers::{Ledger, Outcome, Refusal};
 
 use super::intake::read_ledger;
 use crate::entrances::folder_of;
-use crate::extension::kept::{OverLimit, RefusedAnswer};
 use crate::prelude::*;
 use crate::published::link::LinkFiles;
 
 const MEGABYTE: u64 = 1_000_000;
+
+/// Most refused answers that people are shown. `--json` has more.
+const REFUSALS_SHOWN: usize = 10;
+
+/// The complete files that wait in the storage of a link, because they are beyond its limit.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct OverLimit {
+    link: String,
+    files: u64,
+    bytes: u64,
+    /// A limit with which all of them are taken in.
+    up_to: u64,
+}
+
+/// A file that a visitor has sent, and that did not get into the album.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct RefusedAnswer {
+    link: String,
+    sender: String,
+    name: String,
+    reason: Outcome,
+}
+
+impl RefusedAnswer {
+    fn line(&self) -> String {
+        let why = match self.reason {
+            Outcome::NotAllowed => "the link took no files",
+            Outcome::TooLarge => "it is too large",
+            Outcome::NoPicture => "it cannot be read as a photo or film",
+            Outcome::Removed => "a member has removed it before",
+            Outcome::BadText => "the sender's name is not valid",
+            Outcome::Incomplete => "it was not sent to its end",
+            Outcome::Arrived => return String::new(),
+        };
+        format!(
+            "refused {} from {}: {why}\n",
+            shorten(&self.name, CHOSEN_NAME_COLUMNS),
+            shorten(&self.sender, CHOSEN_NAME_COLUMNS)
+        )
+    }
+}
+
+/// The added keys of `published` and `answers`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct OutsideAnswers {
+    /// The files that wait beyond the limit of a link.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    over_limit: Vec<OverLimit>,
+    /// The files that were refused last.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    refused_answers: Vec<RefusedAnswer>,
+}
+
+impl ReplyKeys for OutsideAnswers {}
+
+impl OutsideAnswers {
+    /// The newest refusals first.
+    pub(crate) fn lines(&self) -> String {
+        self.refused_answers.iter().rev().take(REFUSALS_SHOWN).map(RefusedAnswer::line).collect()
+    }
+}
 
 fn over_limit(link: &str, ledger: &Ledger) -> Option<OverLimit> {
     let files = ledger.over_limit().count() as u64;
@@ -34,7 +95,7 @@ pub(in crate::published) async fn add_keys(
     node: &Handle,
     album: Option<String>,
 ) -> Result<Reply> {
-    let mut keys = reply.added_keys();
+    let mut keys = OutsideAnswers::default();
 
     // A link whose files cannot be read reports that as its own problem.
     for files in LinkFiles::all(&folder_of(node).await?).await {
@@ -49,5 +110,5 @@ pub(in crate::published) async fn add_keys(
             keys.refused_answers.push(RefusedAnswer { link: link.id.clone(), sender, name, reason });
         }
     }
-    Ok(reply.without_keys().with_keys(keys))
+    Ok(reply.with_keys(&keys))
 }

@@ -1,7 +1,6 @@
 //! Counts the photos that visitors have sent and that no member has let out yet, for `status`.
 
 use crate::entrances::announcements::Publication;
-use crate::extension::links::WaitingPhotos;
 use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
 
@@ -11,13 +10,30 @@ pub(crate) fn waiting_files(album: &Album) -> BTreeSet<BlobHash> {
     entries.into_iter().map(|entry| entry.file()).collect()
 }
 
-/// Adds to a reply how many photos wait in the albums in which the user may let them out.
-pub(crate) async fn with_waiting_photos(reply: Reply, node: &Handle) -> Result<Reply> {
-    let counts = node.read_snapshot(count_in_all_albums).await?;
-    Ok(reply.change_keys(|keys| keys.waiting_photos = counts))
+/// The photos of one album that visitors have sent, and that no member has let out yet.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WaitingPhotos {
+    pub album: String,
+    pub album_id: String,
+    /// Whether another album has the same name, so that commands need the id.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_namesake: bool,
+    pub photos: u64,
 }
 
-fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
+impl WaitingPhotos {
+    /// Its row in `status`.
+    pub(crate) fn text(&self) -> String {
+        let count = human::count(self.photos, "photo waits", "photos wait");
+        let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
+        let label = as_argument(if self.has_namesake { &self.album_id } else { &self.album });
+
+        format!("{count} in {album} to be let out; see the gallery, or /answers --album {label}")
+    }
+}
+
+/// How many photos wait in the albums in which the user may let them out.
+pub(crate) fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
     let mut counts = Vec::new();
 
     for album in node.engine.albums() {

@@ -10,19 +10,21 @@ use node::stacks::Stacks;
 
 use super::SelectFlags;
 use super::find::sum_ratings;
-use crate::extension::rating::RatingChoice;
+use super::rating_flag::{RatingChoice, RatingFlag};
 use crate::prelude::*;
 use crate::selection::all_albums::ALL_ALBUMS;
 use crate::selection::image_choice::view_of_removed;
 
 impl SelectFlags {
-    /// Narrows these flags to the entries that have this rating now.
+    /// Narrows these flags to the entries that have the rating now, if one was given.
     pub(crate) async fn look_up_rating(
         &mut self,
         node: &Handle,
         label: Option<String>,
-        choice: RatingChoice,
+        flag: RatingFlag,
     ) -> Result<()> {
+        let Some(choice) = flag.rating else { return Ok(()) };
+
         let find = move |node: &Snapshot| {
             let albums: Vec<&Album> = match label.as_deref() {
                 Some(ALL_ALBUMS) => node.engine.albums().collect(),
@@ -44,6 +46,8 @@ impl SelectFlags {
         };
 
         self.ids = Some(node.read_snapshot(find).await??);
+
+        // The door of 1196c062 sends six stars here, beside the flag.
         self.min_rating = None;
         Ok(())
     }

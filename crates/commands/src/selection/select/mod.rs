@@ -8,24 +8,24 @@ mod across;
 mod by_rating;
 mod find;
 mod page;
+mod rating_flag;
 mod stacks;
 
 use std::sync::Arc;
 
-use clap::builder::ArgPredicate;
 use crdt::FactId;
 use node::pattern::Pattern;
 
 pub use self::find::{SelectedImages, name_matches, users_named};
+pub(crate) use self::rating_flag::RatingFlag;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 use crate::arguments::when;
-use crate::extension::rating;
 use crate::prelude::*;
 use crate::selection::typed_dates::{TakenChoice, parse_taken};
 
 /// Flags that select images. Without any of them all images are meant, the oldest first.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
-#[command(next_help_heading = "Which images", arg = rating::flag())]
+#[command(next_help_heading = "Which images")]
 #[serde(default)]
 pub struct SelectFlags {
     /// Order them; without it the oldest come first, in a search the best
@@ -35,8 +35,7 @@ pub struct SelectFlags {
     #[arg(long, short)]
     pub reverse: bool,
     /// Only those with an average rating of at least this, 0 to 5
-    #[arg(long, value_name = "STARS", value_parser = rating::parse_min_rating, allow_negative_numbers = true)]
-    #[arg(default_value_if(rating::FLAG, ArgPredicate::IsPresent, rating::IMPOSSIBLE_STARS))]
+    #[arg(long, value_name = "STARS", value_parser = rating_flag::parse_min_rating, allow_negative_numbers = true)]
     pub min_rating: Option<f64>,
     /// Only those that this member added
     #[arg(long, value_name = "MEMBER")]
@@ -91,8 +90,13 @@ pub struct SelectFlags {
     pub by_computer: bool,
     /// Selects only these entries, each by the hash of its file and its id in the album. The gallery and `--rating` set it,
     /// within the node. It never travels over the socket: a node that did not know the field would take all images.
-    #[arg(skip)]
-    #[serde(skip)]
+    #[arg(id = rating_flag::FLAG, long = rating_flag::FLAG, value_name = "STARS", help = rating_flag::HELP)]
+    #[arg(value_parser = rating_flag::parse_as_entries, allow_negative_numbers = true, conflicts_with = "min_rating")]
+    #[serde(
+        skip_deserializing,
+        skip_serializing_if = "Option::is_none",
+        serialize_with = "rating_flag::refuse_to_send"
+    )]
     pub ids: Option<BTreeSet<(BlobHash, FactId)>>,
 }
 
@@ -152,6 +156,16 @@ impl SelectFlags {
     pub fn next_page(&self, shown_count: usize, total: u64) -> Option<Self> {
         let offset = self.offset.saturating_add(shown_count);
         (shown_count > 0 && (offset as u64) < total).then(|| Self { offset, ..self.clone() })
+    }
+
+    /// Refuses `--rating` for a published link. A link stores its selection, and an older program that opens the home would
+    /// publish it without the flag.
+    pub(crate) fn require_storable(&self) -> Result<()> {
+        if self.ids.is_some() {
+            let hint = "choose its photos by --min-rating or --tag";
+            return Err(Failure::new(Code::Usage, "a published link cannot follow --rating", hint));
+        }
+        Ok(())
     }
 
     /// Whether images are left out, and not only put in order.

@@ -2,7 +2,7 @@
 
 use node::diagnose::{Diagnosis, Finding, PassedCheck};
 
-use crate::extension::PersonsReport;
+use crate::common::persons_report::PersonsReport;
 use crate::system::health::{RiskKind, Safety};
 
 pub(super) fn add_findings(diagnosis: &mut Diagnosis, own: &Safety, household: &[PersonsReport]) {

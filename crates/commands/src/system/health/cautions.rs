@@ -4,7 +4,7 @@ use node::custody::{Archives, Custody, HomePlace, Place, was_removed_from};
 
 use super::jobs::album_flag;
 use crate::common::holders::gone_on_from;
-use crate::extension::{SafetyCaution, SafetyCautionKind as Kind};
+use crate::common::safety::{SafetyCaution, SafetyCautionKind as Kind};
 use crate::prelude::*;
 use crate::vaults::words::unconfirmed_words;
 

@@ -10,8 +10,10 @@ pub(crate) mod safety;
 use node::jobs::{Job, JobHealth};
 
 pub use self::jobs::JobStatus;
-use crate::extension::AddedKeys;
-pub use crate::extension::safety::{Risk, RiskKind, Safety};
+use crate::albums::succession_texts::SuccessionNote;
+use crate::common::persons_report::PersonsReport;
+use crate::common::safety::SafetyCaution;
+pub use crate::common::safety::{Risk, RiskKind, Safety};
 use crate::prelude::*;
 
 /// Asks for the part of `status` that says whether the photos are safe.
@@ -23,6 +25,23 @@ pub struct LibraryHealth {
     pub safety: Safety,
     pub jobs: Vec<JobStatus>,
 }
+
+/// The added keys of this reply, which are also the first ones of `status`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct HealthKeys {
+    /// What the counts of copies do not tell.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cautions: Vec<SafetyCaution>,
+    /// In the first home of a household: the other homes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub household: Vec<PersonsReport>,
+    /// Hand-overs and successors.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub successions: Vec<SuccessionNote>,
+}
+
+impl ReplyKeys for HealthKeys {}
 
 impl Command for Health {
     const ACCESS: Access = Access::Visitor;
@@ -36,13 +55,18 @@ impl Command for Health {
             node.read_snapshot(move |node| (Safety::of(node, whole_home), cautions::of(node))).await?;
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
-        Ok(Reply::Health(LibraryHealth { safety, jobs }).change_keys(|keys| keys.cautions = cautions))
+        let keys = HealthKeys { cautions, ..HealthKeys::default() };
+        Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
     }
 }
 
 impl LibraryHealth {
     /// The rows at the top of `status`, each with its label.
-    pub(crate) fn rows(safety: &Safety, jobs: &[JobStatus], keys: &AddedKeys) -> Vec<(&'static str, String)> {
+    pub(crate) fn rows(
+        safety: &Safety,
+        jobs: &[JobStatus],
+        keys: &HealthKeys,
+    ) -> Vec<(&'static str, String)> {
         let mut rows = vec![("photos", safety.line(&keys.cautions))];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
 
@@ -64,11 +88,17 @@ impl LibraryHealth {
 }
 
 impl Show for LibraryHealth {
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        self.page_with_keys(&AddedKeys::default(), paint, columns)
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&HealthKeys::default())
     }
 
-    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Page {
+    fn page_with_keys(&self, keys: &AddedKeys, _paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?))
+    }
+}
+
+impl LibraryHealth {
+    fn render(&self, keys: &HealthKeys) -> Page {
         let rows = Self::rows(&self.safety, &self.jobs, keys);
         let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), left(text)]).collect();
         lay_out_rows("", &rows).into()

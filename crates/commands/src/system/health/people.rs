@@ -3,9 +3,12 @@
 use futures_util::future::join_all;
 use node::household::PersonsHome;
 
+use super::HealthKeys;
 use super::{LibraryHealth, jobs};
 use crate::common::covering;
-use crate::extension::{AddedFlags, PersonsReport, SafetyCautionKind};
+use crate::common::persons_report::PersonsReport;
+use crate::common::safety::SafetyCautionKind;
+use crate::extension::AddedFlags;
 use crate::prelude::*;
 
 /// How long a home has to answer. `doctor` takes ten seconds at most.
@@ -66,22 +69,22 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
     let reply =
         covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
-    let cautions = reply.added_keys().cautions;
+    let cautions = reply.keys::<HealthKeys>()?.cautions;
     let health = LibraryHealth::try_from(reply)?;
 
     let problems = jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
     Ok(PersonsReport { safety: Some(health.safety), cautions, problems, ..PersonsReport::about(person) })
 }
 
-/// The reply with those reports. A warning that the first home gives itself is not repeated for each person.
-pub(crate) async fn add_reports(node: &Handle, reply: Reply) -> Reply {
-    let mut household = reports(node).await;
+impl HealthKeys {
+    /// Adds those reports. A warning that the first home gives itself is not repeated for each person.
+    pub(crate) async fn add_household(&mut self, node: &Handle) {
+        self.household = reports(node).await;
 
-    reply.change_keys(|keys| {
-        for person in &mut household {
+        for person in &mut self.household {
             person.cautions.retain(|caution| {
                 let is_told =
-                    keys.cautions.iter().any(|own| own.kind == caution.kind && own.name == caution.name);
+                    self.cautions.iter().any(|own| own.kind == caution.kind && own.name == caution.name);
                 let is_personal = matches!(
                     caution.kind,
                     SafetyCautionKind::Removed | SafetyCautionKind::GoneOn | SafetyCautionKind::OldAlbum
@@ -89,8 +92,7 @@ pub(crate) async fn add_reports(node: &Handle, reply: Reply) -> Reply {
                 !is_told || is_personal
             });
         }
-        keys.household = household;
-    })
+    }
 }
 
 impl PersonsReport {

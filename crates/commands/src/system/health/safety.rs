@@ -6,7 +6,7 @@ use node::loading::WholeHome;
 use node::view::Losses;
 
 use super::jobs::album_flag;
-use crate::extension::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
+use crate::common::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
 /// Most albums that a line names.

@@ -3,7 +3,7 @@
 use node::jobs::JobKind;
 
 use crate::account::recovery_words_text;
-use crate::extension::SafetyCaution;
+use crate::common::safety::SafetyCaution;
 use crate::phones::connections::ConnectionList;
 use crate::prelude::*;
 use crate::system::health::{LibraryHealth, jobs};

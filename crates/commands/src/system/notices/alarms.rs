@@ -4,7 +4,7 @@
 use node::custody::{Custody, Losses, is_housemate};
 use node::jobs::Channel;
 
-use crate::extension::succession::SuccessionKind;
+use crate::albums::succession_texts::SuccessionKind;
 use crate::prelude::*;
 use crate::system::health::cautions;
 

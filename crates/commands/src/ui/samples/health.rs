@@ -4,7 +4,9 @@ use node::jobs::{DAY_MS, Job, JobHealth, JobKind};
 
 use super::HOSTILE_TEXT;
 use crate::api::*;
-use crate::extension::{PersonsReport, SafetyCaution, SafetyCautionKind};
+use crate::common::persons_report::PersonsReport;
+use crate::common::safety::{SafetyCaution, SafetyCautionKind};
+use crate::system::health::HealthKeys;
 
 /// 2026-11-21 08:30 UTC.
 const NOW: u64 = 1_795_249_800_000;
@@ -62,9 +64,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let ben =
         PersonsReport { name: "ben".into(), error: Some(HOSTILE_TEXT.into()), ..PersonsReport::default() };
-    let of_household = health.clone().change_keys(|keys| {
-        keys.cautions = vec![silent];
-        keys.household = vec![anna, ben];
+    let of_household = health.clone().with_keys(&HealthKeys {
+        cautions: vec![silent],
+        household: vec![anna, ben],
+        successions: Vec::new(),
     });
 
     vec![("health", health), ("health of a household", of_household)]

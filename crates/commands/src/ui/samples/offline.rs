@@ -1,7 +1,7 @@
 //! Sample replies of `online`, and one with added keys.
 
 use crate::api::{AlbumExchange, ChangeList, OnlineReport, PromptFacts, Reply};
-use crate::extension::AddedKeys;
+use crate::system::offline::OfflineKey;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let mut entries = super::history::replies()
@@ -24,11 +24,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         went: ChangeList::default(),
         waiting: merged.went.clone(),
     };
-    let offline: AddedKeys = serde_json::from_str(r#"{"offline": true}"#).unwrap();
+    let offline = OfflineKey { offline: true };
 
     vec![
         ("online", Reply::Online(OnlineReport { was_offline: true, albums: vec![merged, alone] })),
         ("online already", Reply::Online(OnlineReport { was_offline: false, albums: Vec::new() })),
-        ("with added keys", Reply::Prompt(PromptFacts::default()).with_keys(offline)),
+        ("with added keys", Reply::Prompt(PromptFacts::default()).with_keys(&offline)),
     ]
 }

@@ -3,6 +3,8 @@
 use serde_json::json;
 
 use crate::api::Reply;
+use crate::changes::overruled::OverruledKeys;
+use crate::history::undo::UndoKeys;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let plain: Vec<_> = super::history::replies().into_iter().chain(super::notes::replies()).collect();
@@ -24,7 +26,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let info = first(|reply| matches!(reply, Reply::Info(_)));
     let undo = first(|reply| matches!(reply, Reply::Undone(_)));
     vec![
-        ("info with an overruled caption", info.with_keys(serde_json::from_value(at_photo).unwrap())),
-        ("undone beneath later work", undo.with_keys(serde_json::from_value(of_undo).unwrap())),
+        (
+            "info with an overruled caption",
+            info.with_keys(&serde_json::from_value::<OverruledKeys>(at_photo).unwrap()),
+        ),
+        ("undone beneath later work", undo.with_keys(&serde_json::from_value::<UndoKeys>(of_undo).unwrap())),
     ]
 }

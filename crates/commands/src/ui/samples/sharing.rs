@@ -2,7 +2,8 @@
 
 use super::{HASH, HOSTILE_TEXT};
 use crate::api::*;
-use crate::extension::links::{SendingResult, StillShown};
+use crate::published::still_shown::{StillShown, StillShownKeys};
+use crate::published::web_space::{SendingResult, WebSpaceKeys};
 
 const AT: &str = "2026-11-21T08:30:00Z";
 const LATER: &str = "2026-11-28T08:30:00Z";
@@ -261,7 +262,7 @@ fn still_on_links() -> Reply {
         with: Vec::new(),
         left: Vec::new(),
     };
-    Reply::Removed(removed).change_keys(|keys| keys.still_shown = vec![elsewhere, here])
+    Reply::Removed(removed).with_keys(&StillShownKeys { still_shown: vec![elsewhere, here] })
 }
 
 fn without_sending() -> Reply {
@@ -274,5 +275,5 @@ fn without_sending() -> Reply {
     let problem = Some(Failure::new(Code::Usage, "it answers with 403", "check the key for answers"));
 
     Reply::WebSpace(Box::new(report))
-        .change_keys(|keys| keys.sending = Some(Box::new(SendingResult { problem })))
+        .with_keys(&WebSpaceKeys { sending: Some(Box::new(SendingResult { problem })) })
 }

@@ -1,8 +1,8 @@
 //! "Apply a filter" and "Save as a new photo" in the gallery, which are `filter --show` and `filter --separate`.
 
 use super::{ChangeReport, Section};
+use crate::editing::filter::EditKind;
 use crate::editing::filter::{Attention, EditPhotos};
-use crate::extension::editing::EditKind;
 use crate::prelude::*;
 use crate::selection::page_image::PageImage;
 
@@ -29,6 +29,6 @@ impl Command for GalleryEdit {
         let edited = Box::pin(request.edit(node, attention, progress_sender)).await?;
 
         let reply = report.finish(node, id, edited.report.into_result(), edited.command).await?;
-        Ok(reply.change_keys(|keys| *keys.of_edits = edited.keys))
+        Ok(reply.with_keys(&edited.keys))
     }
 }

@@ -24,10 +24,11 @@ pub use self::finished::{FinishedFile, FinishedList, Finishing, ListFinished};
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
 use crate::changes::effects::{Effect, effects_text};
+use crate::editing::filter::EditKind;
 use crate::editing::filter::FilterMany;
+use crate::entrances::announcements::HideWarning;
 use crate::entrances::announcements::Publication;
-use crate::extension::AddedKeys;
-use crate::extension::editing::EditKind;
+use crate::history::undo::UndoKeys;
 use crate::history::undo::{Undo, effects_of, outcome_text};
 use crate::images::add_image::{AddImage, FoundBy};
 use crate::images::rate_image::{Stars, rate_images};
@@ -180,7 +181,7 @@ impl Command for GalleryAct {
             }
         };
         let reply = report.finish(node, id, result, command).await?;
-        Ok(reply.change_keys(|keys| keys.of_edits.links_of_others = links_of_others))
+        Ok(reply.with_keys(&HideWarning { links_of_others }))
     }
 }
 
@@ -321,16 +322,17 @@ impl ChangeReport {
                 Ok::<_, Failure>(undo)
             };
             let undo = async { node.read_snapshot(find).await??.run(node, progress_sender).await };
-            let (keys, undone) = match undo.await.map(|reply| (reply.added_keys(), reply.without_keys())) {
-                Ok((keys, Reply::Undone(undone))) => (keys, undone),
-                Ok(_) => return Err(crate::control::unexpected_reply()),
-                Err(failure) if self.commands.is_empty() => return Err(failure),
-                Err(failure) => {
-                    let (message, hint) = (failure.message, failure.hint);
-                    self.failed.push(FailedImage { name: String::new(), message, hint });
-                    break;
-                }
-            };
+            let (keys, undone) =
+                match undo.await.map(|reply| (reply.keys::<UndoKeys>(), reply.without_keys())) {
+                    Ok((keys, Reply::Undone(undone))) => (keys?, undone),
+                    Ok(_) => return Err(crate::control::unexpected_reply()),
+                    Err(failure) if self.commands.is_empty() => return Err(failure),
+                    Err(failure) => {
+                        let (message, hint) = (failure.message, failure.hint);
+                        self.failed.push(FailedImage { name: String::new(), message, hint });
+                        break;
+                    }
+                };
             self.did = outcome_text(&undone, &keys);
             later_work.extend(keys.later_work);
             self.album = undone.album;
@@ -339,7 +341,7 @@ impl ChangeReport {
             // Undoing these undos, in this order, brings everything back.
             self.commands.insert(0, undone.id);
         }
-        Ok(Reply::Acted(self).with_keys(AddedKeys { later_work, ..AddedKeys::default() }))
+        Ok(Reply::Acted(self).with_keys(&UndoKeys { later_work, ..UndoKeys::default() }))
     }
 }
 

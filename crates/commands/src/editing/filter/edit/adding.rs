@@ -8,10 +8,11 @@ use node::stacks::Stacks;
 
 use super::job::{Job, Jobs};
 use super::{EditedPhotos, failed};
+use crate::editing::filter::EditKind;
 use crate::editing::filter::making::NamedImages;
+use crate::editing::filter::report::FilterKeys;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use crate::entrances::announcements::Publication;
-use crate::extension::editing::{EditKeys, EditKind};
 use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_with_words};
 use crate::notes::set_top::notes_to_show;
 use crate::outsiders::cuts::{Edits, has_hide};
@@ -39,7 +40,7 @@ pub(super) async fn add(
         match jobs.kind {
             _ if images.is_empty() => {}
             EditKind::Show => {
-                keys.links_of_others =
+                keys.hide.links_of_others =
                     has_hide(&report.recipe).then(|| Publication::names_of_others(node, album))
             }
             EditKind::Separate => {
@@ -75,7 +76,7 @@ struct Addition<'a> {
     images: NamedImages,
     files: BTreeSet<BlobHash>,
     notes: Vec<Fact>,
-    keys: EditKeys,
+    keys: FilterKeys,
 }
 
 impl<'a> Addition<'a> {
@@ -87,7 +88,7 @@ impl<'a> Addition<'a> {
             images: Vec::new(),
             files: BTreeSet::new(),
             notes: Vec::new(),
-            keys: EditKeys::default(),
+            keys: FilterKeys::default(),
         }
     }
 

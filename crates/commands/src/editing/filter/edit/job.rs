@@ -9,8 +9,8 @@ use metadata::rewrite::{Resolution, wipe_second_pictures, with_image_id};
 use node::together::load_background;
 use versions::VersionError;
 
+use crate::editing::filter::EditKind;
 use crate::editing::versions::{apply_with_progress, make_version, read_image_bytes, store_version};
-use crate::extension::editing::EditKind;
 use crate::images::finished::find_resolution;
 use crate::outsiders::cuts::Lineage;
 use crate::prelude::*;

@@ -13,13 +13,14 @@ use decoder::explain::ExplainedError as _;
 
 pub(super) use self::job::Jobs;
 use self::plan::Planner;
+use super::flags::EditKind;
 use super::making::{VersionMaker, filter_images};
 use super::named::images_to_filter;
+use super::report::FilterKeys;
 use super::{FailedVersion, Filter, FilterMany, FilterNamed, FilteredImage, FilteredImages};
+use crate::editing::nobody::NobodyFound;
 use crate::editing::nobody::sources_without_person;
 use crate::editing::versions::read_recipe;
-use crate::extension::AddedKeys;
-use crate::extension::editing::{EditKeys, EditKind};
 use crate::images::adding::{check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image};
@@ -47,28 +48,11 @@ pub(crate) enum Attention {
 
 pub(crate) struct EditedPhotos {
     pub report: FilteredImages,
-    pub keys: EditKeys,
+    pub keys: FilterKeys,
     pub command: Option<CommandId>,
 }
 
 impl EditPhotos {
-    /// What a request of `filter` means with one of the two flags. `None` for any other request.
-    pub(crate) fn instead_of(request: Request, kind: EditKind) -> Option<Self> {
-        let of_many = |names, filter: FilterMany| {
-            let FilterMany { album, recipe, select, .. } = filter;
-            EditPhotos { album, which: ImageChoice { names, select }, recipe, new_name: None, kind }
-        };
-
-        match request {
-            Request::Filter(Filter { album, name, recipe, new_name, .. }) => {
-                Some(EditPhotos { album, which: ImageChoice::from_names(vec![name]), recipe, new_name, kind })
-            }
-            Request::FilterNamed(FilterNamed { names, filter }) => Some(of_many(names, filter)),
-            Request::FilterMany(filter) => Some(of_many(Vec::new(), filter)),
-            _ => None,
-        }
-    }
-
     pub(crate) async fn edit(
         self,
         node: &Handle,
@@ -132,18 +116,7 @@ impl Command for EditPhotos {
             None => report.into_result(),
         };
 
-        match result {
-            Ok(reply) => Ok(reply.with_keys(AddedKeys {
-                nobody_found,
-                of_edits: Box::new(keys),
-                ..AddedKeys::default()
-            })),
-            // The reply inside a failure has no added keys.
-            Err(mut failure) => {
-                failure.hint.extend(keys.warnings().iter().map(|warning| format!("; {warning}")));
-                Err(failure)
-            }
-        }
+        FilterKeys { nobody: NobodyFound { nobody_found }, ..keys }.add_to(result)
     }
 }
 

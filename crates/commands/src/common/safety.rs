@@ -1,6 +1,4 @@
-//! What replies say about the safety of photos, and about the other homes of a household. `system/health` fills these in.
-
-use node::fsck::HomeReport;
+//! What replies say about the safety of photos. `system/health` fills these in.
 
 use crate::prelude::*;
 
@@ -115,54 +113,14 @@ impl SafetyCaution {
     }
 }
 
-/// The verdict about one image.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct ImageSafety {
-    /// Number of computers and vaults that count.
-    pub places: u32,
-    pub safe: bool,
-    /// Whether it is not safe, and has more places in an album that this one continues.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub in_old_album: bool,
-    /// Whether it is not safe in this album, but in another one of this home. `status` then counts it as safe.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub safe_in_other_album: bool,
-}
-
-/// What the first home of a household tells of another person's home. Each command fills in its own part.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+/// The added key of `health`, `status` and `add-vault`.
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
-pub struct PersonsReport {
-    pub name: String,
-    pub home: String,
-    /// Why nothing is known of the home; `null` if it has answered.
-    pub error: Option<String>,
-    /// These three are of `status`. The problems are the jobs that need attention, in words.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub safety: Option<Safety>,
+#[doc(hidden)]
+pub struct CautionKeys {
+    /// What the counts of copies do not tell.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub cautions: Vec<SafetyCaution>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub problems: Vec<String>,
-    /// Of `fsck`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub checked: Option<HomeReport>,
-    /// Of `fsck`: the originals that the home is to keep and does not have.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub missing_originals: Vec<node::missing::MissingOriginal>,
-    /// Of `storage`: the room that the home takes beyond the first home and those before it in the list.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub bytes: Option<u64>,
 }
 
-impl PersonsReport {
-    pub fn about(person: &node::household::PersonsHome) -> Self {
-        PersonsReport {
-            name: person.name.clone(),
-            home: person.path.display().to_string(),
-            ..Self::default()
-        }
-    }
-}
+impl ReplyKeys for CautionKeys {}

@@ -1,16 +1,6 @@
 //! What replies say about albums that go on under another owner.
 
-use serde::{Deserialize, Serialize};
-use terminal::{clean, human};
-
-/// The id of `--all-albums` of `set-role` and `enter-album`.
-pub(crate) const ALL_ALBUMS_FLAG: &str = "all-successions";
-/// The word that makes a hand-over of `set-role`.
-pub(crate) const OWNER: &str = "owner";
-
-pub(crate) fn all_albums_flag(help: &'static str) -> clap::Arg {
-    clap::Arg::new(ALL_ALBUMS_FLAG).long("all-albums").action(clap::ArgAction::SetTrue).help(help)
-}
+use crate::prelude::*;
 
 /// Something that the user can or should do about a succession.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

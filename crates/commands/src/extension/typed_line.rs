@@ -1,0 +1,43 @@
+//! A parsed command line, from which commands read the flags for which their released structs have no field.
+
+use clap::{ArgMatches, FromArgMatches};
+
+/// The default is a line without a command, for requests that nobody has typed.
+#[derive(Debug, Clone, Default)]
+pub struct TypedLine {
+    /// The command's name as the shell spells it, whichever alias was typed.
+    command: String,
+    matches: ArgMatches,
+}
+
+impl TypedLine {
+    /// `line` has the matches of the whole line, of which the command is a subcommand.
+    pub(crate) fn new(line: &ArgMatches) -> Self {
+        match line.subcommand() {
+            Some((command, matches)) => TypedLine { command: command.to_owned(), matches: matches.clone() },
+            None => TypedLine::default(),
+        }
+    }
+
+    /// The arguments of the line as a struct that derives `clap::Args`. `None` if another command was typed.
+    ///
+    /// The command is named because one command may send the requests of another, and a flag of the same name may mean
+    /// something else there.
+    pub(crate) fn read<T: FromArgMatches>(&self, command: &str) -> Option<T> {
+        if self.command != command {
+            return None;
+        }
+        T::from_arg_matches(&self.matches).ok()
+    }
+
+    /// Whether this command was typed with `--yes`.
+    pub(crate) fn says_yes_to(&self, command: &str) -> bool {
+        self.command == command && self.matches.get_flag("yes")
+    }
+
+    /// The word that was typed for an argument. `None` if it was left out, or the command has no such argument.
+    pub(crate) fn word(&self, argument: &str) -> Option<&str> {
+        let mut words = self.matches.try_get_raw(argument).ok()??;
+        words.next()?.to_str()
+    }
+}
