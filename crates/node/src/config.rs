@@ -11,9 +11,11 @@ use std::time::Duration;
 use decoder::Decoder;
 use engine::Strategy;
 
-use crate::account::EMBEDDED;
-use crate::reach;
+use crate::common::is_loopback;
 use crate::watchdog::Pace;
+
+/// The name that stands for the central on this machine, which all homes of one system user share.
+pub const EMBEDDED: &str = "embedded";
 
 #[derive(Debug, Clone)]
 pub struct Config {
@@ -83,7 +85,7 @@ impl CentralChoice {
     pub(crate) fn is_on_this_machine(&self) -> bool {
         match self {
             Self::Embedded { .. } => true,
-            Self::Address(address) => reach::is_loopback(address),
+            Self::Address(address) => is_loopback(address),
         }
     }
 }

@@ -7,7 +7,7 @@
 //! | | folder or file |
 //! |---|---|
 //! | start and end | `startup` ([`start`]), `config` |
-//! | loading only the album of one command | `loading` |
+//! | reading what is stored; loading only the album of one command | `loading` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
 //! | the user's keys, devices and login | [`account`] |
@@ -19,6 +19,7 @@
 //! | changes that do not show after a sync | `overruled` |
 //! | facts that came from another album | `carried` |
 //! | what is on the disk | `storage`: [`blobs`], [`checkpoint`] |
+//! | damaged and missing files; a copied database | `integrity`: [`fsck`] |
 //! | where a file is, and whether it is safe | `custody` |
 //! | keeping less than everything | [`keep`] |
 //! | several people on one computer | [`household`] |
@@ -30,8 +31,29 @@
 //! | searching, places and duplicates | [`find`](mod@crate::find) |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: [`diagnose`]; [`jobs`]; [`computers`] |
+//! | small types and functions that many folders need | `common` |
 //!
 //! This file itself has only a few helpers that several modules share.
+//!
+//! # The order of the folders
+//!
+//! A folder, or a file beside this one, may import only from those that stand before it in this table:
+//!
+//! | floor | folders |
+//! |---|---|
+//! | basics | `common`, `config`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
+//! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
+//! | albums and their files | `verify`, `find`, `custody`, `keep`, `albums`, `images` |
+//! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `code` |
+//! | the whole home | `purge`, `vaults`, `loading`, `integrity`, `backup`, `control` |
+//! | top | `startup`, `run` |
+//!
+//! All may also use `run`, because it defines `Node`, `Snapshot` and `Handle`, which hold the state of every folder. The order
+//! applies to paths, and does not restrict calls of these types' methods. A short path such as `crate::blobs` counts for the folder
+//! that it leads to.
+//!
+//! If a folder needs something from a later one, move that down. `peer/tests/tidy/floors.rs` reads the table, and checks all code
+//! but the tests. It lists the remaining exceptions with their reasons. Do not add to that list.
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![deny(deprecated, reason = "keeps `Blobs::remove` out of reach")]
@@ -43,6 +65,7 @@ pub mod albums;
 pub mod backup;
 mod carried;
 pub mod code;
+mod common;
 mod config;
 pub mod control;
 #[doc(hidden)]
@@ -53,6 +76,7 @@ pub mod find;
 mod health;
 pub mod household;
 mod images;
+mod integrity;
 pub mod keep;
 #[doc(hidden)]
 pub mod loading;
@@ -84,12 +108,15 @@ pub use discovery::{address_book, central, internet, lan, more_centrals, relays}
 use discovery::{central_choice, networks};
 pub use health::{computers, diagnose, jobs, traffic_counters};
 pub use images::{import, library, pattern, poster, view};
+pub use integrity::fsck;
+use integrity::incarnation;
+#[doc(hidden)]
+pub use integrity::missing;
+use news::copied_home;
 use run::slot;
 pub use run::{activity, watchdog};
-#[doc(hidden)]
-pub use storage::missing;
-pub use storage::{blobs, checkpoint, delivery, disk_room, fsck};
-use storage::{copied_home, incarnation, small_blobs, stored_state};
+use storage::small_blobs;
+pub use storage::{blobs, checkpoint, delivery, disk_room};
 #[doc(hidden)]
 pub use verify::self_test;
 pub use verify::{verify_clip, verify_version, version_audit};
@@ -98,10 +125,13 @@ use messages::{Code, Failure};
 use rand::RngCore as _;
 use store::HomeError;
 
+pub use access::blocked_devices::set_device_blocked;
 pub use account::{EMBEDDED, account_central, account_device_name, has_account};
+pub use albums::entering::{keep_album, note_seen};
 pub use code::invite_words::normalize_code;
+pub use common::ProgressSender;
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
-pub use control::{ProgressSender, Requests, Sockets};
+pub use control::{Requests, Sockets};
 pub use fsck::check;
 pub use platform::machine::firewall;
 pub use signing_in::{SignedOut, begin_account, confirm_account, forget_account, sign_in, sign_out};
@@ -111,7 +141,6 @@ pub use socket_folders::{
 #[doc(hidden)]
 pub use startup::start_for;
 pub use startup::{RunningNode, start, start_with};
-pub use stored_state::{keep_album, note_seen, set_device_blocked};
 
 /// The port by which a program lets the system choose a free one.
 const ANY_PORT: u16 = 0;

@@ -21,6 +21,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::account::Account;
 use crate::central_choice::settle_centrals;
+use crate::common::blocking;
 use crate::config::{Config, StartChoices};
 use crate::control::{Requests, Sockets};
 use crate::incarnation::load_incarnation;
@@ -209,7 +210,7 @@ async fn open_home(path: PathBuf, lock_wait: Duration) -> Result<Home, Failure> 
         let message = format!("the home {} is a file, not a folder", path.display());
         return Err(Failure::new(Code::Usage, message, "name a folder with --home, or move the file away"));
     }
-    let home = blobs::blocking(move || Home::open(&path, lock_wait)).await;
+    let home = blocking(move || Home::open(&path, lock_wait)).await;
     home.map_err(|error| explain_home_error(&error))
 }
 

@@ -3,33 +3,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ::central::names::{caseless, is_unseen};
+use ::central::names::caseless;
 use crdt::Album;
 use crdt::fact::{Called, Fact};
 use crdt::id::{AlbumId, UserId};
-use crdt::name::NameError;
 use engine::{Engine, Token};
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 use store::{Db, Write};
-use unicode_normalization::char::is_combining_mark;
 
 use crate::run::{Durable, Handle, Node, Snapshot};
 
+pub use crate::common::name_to_show::checked;
+
 /// The space of the database with the own user's choice, for the time before the first album.
 const SPACE: &str = "called";
-
-/// A name to show in normal form. It has no brackets, so it cannot end like `Anna (anna)`.
-pub fn checked(text: &str) -> Result<String, NameError> {
-    let name = crdt::name::album_name(&text.split_whitespace().collect::<Vec<_>>().join(" "))?;
-    let fits =
-        |c: char| (c.is_alphanumeric() || is_combining_mark(c) || " .,-'’&·".contains(c)) && !is_unseen(c);
-    match name.chars().find(|c| !fits(*c)) {
-        Some(unfit) => Err(NameError::Character(unfit)),
-        None if name.contains(char::is_alphanumeric) => Ok(name),
-        None => Err(NameError::Empty),
-    }
-}
 
 /// Names that people could mix up share one of these. They disregard case, accents, punctuation, and letters that are drawn alike
 /// (the skeleton of Unicode Technical Standard 39). There are several, as `I` is both the capital of `i` and the twin of `l`.
@@ -147,7 +135,7 @@ pub async fn tell_all(handle: &Handle, me: UserId) -> Result<(OwnName, Vec<Durab
     let tell = move |node: &mut Node| {
         let (own, now) = (OwnName::read(me, node.db(), &node.engine), node.now());
         let mut albums: Vec<AlbumId> = node.engine.albums().map(Album::id).collect();
-        albums.retain(|id| !crate::albums::has_quit(node, id));
+        albums.retain(|id| !crate::common::has_quit(node, id));
         let writes = albums
             .into_iter()
             .filter_map(|id| own.tell(&mut node.engine, now, id).map(|token| node.durable(token)));

@@ -10,7 +10,7 @@ use crdt::keys::Revocation;
 use serde::{Deserialize, Serialize};
 
 use super::program_versions;
-use crate::address_book::KnownDevice;
+use crate::common::KnownDevice;
 use crate::news;
 use crate::run::{Node, Snapshot};
 

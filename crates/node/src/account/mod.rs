@@ -32,12 +32,12 @@ use zeroize::Zeroizing;
 use super::random_bytes;
 use messages::{Code, Failure};
 
+pub use crate::config::EMBEDDED;
+
 /// Name of the file with the account, in the home.
 const FILE_NAME: &str = "account.json";
 /// Version of the file's format.
 const FORMAT_VERSION: u32 = 1;
-/// The name that stands for the central on this machine, which all homes of one system user share.
-pub const EMBEDDED: &str = "embedded";
 /// Memory of Argon2id (RFC 9106) in KiB. This and the next two are the defaults of the crate `argon2`. The file does
 /// not name them, so with other values no stored key would open any more.
 const ARGON2_KIB: u32 = 19 * 1024;

@@ -96,7 +96,7 @@ impl Node {
         state
             .announced
             .retain(|(other, since_ms)| *other != device && now.saturating_sub(*since_ms) < ANNOUNCED_MS);
-        if state.announced.len() >= crate::address_book::DEVICES_MAX {
+        if state.announced.len() >= crate::common::DEVICES_MAX {
             return;
         }
         state.announced.push((device, now));

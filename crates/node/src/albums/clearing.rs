@@ -8,7 +8,7 @@ use messages::Failure;
 use super::Quit;
 use super::emptying::{Emptying, Pass, file_failure};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node, Snapshot};
 
 /// The set-aside folder for stored files that no album names.

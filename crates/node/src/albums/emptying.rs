@@ -12,9 +12,8 @@ use store::Blobs;
 use terminal::human;
 
 use super::{Quit, files_only_of};
-use crate::blobs::blocking;
+use crate::common::{WholeHome, blocking};
 use crate::keep::{self, proofs};
-use crate::loading::WholeHome;
 use crate::run::{Handle, Node, Snapshot};
 use crate::{ProgressSender, news};
 

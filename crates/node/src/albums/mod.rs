@@ -2,9 +2,11 @@
 //!
 //! This file tells the user of new names and of deletions, and has the task that finishes what was begun. `quitting` is the side
 //! of the member who quits, with `emptying` for the files; `quit_lines` is that of the others.
+//! `entering` stores which albums the user has entered.
 
 mod clearing;
 mod emptying;
+pub(crate) mod entering;
 mod quit_lines;
 mod quitting;
 
@@ -18,14 +20,16 @@ use crdt::{Album, Change};
 use messages::News;
 use tokio::sync::{Mutex, Notify};
 
+use crate::common::Step;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot};
 
+pub use crate::common::{has_quit, quitters};
 pub use clearing::clear_store;
 pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
-pub use quit_lines::{confirms_quit, quitters};
-pub use quitting::{Quit, files_only_of, has_quit, is_hidden, quit, quit_with_progress, unheard_quits};
+pub use quit_lines::confirms_quit;
+pub use quitting::{Quit, files_only_of, is_hidden, quit, quit_with_progress, unheard_quits};
 pub(crate) use quitting::{has_given_up_files, has_stored_quit, was_ever_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
@@ -45,11 +49,11 @@ const RETRY_WAIT: Duration = Duration::from_secs(5);
 pub(crate) struct AlbumStates {
     /// Each album's name, and whether it is deleted, as the user knows them.
     told: BTreeMap<AlbumId, (String, bool)>,
-    quits: BTreeMap<AlbumId, quitting::Step>,
+    pub(crate) quits: BTreeMap<AlbumId, Step>,
     /// Albums that were quit, whose originals have been deleted since the start.
     emptied: BTreeSet<AlbumId>,
     /// The files that quitting has deleted since the start. An import that was running may have counted on one.
-    deleted_files: SharedSet<BlobHash>,
+    pub(crate) deleted_files: SharedSet<BlobHash>,
     /// Albums whose quit lines may have reached a member while the central server listed them.
     offered: BTreeSet<AlbumId>,
     /// Albums that may have quit lines to confirm, each with the node's time at which the newest one came.
@@ -82,10 +86,6 @@ pub(crate) fn formerly_named(node: &Snapshot, name: &str) -> Option<AlbumId> {
     let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
     let id = node.followed(id);
     node.entered_albums.contains(&id).then_some(id)
-}
-
-pub(crate) fn was_deleted_by_quitting(node: &Node, file: &BlobHash) -> bool {
-    node.album_states.deleted_files.contains(file)
 }
 
 /// The name of the owner, if they have deleted the album.

@@ -4,7 +4,7 @@
 //! a chat line with a fixed text. A device that may remove that member then *confirms* it by itself: one op ends the membership
 //! and removes the line.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crdt::fact::{Fact, Role};
 use crdt::history::{Command, Deed};
@@ -20,11 +20,6 @@ use crate::run::{Node, Origin, clock_ms};
 const GRACE_MS: u64 = 5_000;
 /// Of more changes than this at once, none is read: the chat is searched instead.
 const CHANGES_READ_MAX: usize = 256;
-
-/// The members who have quit, and so have deleted their files.
-pub fn quitters(album: &Album) -> BTreeSet<UserId> {
-    quit_lines(album).map(|line| line.user).collect()
-}
 
 /// Whether a command confirmed a quit line. No command that people type changes a role and also removes something.
 pub fn confirms_quit(album: &Album, command: &Command) -> bool {

@@ -12,14 +12,12 @@ use crdt::id::{AlbumId, BlobHash, UserId};
 use decoder::explain::ExplainedError as _;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE, Standing, quit_lines};
 use messages::{Code, Failure};
-use serde::{Deserialize, Serialize};
 use store::Write;
 use tokio::time::{Instant, sleep};
 
 use super::emptying::{Emptying, Pass, SetAside};
 use crate::ProgressSender;
-use crate::blobs::blocking;
-use crate::central::ListedAlbum;
+use crate::common::{ListedAlbum, Step, blocking, has_quit, step_of};
 use crate::keep::change_policy;
 use crate::run::{Durable, Handle, Node, Origin, Snapshot, clock_ms};
 
@@ -43,24 +41,6 @@ const HEARD_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// After this time the downloads that were under way when an album was closed have ended.
 const LAST_DOWNLOADS: Duration = Duration::from_secs(15);
-
-/// How far the quitting of an album is.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Step {
-    /// The album is hidden, and the members are asked for proofs.
-    Begun,
-    /// The quit line is on the disk.
-    Said,
-    /// Another member has it, or nobody needs it.
-    Heard,
-    /// Files and ops are deleted. The central server may still list the album for this user.
-    Gone,
-    /// The central server has stopped listing it. If it does so again, that is a new invitation.
-    Unlisted,
-    /// The user has entered it again. Their quit lines are taken back.
-    Returning,
-}
 
 /// What came of a quit so far.
 #[derive(Default)]
@@ -98,15 +78,6 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
 pub(crate) fn is_any_quit_unfinished(db: &store::Db) -> bool {
     let Ok(steps) = db.scan(SPACE, b"") else { return true };
     steps.iter().any(|(_, step)| !matches!(serde_json::from_slice(step), Ok(Step::Gone | Step::Unlisted)))
-}
-
-fn step_of(node: &Snapshot, id: &AlbumId) -> Option<Step> {
-    node.album_states.quits.get(id).copied()
-}
-
-/// Whether the user has quit an album on this machine, and not entered it since.
-pub fn has_quit(node: &Snapshot, id: &AlbumId) -> bool {
-    step_of(node, id).is_some_and(|step| step != Step::Returning)
 }
 
 /// As [`has_quit`], without a node.

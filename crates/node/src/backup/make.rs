@@ -12,7 +12,8 @@ use store::{Blobs, Hash, Home};
 use super::giving_back::{give_back, missed_files};
 use super::other_files::OtherFiles;
 use super::{ACCOUNT, HISTORY, SETTINGS, central_files, explain, people};
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
+use crate::common::blocking;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, Household, other_homes};
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 use crate::{CentralChoice, ProgressSender};
@@ -237,7 +238,7 @@ fn named_files(node: &Snapshot) -> Named {
         first_account.map(|account| account.certificate.user()).filter(|user| Some(*user) != node.user());
 
     let mut named = Named { missed: missed_files(node), ..Named::default() };
-    for album in node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id())) {
+    for album in node.engine.albums().filter(|album| !crate::common::has_quit(node, &album.id())) {
         let is_counted_elsewhere = first_user.is_some_and(|user| album.may(&user, crdt::fact::Role::Viewer));
         for view in album.images() {
             named.others.extend(view.image.preview.map(|preview| preview.hash.0));

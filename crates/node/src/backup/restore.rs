@@ -170,7 +170,7 @@ fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, 
     let (blobs, damaged, mut lacking) = (Blobs::open(home), BTreeSet::from_iter(damaged), Vec::new());
     for id in db.albums().map_err(explain_read_error)? {
         let album = crate::missing::read_album(&db, AlbumId(id))?;
-        if user.is_some_and(|user| crate::albums::quitters(&album).contains(&user)) {
+        if user.is_some_and(|user| crate::common::quitters(&album).contains(&user)) {
             continue;
         }
         for view in album.images().filter(|view| !blobs.has(&view.image.hash.0)) {

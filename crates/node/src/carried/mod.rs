@@ -84,7 +84,7 @@ fn due_confirmations(node: &Snapshot) -> Vec<(AlbumId, Draft)> {
     // The heir removes the inherited trash, and the others need not do so too while it arrives.
     let is_settled = |album: &&Album| album.continues().is_none() || album.is_ready();
     let albums =
-        node.engine.albums().filter(is_settled).filter(|album| !crate::albums::has_quit(node, &album.id()));
+        node.engine.albums().filter(is_settled).filter(|album| !crate::common::has_quit(node, &album.id()));
 
     let drafts = albums.map(|album| (album.id(), album.confirmations(&me)));
     drafts.filter(|(_, draft)| !draft.removes.is_empty()).collect()

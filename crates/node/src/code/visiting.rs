@@ -25,7 +25,7 @@ use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
 use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
 use super::nearby::{self, CodeHost};
 use super::{MessageError, locate};
-use crate::blobs;
+use crate::common::blocking;
 use crate::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
 use crate::internet::{addresses_for_others, dht_silence};
 use crate::run::{Handle, Node, clock_ms};
@@ -172,7 +172,7 @@ async fn search_internet(handle: &Handle, number: u32, until: Instant) -> Option
     }
     // Whoever types a code wants to use the internet, so /doctor checks it from now on too.
     handle.with(|node| node.allow_internet_search()).await.ok()?;
-    let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
+    let points = blocking(move || CodeMeetingPoints::new(number)).await;
     let dht = internet.dht(handle).await?;
     while Instant::now() < until {
         let found = timeout_at(until, points.host.read(dht)).await.ok()?;

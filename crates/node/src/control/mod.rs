@@ -31,10 +31,8 @@ use crate::run::rest::{Busy, Lookout};
 use sockets::Listener;
 pub(crate) use sockets::NewListeners;
 
+pub use crate::common::ProgressSender;
 pub use sockets::Sockets;
-
-/// Takes reports of how far a request is. If the door is slow, it misses some; the work never waits for it.
-pub type ProgressSender = mpsc::Sender<Progress>;
 
 /// The requests that doors may send. The commands are defined in a crate above this one, so whoever starts a node
 /// passes their type.
@@ -195,7 +193,7 @@ async fn carry_out<R: Requests>(
             result = &mut work => {
                 let answer = result.map_or_else(Answer::Failure, Answer::Reply);
                 // A list of all images takes long to write, and the loop may be waiting for this very thread.
-                let line = crate::blobs::blocking(move || line_of(&answer)).await;
+                let line = crate::common::blocking(move || line_of(&answer)).await;
                 let _ = write_half.write_all(&line).await;
                 if line.len() > LARGE_ANSWER_BYTES {
                     tokio::task::spawn_blocking(platform::process::release_free_memory);

@@ -12,8 +12,7 @@ use crdt::keys::user_id;
 use crdt::{Album, ImageView};
 use engine::{Copies, Engine};
 
-use crate::address_book::KnownDevice;
-use crate::albums::quitters;
+use crate::common::{KnownDevice, quitters};
 
 /// Judges the images of one album, at one moment.
 pub struct Losses<'a> {

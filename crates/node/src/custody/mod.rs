@@ -26,7 +26,7 @@ pub use archives::{Archives, not_taken_over};
 pub(crate) use housemates::Housemates;
 pub use housemates::is_housemate;
 pub use lost::Losses;
-pub use sources::{is_holder_near, is_in_any_vault};
+pub use sources::{is_holder_near, is_in_any_vault, is_starting};
 pub use verdict::{Contact, HomePlace, Level, Location, Place, SILENT_DAYS, VaultPlace, Verdict, judge};
 
 use crate::computers;

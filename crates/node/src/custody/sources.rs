@@ -2,8 +2,15 @@
 
 use crdt::id::BlobHash;
 
-use crate::keep::is_starting;
 use crate::run::Snapshot;
+
+/// For how many milliseconds after the start a command waits for the link with a holder.
+const FIRST_LINKS_MS: u64 = 5_000;
+
+/// Whether links with members who are online may still be missing.
+pub fn is_starting(node: &Snapshot) -> bool {
+    node.signed_in && node.now() < FIRST_LINKS_MS
+}
 
 /// Whether a vault or a device that has a file is within reach, or may be in a moment because the node has just started.
 pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {

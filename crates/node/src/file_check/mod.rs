@@ -13,7 +13,7 @@ use messages::Failure;
 use serde::{Deserialize, Serialize};
 use store::{BlobError, Blobs, CheckPlace, Hash};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node, clock_ms};
 
 pub(crate) use damage::{discard_vanished, tell_untold};

@@ -12,7 +12,7 @@ use siglip::{Model, Vector};
 use super::index::{self, Kind};
 use super::{Kept, Scope};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 pub use siglip::{LOOSE_MATCH_MIN as CUT_OFF_MORE, MATCH_MIN as CUT_OFF, SIMILAR_MIN as SIMILAR_CUT_OFF};

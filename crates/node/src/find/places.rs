@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Kept;
 use super::scope::{Marks, Scope, marks, newest_first};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Snapshot};
 use crate::stacks;
 

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 use crdt::id::{BlobHash, PublicKey};
 use engine::Copies;
 
-use crate::address_book::KnownDevice;
+use crate::common::KnownDevice;
 
 /// Replaces the system's id: for computers that were cloned from one image, for containers on one computer, and for tests.
 const ID_VARIABLE: &str = "CALOTYPE_COMPUTER";
@@ -48,7 +48,7 @@ fn tag_of_id(id: &str) -> Option<String> {
 pub(crate) fn tag_of_peer(stated: Option<String>, address: Option<IpAddr>) -> Option<String> {
     let is_own_address = |address: IpAddr| {
         let address = address.to_canonical();
-        address.is_loopback() || crate::reach::own_addresses().into_iter().any(|own| address == own)
+        address.is_loopback() || crate::common::own_addresses().into_iter().any(|own| address == own)
     };
     choose_tag(own_tag(), stated, || address.is_some_and(is_own_address))
 }

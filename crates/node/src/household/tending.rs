@@ -5,7 +5,7 @@ use std::time::Duration;
 use platform::wakeups::Changes;
 
 use super::{Household, moving_out};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::rest::{Lookout, sleep_or_rest};
 use crate::run::{Handle, sleep_to_beat};
 

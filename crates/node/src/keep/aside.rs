@@ -10,7 +10,7 @@ use messages::{Code, Failure};
 use platform::deleting::{Permit, Reason};
 use store::AsideFile;
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::household::Household;
 use crate::jobs::Channel;
 use crate::news;

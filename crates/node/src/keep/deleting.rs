@@ -8,7 +8,7 @@ use crdt::id::BlobHash;
 use engine::Permit;
 use platform::deleting::{self, Reason};
 
-use crate::loading::WholeHome;
+use crate::common::WholeHome;
 use crate::run::Handle;
 
 /// The system frees a file's room when it is closed. Above this size that takes long, and happens off the node's loop.

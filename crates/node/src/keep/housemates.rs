@@ -8,7 +8,7 @@ use messages::Failure;
 
 use super::aside;
 use crate::account::device_of_home;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node};
 
 /// Tells the engine who they are. It is called for each new link, since somebody who moves out takes their device's key along.

@@ -3,9 +3,11 @@
 //!
 //! `tending` is the task that watches the room, and `freeing` makes room. `proofs` has the request by which a holder shows its copy.
 //! `deleting` deletes, also for purges and quits. `aside` looks after what may not be deleted, and `housemates` knows who proves nothing.
+//! `awaited` remembers the freed originals that are to come back.
 
 #[doc(hidden)]
 pub mod aside;
+pub(crate) mod awaited;
 mod deleting;
 mod freeing;
 #[doc(hidden)]
@@ -26,12 +28,12 @@ use serde::{Deserialize, Serialize};
 use store::{Blobs, Db, Write};
 use tokio::sync::{Mutex, Semaphore};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::explain_read_error;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 #[doc(inline)]
-pub use crate::custody::is_holder_near;
+pub use crate::custody::{is_holder_near, is_starting};
 pub(crate) use deleting::delete;
 pub(crate) use freeing::groups;
 pub use freeing::{Freed, free_now, free_with_reasons};
@@ -44,8 +46,6 @@ const RECEIPTS: &str = "receipts";
 const LIMITS_KEY: &[u8] = b"limits";
 /// Choices that are stored in one transaction. Edits wait for it.
 pub(crate) const WRITES_AT_ONCE: usize = 8192;
-/// For how many milliseconds after the start a command waits for the link with a holder.
-const FIRST_LINKS_MS: u64 = 5_000;
 
 /// What the user has set for the whole home.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,7 +103,7 @@ impl Keep {
         let (policy, limits) = read_choices(db)?;
         self.limits = limits.unwrap_or(self.limits);
         engine.set_policy(now, policy);
-        crate::missing::forget_arrived(db, blobs);
+        awaited::forget_arrived(db, blobs);
         self.measure_at_start(blobs, engine, now);
         Ok(())
     }
@@ -144,11 +144,6 @@ pub fn waits_for_disk(node: &Snapshot, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
 }
 
-/// Whether links with members who are online may still be missing.
-pub fn is_starting(node: &Snapshot) -> bool {
-    node.signed_in && node.now() < FIRST_LINKS_MS
-}
-
 /// The keys under which a policy is stored: a letter for the kind, then the ids.
 fn keys_of(policy: &Policy) -> BTreeSet<Vec<u8>> {
     let albums = policy.previews_only.iter().map(album_key);
@@ -179,7 +174,7 @@ pub async fn change_policy(
         let mut policy = node.engine.policy().clone();
         change(&mut policy);
 
-        let mut writes = crate::missing::awaited_under(node, &policy);
+        let mut writes = awaited::awaited_under(node, &policy);
         writes.extend(writes_between(node.engine.policy(), &policy));
         (writes, policy)
     };
@@ -217,7 +212,7 @@ pub async fn change_limits(
     tending::measure_now(handle).await?;
 
     if had_limit && limits.bytes.is_none() {
-        crate::missing::note_awaited(handle).await?;
+        awaited::note_awaited(handle).await?;
     }
     handle.keep_json(CHOICES, LIMITS_KEY, &limits).await
 }

@@ -16,7 +16,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
 use super::Keep;
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
+use crate::common::blocking;
 use crate::random_bytes;
 use crate::run::{Handle, Node};
 

@@ -16,7 +16,7 @@ use terminal::human;
 
 use super::freeing::{Freed, free_group, groups};
 use super::{Keep, Limits, aside};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::rest::{is_resting, sleep_or_rest_if};
 use crate::run::{BEAT, Handle, Node, Snapshot};
 use crate::{disk_room, news, random_bytes};

@@ -9,8 +9,9 @@ use crdt::op::Op;
 use engine::{Event, Shelf};
 use messages::Failure;
 
-use super::{Stage, Stubs};
+use super::Stubs;
 use crate::code::own_codes::{self, OwnCode};
+use crate::common::Stage;
 use crate::custody::Custody;
 use crate::run::{Node, Snapshot, StoredAlbum};
 use crate::view::{NamedAlbum, pick_album};

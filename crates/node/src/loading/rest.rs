@@ -6,11 +6,11 @@ use engine::Event;
 use messages::Failure;
 use tokio::task::JoinSet;
 
-use super::{Stage, Stubs};
-use crate::blobs::blocking;
+use super::Stubs;
+use super::stored_state::list_image_files;
+use crate::common::{Stage, blocking};
 use crate::run::{Handle, Node, StoredAlbum, releasing_memory};
 use crate::startup::{keep_running, start_chores};
-use crate::stored_state::list_image_files;
 
 /// A command that has taken so long hardly notices the loading, and the members of the other albums should not wait for its end.
 const PARTIAL_TIME_MAX: Duration = Duration::from_secs(5);

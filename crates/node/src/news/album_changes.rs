@@ -17,6 +17,7 @@ use super::notes::news_of_notes;
 use super::report;
 use super::roles::{OwnMembership, RoleChange, ToldMembership};
 use crate::code::answer;
+use crate::common::name_to_show;
 use crate::run::Node;
 
 /// How many changes that arrive together are reported one by one. Of the others people are told the number; but each
@@ -162,7 +163,7 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
         Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
         Fact::Chat { text, .. } => Some(News::Chat { user: by, text }),
         Fact::Called(called) => {
-            Some(News::MemberNamed { user: by, name: crate::called::checked(&called.name).ok() })
+            Some(News::MemberNamed { user: by, name: name_to_show::checked(&called.name).ok() })
         }
         _ => None,
     }

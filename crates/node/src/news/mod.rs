@@ -5,6 +5,7 @@
 
 mod album_changes;
 mod causes;
+pub(crate) mod copied_home;
 mod held;
 mod notes;
 mod roles;

@@ -20,8 +20,9 @@ use tokio::sync::Notify;
 
 pub use self::record::{Channel, NotShown};
 use self::record::{Findings, Record};
+use crate::common::has_quit;
+use crate::news;
 use crate::run::{Handle, Node, Origin, Snapshot, clock_ms};
-use crate::{albums, news};
 
 /// The database's space for the records, by album.
 pub(crate) const SPACE: &str = "overruled";
@@ -70,7 +71,7 @@ fn store_record(node: &Node, album: AlbumId) {
 }
 
 fn album_ids(node: &Node) -> Vec<AlbumId> {
-    node.engine.albums().map(Album::id).filter(|id| !albums::has_quit(node, id)).collect()
+    node.engine.albums().map(Album::id).filter(|id| !has_quit(node, id)).collect()
 }
 
 /// Called with the durable changes of an album.
@@ -164,7 +165,7 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
 
 /// Returns whether it wrote to the album.
 fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) -> bool {
-    let Some(album) = node.engine.album(&id).filter(|_| !albums::has_quit(node, &id)) else {
+    let Some(album) = node.engine.album(&id).filter(|_| !has_quit(node, &id)) else {
         return false;
     };
     let is_current = album.received() == findings.op_count;

@@ -20,7 +20,7 @@ use messages::Failure;
 use store::Write;
 
 use super::own_photos::KeptPhoto;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::custody::Custody;
 use crate::program_versions;
 use crate::run::{Handle, Snapshot};

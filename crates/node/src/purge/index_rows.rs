@@ -8,7 +8,7 @@ use engine::Engine;
 use store::Db;
 
 use super::Purging;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// The key of the mark among the node's small values.

@@ -10,7 +10,7 @@ use messages::Failure;
 use serde::{Deserialize, Serialize};
 
 use super::report_of;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot, clock_ms};

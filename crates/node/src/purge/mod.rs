@@ -30,7 +30,7 @@ use store::{Db, Write};
 use tokio::sync::{Mutex, Notify};
 
 use self::own_photos::KeptPhoto;
-use crate::loading::WholeHome;
+use crate::common::WholeHome;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot, clock_ms, rest};
 
@@ -322,7 +322,7 @@ pub fn progress(node: &Snapshot, album: &AlbumId, op: &HeaderHash) -> Progress {
 
 /// Whether a purge or a quit has deleted this blob after a command stored it, and before that command could add its image.
 pub fn has_taken(node: &Node, blob: &BlobHash) -> bool {
-    (node.purging.purger.has_deleted(blob) || crate::albums::was_deleted_by_quitting(node, blob))
+    (node.purging.purger.has_deleted(blob) || crate::common::was_deleted_by_quitting(node, blob))
         && !node.handle.blobs.has(&blob.0)
 }
 

@@ -16,7 +16,8 @@ use messages::{Code, Failure};
 use store::{Db, Write};
 use terminal::human;
 
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
+use crate::common::blocking;
 use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot};
 

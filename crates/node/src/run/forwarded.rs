@@ -11,7 +11,7 @@ use messages::Failure;
 use store::Db;
 
 use super::{Node, Snapshot};
-use crate::address_book::KnownDevice;
+use crate::common::KnownDevice;
 use crate::view::{ImageEntry, Rating};
 
 impl Node {

@@ -11,7 +11,7 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 
 use super::Node;
 use crate::activity::RunningCommands;
-use crate::blobs;
+use crate::common::blocking;
 use crate::find::Finding;
 use crate::slot::slot;
 use crate::traffic_counters::BlobTraffic;
@@ -44,7 +44,7 @@ pub struct Handle {
     pub vaults: crate::vaults::Vaults,
     pub(crate) job_records: crate::jobs::JobRecords,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
-    pub(crate) loading: crate::loading::Loading,
+    pub(crate) loading: crate::common::Loading,
     pub(crate) successions: crate::succession::Successions,
     pub edit_turns: Arc<super::EditTurns>,
 }
@@ -87,7 +87,7 @@ impl Handle {
         let value = serde_json::to_vec(value).expect("plain data has a JSON text");
         let write = Write::Put { space, key: key.to_vec(), value };
         let db = self.with(|node| node.db().clone()).await?;
-        blobs::blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
+        blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
     }
 
     /// Completes when the node's loop has ended.

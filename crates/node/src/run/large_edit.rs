@@ -192,7 +192,7 @@ impl LargeEdit {
             // Meanwhile the loop gets to what peers have sent.
             let decode =
                 move || texts.iter().filter_map(|text| Op::decode(text).ok()).map(Arc::new).collect();
-            let ops = crate::blobs::blocking(decode).await;
+            let ops = crate::common::blocking(decode).await;
             handle
                 .with(move |node| {
                     let now = node.now();

@@ -81,7 +81,7 @@ impl Snapshot {
 
     /// A function of its own, because `read_off_loop` is compiled anew for each closure.
     async fn call(self: Box<Self>, read: Reader) {
-        crate::blobs::blocking(move || releasing_memory(move || read(&self))).await;
+        crate::common::blocking(move || releasing_memory(move || read(&self))).await;
     }
 
     /// As [`Handle::read`].
@@ -96,7 +96,7 @@ impl Snapshot {
         let (peer_inputs, _) = mpsc::channel(1);
         let node = Node::with_idle_loop(self, net_events, peer_inputs);
 
-        crate::blobs::blocking(move || releasing_memory(move || read(&node))).await
+        crate::common::blocking(move || releasing_memory(move || read(&node))).await
     }
 }
 

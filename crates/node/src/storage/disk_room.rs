@@ -11,7 +11,7 @@ use crdt::id::AlbumId;
 use serde::{Deserialize, Serialize};
 use store::{CommitError, FILM_BYTES_MAX, Room};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::news;
 use crate::run::{Node, Snapshot};
 

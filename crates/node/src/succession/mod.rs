@@ -15,7 +15,7 @@ use crdt::id::AlbumId;
 use engine::Shelf;
 use tokio::sync::{Mutex, Notify};
 
-use crate::albums::has_quit;
+use crate::common::has_quit;
 use crate::run::{Node, Snapshot};
 
 pub use recovered::sort_recovered;

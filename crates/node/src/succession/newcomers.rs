@@ -6,7 +6,7 @@ use crdt::id::UserId;
 use crdt::succession::{Statement, Step};
 use engine::Shelf;
 
-use crate::albums::has_quit;
+use crate::common::has_quit;
 use crate::custody::was_removed_from;
 use crate::run::{Snapshot, clock_ms};
 

@@ -8,7 +8,8 @@ use engine::{EditError, Policy, Shelf};
 use messages::{Failure, News};
 
 use super::{newcomers, shelve};
-use crate::albums::{self, Quit, has_quit};
+use crate::albums::{self, Quit};
+use crate::common::has_quit;
 use crate::run::{Durable, Handle, Node, Snapshot, clock_ms};
 
 /// Most successors of one album that are fetched unasked and then not followed. An heir could announce new ones without end.

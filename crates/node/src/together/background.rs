@@ -5,7 +5,7 @@ use decoder::explain::ExplainedError as _;
 use filters::Recipe;
 use messages::{Code, Failure};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node};
 
 /// Gives a recipe its background, unless it has it or needs none.

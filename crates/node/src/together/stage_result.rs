@@ -17,7 +17,7 @@ use versions::Version;
 
 use super::asker::{Helper, MadePart, SharedWork};
 use super::{load_background, lock};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::news;
 use crate::run::Handle;
 

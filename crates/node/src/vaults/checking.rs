@@ -15,7 +15,7 @@ use super::sending::read_piece;
 use super::visiting::Work;
 use super::{Result, Vault, remember};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::clock_ms;
 
 /// Two reasons why a vault proves no copy. Each follows "the vault NAME".
@@ -279,7 +279,7 @@ impl Vault {
     /// A folder on the home's own disk is no second copy, and proves no upload.
     pub async fn is_on_own_disk(&self) -> Result<bool> {
         let (store, home) = (self.store()?, self.handle.with(|node| node.home.path().to_owned()).await?);
-        Ok(crate::blobs::blocking(move || store.is_on_disk_of(&home)).await)
+        Ok(crate::common::blocking(move || store.is_on_disk_of(&home)).await)
     }
 
     /// If the user trusts this vault: reads the marked files back, and notes those that are as they are here.

@@ -15,7 +15,7 @@ use super::files::{Folders, get, list};
 use super::sending::read_piece;
 use super::visiting::{ROUND, Work};
 use super::{Result, Vault};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::purge::for_adders;
 use crate::purge::own_photos::KeptPhoto;
 use crate::run::{Snapshot, clock_ms};

@@ -15,7 +15,8 @@ use super::files::{PAUSES_MAX, asked_pause};
 use super::sending::ROUND_PACKS;
 use super::visiting::{ROUND, Work, move_packs};
 use super::{Result, TICK, Vault};
-use crate::blobs::{blocking, chunks_here};
+use crate::blobs::chunks_here;
+use crate::common::blocking;
 use crate::run::rest;
 
 /// Blobs that are stored with one sync. Each takes a file descriptor until then.

@@ -7,7 +7,7 @@ use remote::Store;
 use vault::{Listing, Name};
 
 use super::Result;
-use crate::blobs::blocking;
+use crate::common::blocking;
 
 /// Most variants of a folder, such as `log (1)`, that are searched.
 const VARIANTS_MAX: usize = 8;

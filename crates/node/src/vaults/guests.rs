@@ -12,10 +12,10 @@ use store::Write;
 
 use super::visiting::State;
 use super::{Result, Vault, Vaults};
-use crate::blobs::blocking;
 use crate::code::answer::grant_durably;
 use crate::code::invite::{CannotAnswer, Invite, check_may_answer};
 use crate::code::seats;
+use crate::common::blocking;
 use crate::run::{Handle, Origin, clock_ms};
 
 /// The database's space of the facts that wait for the user's admission.

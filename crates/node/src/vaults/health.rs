@@ -209,7 +209,7 @@ impl Vault {
         };
 
         // Another vault may be on a share that hangs, which must not stop this one.
-        tokio::time::timeout(DISK_WAIT, crate::blobs::blocking(compare)).await.unwrap_or_default()
+        tokio::time::timeout(DISK_WAIT, crate::common::blocking(compare)).await.unwrap_or_default()
     }
 
     /// The failure that names the log files of which no copy is whole, if there are any.

@@ -14,7 +14,7 @@ use super::files::get;
 use super::spare_key::{BYTES_MAX, FOLDER, SpareKey, check, paths_of, prefix_of};
 use super::{Library, Place, Result, lock};
 use crate::account::Account;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::household::{FIRST_PASSWORD, Household};
 use crate::run::Handle;
 

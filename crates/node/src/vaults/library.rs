@@ -12,7 +12,7 @@ use vault::{LibraryMarker, Marker};
 use super::files::get;
 use super::opening::try_full_pack;
 use super::{Place, Result, Vault, lock, refresh};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// The database's space of the libraries.

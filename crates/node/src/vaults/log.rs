@@ -13,7 +13,7 @@ use vault::{Catalog, Claim, LogFile, Marker, Name, Survey, Unreadable, Writer};
 use super::files::{Folders, Found, list};
 use super::unlogged::{self, Unlogged};
 use super::{LinkState, Result, Vault, key_bytes, links_of, lock, opening};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Node, clock_ms};
 
 /// The database's space of the log files that were read.

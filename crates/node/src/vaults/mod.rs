@@ -58,7 +58,7 @@ pub use spare_key::SpareKey;
 pub use status::{VaultReader, VaultState, VaultStatus};
 pub use visiting::Vault;
 
-use crate::loading::WholeHome;
+use crate::common::WholeHome;
 use crate::run::Handle;
 use schedule::Pace;
 use settings::Settings;

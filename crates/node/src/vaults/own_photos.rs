@@ -8,7 +8,7 @@ use crdt::id::BlobHash;
 use vault::Piece;
 
 use super::{Result, Vault};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::keep::aside;
 use crate::purge::for_adders;
 use crate::purge::own_photos::{self, KeptPhoto};

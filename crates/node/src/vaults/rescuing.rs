@@ -10,7 +10,7 @@ use vault::{Listing, Name, Pack, Piece, Salvage};
 
 use super::files::{Folders, Found, list};
 use super::{Result, Vault};
-use crate::blobs::blocking;
+use crate::common::blocking;
 
 /// For so long one listing of the packs serves all searches.
 const LISTING_LASTS: Duration = Duration::from_secs(60);

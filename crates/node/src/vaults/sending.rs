@@ -7,7 +7,8 @@ use vault::{AlbumFile, Pack, Piece};
 use super::passing::Passage;
 use super::visiting::{Work, move_packs};
 use super::{Result, Vault};
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
+use crate::common::blocking;
 use crate::run::clock_ms;
 
 /// Most packs that one round plans.

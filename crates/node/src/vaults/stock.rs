@@ -10,7 +10,7 @@ use vault::{AlbumFile, Survey};
 
 use super::passing::SourcesMark;
 use super::{Result, Vault, shared_vaults};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::household::{Household, moved_out_devices};
 use crate::run::Snapshot;
 

@@ -8,7 +8,7 @@ use messages::{Code, Failure};
 
 use super::settings::Settings;
 use super::{Choices, Key, Library, Result, Vault, choose, lock};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// The choices for a whole library are stored under this id, which no album has.

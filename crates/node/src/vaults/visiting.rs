@@ -23,7 +23,7 @@ use super::stock::LastStock;
 use super::storage::{ROUNDS_AT_ONCE, Storage};
 use super::unlogged::Unlogged;
 use super::{Key, Place, Result, TICK, lock};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::rest;
 use crate::run::{Handle, clock_ms};
 

@@ -6,7 +6,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use crdt::Album;
 use serde::{Deserialize, Serialize};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::run::{Handle, clock_ms, releasing_memory};
 

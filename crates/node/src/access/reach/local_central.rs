@@ -10,8 +10,8 @@ use std::path::Path;
 use central::client::Fingerprint;
 use central::{Client, Pin, embedded};
 
-use super::addresses::own_addresses;
 use super::is_open_to_lan;
+use crate::common::own_addresses;
 
 /// The address of the built-in central with its data in `dir`, if the local network can connect to it.
 pub(super) fn open_embedded_address(dir: &Path, lan_address: IpAddr) -> Option<SocketAddr> {

@@ -11,9 +11,7 @@
 //! * `guests` opens the ports for an invitation.
 //! * `open_ports` lists them for the command `doctor`.
 //! * `local_central` checks the port of a central on this machine.
-//! * `addresses` lists and classifies IP addresses.
 
-mod addresses;
 mod guests;
 mod local_central;
 mod open_ports;
@@ -27,7 +25,7 @@ use net::Net;
 use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
 
-pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
+pub use crate::common::{is_loopback, own_addresses, reachable_addresses, way_name};
 pub use guests::{GuestAccess, Network, open_to_guests, open_without_central};
 pub use open_ports::list_open_ports;
 

@@ -7,7 +7,7 @@ use crdt::id::PublicKey;
 use engine::wire::album_list::{ALBUMS_MAX, AlbumList, DEVICES_MAX, ListedDevice, parse};
 use net::{Net, Policy as _, Responder};
 
-use crate::address_book::ADDRESSES_MAX;
+use crate::common::ADDRESSES_MAX;
 use crate::reach;
 use crate::run::Node;
 

@@ -24,7 +24,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::{NO_ALBUM, is_searching};
-use crate::internet::meeting_points::CodeTag;
+use crate::common::CodeTag;
 use crate::run::{Handle, Node};
 
 /// Stands where a guest names a code.

@@ -111,7 +111,7 @@ async fn fetch_albums(handle: &Handle, peer: PublicKey) -> Option<()> {
 fn enter_albums(node: &mut Node, peer: PublicKey, mut albums: Vec<AlbumId>) -> Vec<AlbumId> {
     albums.retain(|id| {
         if !node.entered_albums.contains(id) {
-            if node.entered_albums.len() >= ALBUMS_MAX || *id == NO_ALBUM || crate::albums::has_quit(node, id)
+            if node.entered_albums.len() >= ALBUMS_MAX || *id == NO_ALBUM || crate::common::has_quit(node, id)
             {
                 return false;
             }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
 use super::album_list::ask_for_frame;
-use crate::central::ListedAlbum;
+use crate::common::ListedAlbum;
 use crate::run::{Handle, Node, Snapshot};
 
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
@@ -129,7 +129,7 @@ pub async fn refresh(handle: &Handle) -> Result<(), Failure> {
 /// What the linked devices have listed, maybe more than once. A device may not have heard yet that the user has quit an album.
 pub fn albums(node: &Snapshot) -> impl Iterator<Item = &ListedAlbum> {
     let all = node.central.offered_albums.0.values().flat_map(|albums| albums.iter());
-    all.filter(|listed| !crate::albums::has_quit(node, &listed.album))
+    all.filter(|listed| !crate::common::has_quit(node, &listed.album))
 }
 
 /// Lets the devices that have listed an album bring it. Until its history is here, nothing says that they are members'.

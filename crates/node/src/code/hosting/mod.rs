@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::own_codes;
 use super::own_codes::OwnCode;
-use crate::blobs;
+use crate::common::blocking;
 use crate::internet::meeting_points::{CodeMeetingPoints, Whereabouts};
 use crate::internet::{Internet, addresses_for_others, with_open_address};
 use crate::run::{Handle, Node, clock_ms};
@@ -72,7 +72,7 @@ pub async fn find_free_number(handle: &Handle) -> Option<u32> {
 
     let number = loop {
         let number = rand::thread_rng().gen_range(INTERNET_NUMBERS);
-        let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
+        let points = blocking(move || CodeMeetingPoints::new(number)).await;
         // A search finds an entry long before it is sure that there is none. So the number counts as free if time runs out.
         let other_host = timeout(FREE_NUMBER_WAIT, points.host.read(dht)).await.ok().flatten();
         // A host whose code has ended leaves an empty list of addresses.
@@ -138,7 +138,7 @@ fn choose_codes(all: Vec<OwnCode>) -> Vec<OwnCode> {
 async fn host_code(handle: Handle, internet: Internet, code: OwnCode, end: CancellationToken) {
     let number = code.number;
     let _port_need = internet.open_port().need();
-    let points = blobs::blocking(move || CodeMeetingPoints::new(number)).await;
+    let points = blocking(move || CodeMeetingPoints::new(number)).await;
     let linker = handle.with(|node| node.net.as_ref().map(net::Net::linker)).await;
     let (Ok(Some(linker)), Some(dht)) = (linker, internet.dht(&handle).await) else { return };
     internet.hosted_codes().insert(points.tag, code.id);

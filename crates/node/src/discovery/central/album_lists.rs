@@ -13,6 +13,7 @@ use crdt::keys::{Domain, KeyPair};
 use messages::News;
 
 use super::Identity;
+use crate::common::ListedAlbum;
 use crate::news;
 use crate::news::ToldMembership;
 use crate::run::{Handle, Node};
@@ -88,16 +89,6 @@ pub(crate) fn sign_list(album: &Album, device: &KeyPair) -> SignedList {
     let signature = device.sign(Domain::AlbumList, text.as_bytes());
     let genesis = album.genesis_op().map(|op| Genesis { header: op.header_text().to_owned(), sig: op.sig });
     SignedList { text, signature, genesis }
-}
-
-/// An album as its signed list at the central describes it.
-#[derive(Debug, Clone)]
-pub struct ListedAlbum {
-    pub album: AlbumId,
-    pub name: String,
-    pub owner: String,
-    pub owner_id: UserId,
-    pub role: String,
 }
 
 /// Reads the lists of the albums that this user may enter; also returns how many lists had no valid signature.

@@ -40,9 +40,10 @@ use crate::more_centrals::{MoreCentrals, NamedRelays};
 use crate::relays::Relays;
 use crate::run::Node;
 
+pub use crate::common::ListedAlbum;
 #[cfg(test)]
 pub(crate) use album_lists::sign_list;
-pub use album_lists::{ListedAlbum, announce_members, fetch_listed_albums};
+pub use album_lists::{announce_members, fetch_listed_albums};
 pub(crate) use album_updates::AlbumUpdates;
 pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};

@@ -28,7 +28,7 @@ impl Snapshot {
 impl Node {
     /// Notes that the central reports a removal, and tells the user once.
     pub(super) fn note_uninvited(&mut self, album: AlbumId, name: String, by: String) {
-        if crate::albums::has_quit(self, &album) {
+        if crate::common::has_quit(self, &album) {
             return crate::albums::note_removal(self, album);
         }
         let album_here = self.engine.album(&album).filter(|album| album.has_genesis());

@@ -15,6 +15,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{random_bytes, reach};
 
+pub use crate::common::CodeTag;
+
 /// Largest number of addresses that are written to a meeting point, and that are read from one.
 pub const ADDRESSES_MAX: usize = 6;
 /// Largest number of relays that are written to a meeting point, and that are read from one.
@@ -30,9 +32,6 @@ const NONCE_BYTES: usize = 24;
 const ARGON2_KIB: u32 = 64 * 1024;
 const ARGON2_PASSES: u32 = 2;
 const DAY_MS: u64 = 24 * 3600 * 1000;
-
-/// What a guest sends after the first byte. It shows that the guest knows the number of a code.
-pub type CodeTag = [u8; 16];
 
 /// The addresses of a device, as it leaves them at a meeting point.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -16,8 +16,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use crate::common::blocking;
+use crate::reach;
 use crate::run::{Handle, Node};
-use crate::{blobs, reach};
 
 /// How long a mapping stays after the last need, since one need often follows another.
 const LINGER: Duration = Duration::from_secs(10);
@@ -269,7 +270,7 @@ impl Keeper<'_> {
         let (port, device) = self.handle.with(read).await.ok()??;
 
         // A gateway with a public address is a provider's, and translates no addresses.
-        let gateway = blobs::blocking(platform::machine::default_gateway).await?;
+        let gateway = blocking(platform::machine::default_gateway).await?;
         if reach::way_name(SocketAddr::from((gateway, port))) != "lan" {
             return None;
         }
@@ -313,7 +314,7 @@ impl Keeper<'_> {
         if self.mapping.is_none() && self.unanswered.is_empty() {
             return;
         }
-        let gateway = blobs::blocking(platform::machine::default_gateway).await;
+        let gateway = blocking(platform::machine::default_gateway).await;
 
         let mapping = self.mapping.take();
         if let Some(mapping) = &mapping {

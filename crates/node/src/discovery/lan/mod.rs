@@ -19,8 +19,8 @@ use central::lan::{Announcement, FoundPeer, Heard, Lan, PEERS};
 use crdt::id::PublicKey;
 use tokio::time::Instant;
 
-use crate::address_book::{ADDRESSES_MAX, KnownDevice};
 use crate::code::nearby;
+use crate::common::{ADDRESSES_MAX, KnownDevice};
 use crate::returning::calls::{self, Call, Calls};
 use crate::run::rest::{sleep_or_rest, sleep_or_rest_if};
 use crate::run::{Handle, Node};

@@ -11,7 +11,7 @@ use find::duplicates::{Likeness, Look, Turn};
 use messages::Failure;
 
 use super::Doubt;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index;
 use crate::run::Handle;
 

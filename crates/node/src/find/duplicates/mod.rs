@@ -27,7 +27,7 @@ use super::Kept;
 use super::index::{self, Kind, Table};
 use super::scope::{Marks, Scope, marks};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 use crate::stacks;
 

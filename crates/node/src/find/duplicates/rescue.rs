@@ -6,9 +6,10 @@ use crdt::id::{AlbumId, PublicKey};
 use crdt::{Album, Change, ImageView};
 use engine::stranded::{self, RemovedCopy};
 
+use crate::common::has_quit;
+use crate::news;
 use crate::run::{Handle, Origin};
 use crate::stacks::{Reach, Stacks};
-use crate::{albums, news};
 
 /// Called with the durable changes of an album.
 pub(crate) fn on_changes(handle: &Handle, album: AlbumId, changes: &[Change], by_me: bool) {
@@ -26,7 +27,7 @@ pub(in crate::find) async fn on_start(handle: &Handle) {
 fn rescue_soon(handle: &Handle, id: AlbumId) {
     handle.enqueue(move |node| {
         let album =
-            node.engine.album(&id).filter(|album| !album.is_deleted() && !albums::has_quit(node, &id));
+            node.engine.album(&id).filter(|album| !album.is_deleted() && !has_quit(node, &id));
         let Some((album, device)) = album.zip(node.device()) else { return };
         let photos = stranded::photos(album);
         let views = photos.iter().flat_map(|photo| to_restore(album, &photo.copies, device));

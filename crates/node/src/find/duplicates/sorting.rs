@@ -10,7 +10,7 @@ use super::candidate::{Candidate, Outcome};
 use super::looks::Looks;
 use super::{Duplicates, Undecided};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index::{self, Kind};
 use crate::run::Handle;
 

@@ -23,7 +23,7 @@ use store::{CacheTable, Home};
 
 use super::index::{self, write_failure};
 use super::kept::lock;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node};
 pub(super) use scanning::run;
 pub use scanning::scan;
@@ -136,7 +136,7 @@ pub async fn consent(handle: &Handle, id: AlbumId) -> Result<FaceConsent, Failur
     let is_allowed = move |node: &mut Node| {
         let allows =
             |album: &crdt::Album| !album.forbids_faces() && node.my_role(album) != crdt::fact::Role::None;
-        node.engine.album(&id).is_some_and(allows) && !crate::albums::has_quit(node, &id)
+        node.engine.album(&id).is_some_and(allows) && !crate::common::has_quit(node, &id)
     };
     if !handle.with(is_allowed).await? {
         return turn_off(handle, id).await.map(|()| FaceConsent::Forbidden);

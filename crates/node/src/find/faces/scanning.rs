@@ -13,7 +13,7 @@ use messages::{Code, Failure, Progress};
 use super::plan::{self, Job, Stamp};
 use super::table::{FaceCounts, FaceTable, Scan};
 use super::{albums, in_index, in_table, model};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index::{PERIODS_AFTER_FAILURE, forget_if_purged, period, until_stopped};
 use crate::find::kept::lock;
 use crate::jobs::{self, JobHealth, JobKind};

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use super::making::{Job, Maker};
 use super::{Kind, Row, Source, keep_bytes};
 use crate::ProgressSender;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::kept::lock;
 use crate::find::{pass_over, read_album, sharing};
 use crate::run::{Handle, Snapshot};

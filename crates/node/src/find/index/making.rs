@@ -14,7 +14,7 @@ use messages::{Code, Failure};
 use siglip::Vector;
 
 use super::{CameraFacts, Kind, LensFacts, Row, Source, Value, camera_name, keep, keep_bytes};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::kept::lock;
 use crate::run::{Handle, Node};
 

@@ -29,7 +29,7 @@ use siglip::Vector;
 use store::{CacheTable, Home};
 
 use super::faces::FaceIndex;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node};
 
 pub use camera_facts::{CAMERA_BYTES_MAX, CameraFacts, camera_name};

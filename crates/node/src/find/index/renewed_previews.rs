@@ -11,7 +11,7 @@ use messages::Failure;
 use store::{Blobs, CacheTable, Home};
 
 use super::{forget_if_purged, write_failure};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// The value in the table for an original that has got a new preview. The others have 0.

@@ -8,9 +8,10 @@ use messages::{Code, Failure};
 
 use super::Kind;
 use super::filling::update_in_spare_time;
+use crate::common::has_quit;
 use crate::jobs::{Job, JobHealth, JobKind};
+use crate::news;
 use crate::run::{Handle, Node};
-use crate::{albums, news};
 
 /// How long a node runs before it begins, and the pause between two looks. A single command's node ends before that.
 const PERIOD: Duration = Duration::from_secs(30);
@@ -81,7 +82,7 @@ async fn stamp_of_all(handle: &Handle) -> Result<Vec<u64>, Failure> {
 
 async fn fill_all(handle: &Handle) -> Result<(), Failure> {
     let list = |node: &mut Node| -> Vec<AlbumId> {
-        node.engine.albums().map(Album::id).filter(|album| !albums::has_quit(node, album)).collect()
+        node.engine.albums().map(Album::id).filter(|album| !has_quit(node, album)).collect()
     };
     let albums = handle.with(list).await?;
     let has_model = handle.finding.model.is_installed();

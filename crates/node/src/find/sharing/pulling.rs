@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 use super::partners::{self, AskedBuckets, Partner};
 use super::subjects::{Delivery, Subject};
 use super::survey::{self, Survey};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index;
 use crate::run::Handle;
 

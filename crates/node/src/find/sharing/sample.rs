@@ -12,7 +12,7 @@ use siglip::Vector;
 
 use super::subjects::{Delivery, rows_of};
 use super::{members, partners, survey};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::content;
 use crate::find::index::{self, Row, Source, Table};
 use crate::news;

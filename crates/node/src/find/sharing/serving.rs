@@ -11,7 +11,7 @@ use siglip::Vector;
 
 use super::subjects::Subject;
 use super::{members, survey};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index::{self, CameraFacts};
 use crate::run::{Handle, Node};
 

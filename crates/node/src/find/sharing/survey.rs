@@ -13,7 +13,7 @@ use tokio::sync::Mutex;
 
 use super::members;
 use super::subjects::Subject;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::{content, index};
 use crate::run::{Handle, Node, Snapshot};
 

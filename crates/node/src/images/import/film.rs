@@ -15,7 +15,8 @@ use store::{BlobError, Blobs, FILM_BYTES_MAX, StagedBlob};
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::ProgressSender;
-use crate::blobs::{blocking, reporting_bytes};
+use crate::blobs::reporting_bytes;
+use crate::common::blocking;
 
 /// A shorter video is read whole, as a photo is, so that many are stored with few syncs. In bytes.
 const STREAMED_BYTES_MIN: u64 = 8 << 20;

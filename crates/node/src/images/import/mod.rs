@@ -30,7 +30,7 @@ use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::library::WordsReader;
 use crate::run::{Handle, clock_ms};
 

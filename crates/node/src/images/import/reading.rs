@@ -14,7 +14,7 @@ use messages::Code;
 use super::file_state::{FileState, still_copied};
 use super::film::{Film, read_outline};
 use super::{FailedFile, Import, KnownFile, failed_file, file_failure, hash_of};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Node;
 
 /// How many files are read and stored as one group. The disk is synced once for each group, so large groups take less

@@ -13,7 +13,7 @@ use versions::clip::Frames as _;
 use video::{VideoReader, file_argument};
 
 use super::running::{Turn, WAIT_MAX, ffmpeg_reading, took_too_long};
-use crate::blobs::blocking;
+use crate::common::blocking;
 
 /// Processor time that ffmpeg may take, in seconds.
 const CPU_SECONDS_MAX: &str = "900";

@@ -15,7 +15,7 @@ use rand::Rng as _;
 use rand::seq::SliceRandom as _;
 
 use super::{Poster, make_poster};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Node, Origin, clock_ms};
 
 /// The pause between two looks, in milliseconds. It is random, as the order of the films is, so that members seldom make the same
@@ -42,7 +42,7 @@ impl Job {
     /// The jobs that these files of an album are now.
     async fn find(handle: &Handle, id: AlbumId, files: Vec<BlobHash>) -> Vec<Job> {
         let find = move |node: &mut Node| {
-            let album = node.engine.album(&id).filter(|_| !crate::albums::has_quit(node, &id))?;
+            let album = node.engine.album(&id).filter(|_| !crate::common::has_quit(node, &id))?;
             let job = |file: &BlobHash| {
                 let mut entries = album.entries_from(file).take_while(|(_, image, _)| image.hash == *file);
                 entries.find_map(|(_, image, _)| Job::new(&node.engine, album, &image))

@@ -14,7 +14,7 @@ use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use video::{AvifGrid, RawPreview, Track};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 pub use self::clip::make_clip;

@@ -18,7 +18,7 @@ use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 
 use super::{Turn, make_poster, preview_of_raw};
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::find::index;
 use crate::run::{Handle, Node, Snapshot};
 
@@ -173,7 +173,7 @@ fn stamp_of(node: &Node) -> (u64, usize) {
 async fn renew_all(handle: &Handle, failed: &mut BTreeSet<BlobHash>) -> Result<(), Failure> {
     let index = index::of(handle);
     let list_jobs = move |node: &Snapshot| {
-        let albums = || node.engine.albums().filter(|album| !crate::albums::has_quit(node, &album.id()));
+        let albums = || node.engine.albums().filter(|album| !crate::common::has_quit(node, &album.id()));
         // Nothing stays of a photo that has left the albums, by whatever way.
         let tidied = index.previews.retain(|file| albums().any(|album| album.has_file(file)));
 

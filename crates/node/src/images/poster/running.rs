@@ -13,7 +13,7 @@ use tokio::process::Command;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use video::{Track, file_argument, reading_program};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 
 /// Ends a program that hangs. Work is limited by processor time instead, since on a busy machine the clock says nothing of it.
 pub(super) const WAIT_MAX: Duration = Duration::from_secs(600);

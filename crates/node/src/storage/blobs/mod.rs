@@ -8,7 +8,6 @@
 //! have them, `Broken` that the transfer failed. The peer's side is in `serving`; small blobs are fetched by `small_blobs`.
 //! Mostly the engine asks for only some chunks of a blob at a time: see `parts`.
 
-mod blocking_pool;
 mod parts;
 mod reporting;
 mod serving;
@@ -23,7 +22,7 @@ use store::{BLOB_BYTES_MAX, Blobs, CHUNK_BYTES, Part, PartError};
 
 use crate::run::{Handle, Input, Node};
 
-pub use blocking_pool::blocking;
+pub use crate::common::blocking;
 pub(crate) use parts::{ChunkOrder, OpenParts, chunks_here, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_part};

@@ -12,7 +12,7 @@ use engine::wire::{RefusalCode, encode_answer};
 use net::{ReplyError, Responder};
 use store::{BLOB_BYTES_MAX, BlobError, Blobs, ChunkList, Part};
 
-use super::blocking_pool::blocking;
+use crate::common::blocking;
 use crate::run::{Handle, Input};
 
 /// What a peer wants of a blob.

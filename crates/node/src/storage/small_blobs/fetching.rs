@@ -15,7 +15,8 @@ use store::{BlobError, CHUNK_BYTES};
 
 use super::{REQUEST_BYTES, SmallBlob};
 use crate::blobs;
-use crate::blobs::{BlobSource, blocking};
+use crate::blobs::BlobSource;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// Most bytes that are taken from one answer. With true sizes no request asks for more.

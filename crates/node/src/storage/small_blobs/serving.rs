@@ -12,7 +12,7 @@ use net::Responder;
 use store::{Blobs, CHUNK_BYTES};
 
 use crate::blobs;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 /// Bytes in front of each blob in a frame: its position and its length.

@@ -29,7 +29,7 @@ use self::parts::{cut_into_parts, join_parts};
 use self::wanted_picture::WantedPicture;
 use super::limits::{PARTS_AT_ONCE, STAGE_PARTS};
 use super::lock;
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::run::Handle;
 
 pub use self::parts::MadePart;

@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::together::prepared_picture::PreparedPicture;
 use crate::together::result_rows::ResultForm;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use vault::{Pack, continuing};
 
-use crate::blobs::blocking;
+use crate::common::blocking;
 use crate::vaults::visiting::{Work, move_packs};
 use crate::vaults::{Result, Vault};
 

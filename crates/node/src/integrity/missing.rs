@@ -9,18 +9,15 @@ use crdt::id::{AlbumId, BlobHash};
 use crdt::op::Op;
 use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
-use engine::Policy;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
-use store::{Blobs, Db, Home, Write};
+use store::{Blobs, Db, Home};
 
 use crate::account::device_of_home;
-use crate::blobs::blocking;
-use crate::run::{Handle, Snapshot};
+use crate::common::blocking;
+use crate::keep::awaited::{AWAITED, forget_arrived};
+use crate::run::Handle;
 use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
-
-/// The database's space with a key for each of the user's originals that was freed, and that is to come back.
-const AWAITED: &str = "awaited";
 
 /// An original that an album shows, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -47,60 +44,6 @@ pub async fn in_running_home(handle: &Handle) -> Result<Vec<MissingOriginal>, Fa
     let blobs = handle.blobs.clone();
 
     blocking(move || find(&path, &db, &blobs, &vanished)).await
-}
-
-/// Remembers which of the user's originals are absent when a limit is lifted, so that they are not taken to have vanished.
-pub(crate) async fn note_awaited(handle: &Handle) -> Result<(), Failure> {
-    let list = |node: &Snapshot| {
-        let (policy, me) = (node.engine.policy(), node.user());
-        let mut writes = Vec::new();
-
-        for album in node.engine.albums().filter(|album| !policy.previews_only.contains(&album.id())) {
-            for view in album.images().filter(|view| Some(view.user) == me && view.image.shape.is_some()) {
-                let file = view.image.hash;
-                if !node.engine.is_here(&file) && !policy.freed.contains(&(album.id(), file)) {
-                    writes.push(Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() });
-                }
-            }
-        }
-        (writes, node.db().clone())
-    };
-    let (writes, db) = handle.read_snapshot(list).await?;
-
-    let commit =
-        move || writes.chunks(keep::WRITES_AT_ONCE).try_for_each(|batch| db.commit_wait(batch.to_vec()));
-    blocking(commit).await.map_err(|error| error.failure())
-}
-
-/// The writes that remember the same for the originals which the present policy gives up, and the `next` one does not.
-pub(crate) fn awaited_under(node: &Snapshot, next: &Policy) -> Vec<Write> {
-    let (present, me) = (node.engine.policy(), node.user());
-    let mut files: BTreeSet<BlobHash> =
-        present.freed.difference(&next.freed).map(|(_, file)| *file).collect();
-
-    for id in present.previews_only.difference(&next.previews_only) {
-        let Some(album) = node.engine.album(id) else { continue };
-        let own = album.images().filter(|view| Some(view.user) == me && view.image.shape.is_some());
-        files.extend(own.map(|view| view.image.hash));
-    }
-
-    files.retain(|file| !node.engine.is_here(file) && !present.pinned.contains(file));
-    files.iter().map(|file| Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() }).collect()
-}
-
-/// Forgets those of them that have come back. Blocks.
-pub(crate) fn forget_arrived(db: &Db, blobs: &Blobs) {
-    let mut writes = Vec::new();
-    for (key, _) in db.scan(AWAITED, b"").unwrap_or_default() {
-        if key.first_chunk::<32>().is_some_and(|file| blobs.has(file)) {
-            writes.push(Write::Delete { space: AWAITED, key });
-        }
-    }
-
-    for batch in writes.chunks(keep::WRITES_AT_ONCE) {
-        // If this cannot be stored, it is done again at the next start.
-        let _ = db.commit_wait(batch.to_vec());
-    }
 }
 
 /// Reads an album from the database, without a node.

@@ -1,16 +1,15 @@
 //! Fills a new node with what earlier runs have stored ([`Node::open_albums`]), before its loop starts.
 //!
 //! Besides the albums, the database has small values by key, in named parts called *spaces*. A value that cannot be parsed is
-//! skipped; an error of the database itself stops the start. The last two methods store the user's choice of albums for the
-//! next start.
+//! skipped; an error of the database itself stops the start.
 
 use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 use crdt::keys::Revocation;
 use engine::Event;
 use messages::{Code, Failure};
 
+use super::OneAlbum;
 use crate::explain_read_error;
-use crate::loading::OneAlbum;
 use crate::run::Node;
 
 impl Node {
@@ -125,27 +124,6 @@ impl Node {
     fn read_space(&self, space: &'static str) -> Result<Vec<store::KeyValue>, Failure> {
         self.db().scan(space, b"").map_err(explain_read_error)
     }
-
-    /// Makes this the current album, and lets the node connect with its members, also after a restart.
-    pub fn enter_album(&mut self, album: AlbumId) {
-        crate::keep::later_albums::on_entering(self, album);
-        crate::succession::on_entering(self, album);
-        let album = self.followed(album);
-        crate::albums::on_entering(self, album);
-        self.entered_albums.insert(album);
-        self.put("entered", &album.0, Vec::new());
-        self.set_current(Some(album));
-        self.access_changed();
-    }
-
-    /// Sets the album that commands mean if they name none.
-    pub fn set_current(&mut self, album: Option<AlbumId>) {
-        self.current_album = album;
-        match album {
-            Some(album) => self.put("node", b"album", album.0.to_vec()),
-            None => self.delete("node", b"album"),
-        }
-    }
 }
 
 /// The images whose bytes (*blobs*) are here.
@@ -154,30 +132,4 @@ pub(crate) fn list_image_files(store: &store::Blobs) -> Result<Vec<BlobHash>, Fa
         Failure::new(Code::Damaged, format!("cannot list the image bytes: {error}"), "check the disk")
     })?;
     Ok(blobs.into_iter().map(|(hash, _)| BlobHash(hash)).collect())
-}
-
-/// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].
-pub fn keep_album(node: &mut Node, album: AlbumId) {
-    crate::keep::later_albums::on_entering(node, album);
-    crate::albums::on_entering(node, album);
-    node.entered_albums.insert(album);
-    node.put("entered", &album.0, Vec::new());
-    let now = node.now();
-    node.engine.open(now, album);
-}
-
-/// Notes how many ops of an album had arrived when a person looked at it.
-pub fn note_seen(node: &mut Node, album: AlbumId, op_count: u64) {
-    if node.seen_op_counts.insert(album, op_count) != Some(op_count) {
-        node.put("seen", &album.0, op_count.to_be_bytes().to_vec());
-    }
-}
-
-/// Changes the list in memory. The caller stores it, together with its other changes.
-pub fn set_device_blocked(node: &mut Node, device: PublicKey, is_blocked: bool) {
-    if is_blocked {
-        node.blocked_devices.insert(device);
-    } else {
-        node.blocked_devices.remove(&device);
-    }
 }

@@ -9,7 +9,8 @@ use std::time::Duration;
 use crdt::id::BlobHash;
 use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
-use crate::blobs::{blocking, discard_if_damaged};
+use crate::blobs::discard_if_damaged;
+use crate::common::blocking;
 use crate::run::Handle;
 use crate::{ProgressSender, explain_home_error, file_check, incarnation};
 use decoder::explain::ExplainedError as _;

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use platform::machine::is_bridge;
 
-use crate::address_book::ADDRESSES_MAX;
+use super::ADDRESSES_MAX;
 use crate::without_duplicates;
 
 /// This machine's IPv4 addresses in its networks, that of the default route first.

@@ -1,0 +1,27 @@
+//! Small types and functions that many folders need. They use no other folder but `run`.
+
+mod addresses;
+mod blocking_pool;
+mod known_device;
+mod listed_album;
+pub(crate) mod name_to_show;
+mod quits;
+mod whole_home;
+
+use messages::Progress;
+use tokio::sync::mpsc;
+
+pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
+pub use blocking_pool::blocking;
+pub use known_device::{ADDRESSES_MAX, DEVICES_MAX, KnownDevice};
+pub use listed_album::ListedAlbum;
+pub(crate) use quits::{Step, step_of, was_deleted_by_quitting};
+pub use quits::{has_quit, quitters};
+pub use whole_home::WholeHome;
+pub(crate) use whole_home::{Loading, Stage};
+
+/// Takes reports of how far a request is. If the door is slow, it misses some; the work never waits for it.
+pub type ProgressSender = mpsc::Sender<Progress>;
+
+/// What a guest sends after the first byte. It shows that the guest knows the number of a code.
+pub type CodeTag = [u8; 16];

@@ -1,0 +1,5 @@
+//! Checks a home as a whole: whether something in it is damaged or missing, and whether its database is a copy.
+
+pub mod fsck;
+pub(crate) mod incarnation;
+pub mod missing;
