@@ -6,6 +6,10 @@ use serde::{Deserialize, Serialize};
 /// The hint of a [`Failure`] if nobody can do anything about it.
 pub const NO_HINT: &str = "";
 
+/// Begins the hint that names an account with a similar name. Clients recognise that hint by it, so it must not change.
+#[doc(hidden)]
+pub const SIMILAR_NAME_HINT: &str = "did you mean";
+
 /// Why a request was refused, as a code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

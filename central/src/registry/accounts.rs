@@ -14,7 +14,7 @@ use crdt::keys::{Certificate, user_id};
 use super::{Change, Registry, Result, SessionId, busy};
 use crate::limits::{ACCOUNTS_MAX, DEVICES_PER_ACCOUNT_MAX};
 use crate::names;
-use crate::proto::{Code, Failure, LookupOk};
+use crate::proto::{Code, Failure, LookupOk, SIMILAR_NAME_HINT};
 
 #[derive(Debug)]
 pub(super) struct Account {
@@ -161,7 +161,7 @@ impl Registry {
     pub fn lookup(&self, name: &str) -> Result<LookupOk> {
         let account = self.accounts.get(name).ok_or_else(|| {
             let hint = match self.similar_names.get(&names::caseless(name)) {
-                Some(similar_name) => format!("did you mean {similar_name}?"),
+                Some(similar_name) => format!("{SIMILAR_NAME_HINT} {similar_name}?"),
                 None => "names are case-sensitive; the other must have registered at this central".to_owned(),
             };
             Failure::new(Code::NotFound, format!("there is no account {name}"), hint)

@@ -13,6 +13,7 @@
 
 use std::path::{Path, PathBuf};
 
+use messages::wording::NOT_UNDERSTOOD;
 use messages::{Answer, Code, Failure, Notice, Progress, RequestLine};
 use node::{self, RunningNode, Sockets};
 use platform::local;
@@ -104,8 +105,10 @@ impl Control {
                 // An older node has no keys to add, so it is asked without the envelope. A flag that matters to it is never left out.
                 Err(failure) if was_not_understood(&failure) && may_be_left_out => {}
                 Err(failure) if was_not_understood(&failure) => {
-                    let message = "the calotype that runs here does not understand this request: it is too old for one of the flags";
-                    return Err(Failure { message: message.to_owned(), ..failure });
+                    let message = format!(
+                        "the calotype that runs here {NOT_UNDERSTOOD}: it is too old for one of the flags"
+                    );
+                    return Err(Failure { message, ..failure });
                 }
                 result => return result,
             }
@@ -314,7 +317,7 @@ pub fn was_ending(failure: &Failure) -> bool {
 
 /// Whether a request failed because the node does not know its kind, so that nothing was done. All releases say it in these words.
 pub fn was_not_understood(failure: &Failure) -> bool {
-    failure.code == Code::Usage && failure.message.contains("does not understand this request")
+    failure.code == Code::Usage && failure.message.contains(NOT_UNDERSTOOD)
 }
 
 /// The hint if it is not known how much of a request was done.

@@ -10,6 +10,7 @@
 
 use std::ops::ControlFlow;
 
+use messages::wording::{Elsewhere, SHUTTING_DOWN};
 use node::run::{EditTurn, LargeEdit, LastCheck, Wish};
 
 use crate::prelude::*;
@@ -195,9 +196,7 @@ pub async fn stored_command(edit: impl Into<Option<Edit>>) -> Result<Option<Comm
 /// Waits until an edit is on disk, if there was one.
 pub async fn wait_until_stored(durable: impl Into<Option<Durable>>) -> Result<()> {
     let Some(durable) = durable.into() else { return Ok(()) };
-    durable.await.unwrap_or_else(|_| {
-        Err(Failure::new(Code::Unreachable, "calotype is shutting down here", "start it again"))
-    })
+    durable.await.unwrap_or_else(|_| Err(Failure::new(Code::Unreachable, SHUTTING_DOWN, "start it again")))
 }
 
 /// Finds an album that was here when the command began. It can be missing only for a moment: if a change could not be
@@ -225,7 +224,7 @@ pub fn edit_failure(error: EditError) -> Failure {
         EditError::Author(AuthorError::Stranger) => Failure::new(
             Code::Denied,
             "you are not a member of this album",
-            "ask its owner to let you in with /addUser",
+            format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser")),
         ),
         EditError::Author(AuthorError::Revoked) => Failure::new(
             Code::Denied,

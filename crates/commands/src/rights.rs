@@ -4,6 +4,7 @@
 //! Roles are ordered: none < viewer < contributor < curator < owner. A role may do all that the lower ones may.
 
 use crdt::story::GoneView;
+use messages::wording::Elsewhere;
 
 use crate::prelude::*;
 
@@ -85,7 +86,10 @@ pub fn removal_in_album(node: &Snapshot, album: &Album) -> Option<Failure> {
 
 fn removal_failure(album: &Album, remover: &str) -> Failure {
     let message = format!("you were removed from {} by {remover}", album.name());
-    let hint = "the images that you have stay here: /getImages, /export; a curator or the owner can let you in again with /addUser";
+    let let_in = Elsewhere::LET_YOU_IN_AGAIN_WITH.offer("/addUser");
+    let hint = format!(
+        "the images that you have stay here: /getImages, /export; a curator or the owner can {let_in}"
+    );
     Failure::new(Code::Denied, message, hint)
 }
 
@@ -99,7 +103,7 @@ pub async fn require_role_in(node: &Handle, album_label: Option<&str>, needed_ro
 
 pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
     if own_role == Role::None {
-        let hint = "ask its owner to let you in with /addUser";
+        let hint = format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser"));
         return Failure::new(Code::Denied, "you are not a member of this album", hint);
     }
     let hint = match needed_role {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use messages::wording::TEXT_FOR_ALGORITHM;
 use messages::{Code, Failure};
 
 use crate::Result;
@@ -31,7 +32,8 @@ impl AlgorithmCall {
             return Err(Failure::new(Code::Usage, format!("{name:?} is no name of an algorithm"), hint));
         }
         if text.len() > TEXT_BYTES_MAX || text.contains(char::is_control) {
-            let why = format!("the text for {name} must be one line of at most {TEXT_BYTES_MAX} bytes");
+            let why =
+                format!("{TEXT_FOR_ALGORITHM} {name} must be one line of at most {TEXT_BYTES_MAX} bytes");
             return Err(Failure::new(Code::Usage, why, "shorten it"));
         }
         Ok(AlgorithmCall { name, text })

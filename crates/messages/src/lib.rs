@@ -9,6 +9,8 @@
 
 mod failure;
 mod news;
+#[doc(hidden)]
+pub mod wording;
 
 use serde::{Deserialize, Serialize};
 

@@ -104,7 +104,7 @@ pub fn shorten(text: &str, columns: usize) -> String {
 }
 
 /// A name as it must be typed at the prompt or in a shell: in quotes if it needs them. Quotes do not help a name that
-/// begins with `-`: see [`as_argument`].
+/// begins with `-`: see [`as_argument`]. A name such as `/storage` is quoted too, so that a hint does not take it for a command.
 pub fn quote_if_needed(name: &str) -> String {
     match Style::HERE {
         Style::Unix => quote_for_unix(clean(name)),
@@ -112,10 +112,24 @@ pub fn quote_if_needed(name: &str) -> String {
     }
 }
 
+/// A name for the middle of a sentence in a hint. It is quoted only if a part of it could be taken for a command.
+#[doc(hidden)]
+pub fn quote_if_like_command(name: &str) -> String {
+    let mut words = name.split(|c: char| c.is_whitespace() || "`(\"'".contains(c));
+    if words.any(is_like_command) { quote_if_needed(name) } else { name.to_owned() }
+}
+
+/// Whether a word has the form of a command at the prompt, as `/storage` has and `/storage/photos` has not.
+fn is_like_command(word: &str) -> bool {
+    let Some(rest) = word.strip_prefix('/') else { return false };
+    rest.starts_with(|c: char| c.is_ascii_alphabetic()) && !rest.contains('/')
+}
+
 /// Double quotes, which cmd knows too. But in those PowerShell would run a command, as in `$(…)`. It also takes typographic quotes
 /// for plain ones.
 fn quote_for_windows(name: Cow<'_, str>) -> String {
-    if !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "._-~+:/\\".contains(c)) {
+    let needs_no_quotes = |c: char| c.is_alphanumeric() || "._-~+:/\\".contains(c);
+    if !name.is_empty() && name.chars().all(needs_no_quotes) && !is_like_command(&name) {
         return name.into_owned();
     }
     if !name.contains(['$', '`', '"', '“', '”', '„']) {
@@ -128,7 +142,11 @@ fn quote_for_windows(name: Cow<'_, str>) -> String {
 fn quote_for_unix(name: Cow<'_, str>) -> String {
     let needs_no_quotes = |c: char| c.is_alphanumeric() || "._-~+,:@%/".contains(c);
     // A shell replaces a `~` at the beginning by the user's home folder.
-    if !name.is_empty() && name.chars().all(needs_no_quotes) && !name.starts_with('~') {
+    if !name.is_empty()
+        && name.chars().all(needs_no_quotes)
+        && !name.starts_with('~')
+        && !is_like_command(&name)
+    {
         return name.into_owned();
     }
     // A name may come from somebody else, and in double quotes a shell would run a command in it, as in `$(…)`. So a name with
@@ -236,6 +254,8 @@ mod tests {
         check("it's.jpg", "\"it's.jpg\"");
         check("写真.jpg", "写真.jpg");
         check("", "''");
+        check("/storage", "'/storage'");
+        check("/storage/photos", "/storage/photos");
         check("$(rm)", "'$(rm)'");
         check("it's $(rm)", r"'it'\''s $(rm)'");
         assert_eq!(as_argument("a b.jpg"), "'a b.jpg'");

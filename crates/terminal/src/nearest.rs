@@ -5,6 +5,9 @@ use std::cmp::Reverse;
 /// Fewest characters that count as the beginning of a name.
 const BEGINNING_MIN: usize = 3;
 
+/// Begins a hint that suggests a name.
+const SUGGESTION: &str = "did you mean";
+
 /// The known name that is nearest to what was typed, if one is near. A name that begins with it wins over all others: a
 /// word that was not typed to its end is more likely than one with a few wrong letters.
 pub fn nearest<'a>(typed: &str, known: &'a [String]) -> Option<&'a str> {
@@ -46,7 +49,16 @@ fn common_prefix_len(a: &str, b: &str) -> usize {
 
 /// A hint with the nearest known name, or `otherwise` if none is near.
 pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> String {
-    nearest(typed, known).map_or_else(|| otherwise.to_owned(), |near| format!("did you mean {near}?"))
+    match nearest(typed, known) {
+        Some(near) => format!("{SUGGESTION} {}?", crate::clean::quote_if_like_command(near)),
+        None => otherwise.to_owned(),
+    }
+}
+
+/// Whether [`did_you_mean`] has found a name for this hint.
+#[doc(hidden)]
+pub fn is_suggestion(hint: &str) -> bool {
+    hint.starts_with(SUGGESTION)
 }
 
 #[cfg(test)]

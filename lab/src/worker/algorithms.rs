@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use lab_client::AlgorithmCall;
 use messages::Code;
+use messages::wording::{ALGORITHM_REFUSES, TEXT_FOR_ALGORITHM};
 
 use super::guard::Guard;
 use crate::error::{self, Result, internal};
@@ -71,7 +72,7 @@ impl Algorithm {
         let is_option =
             text.starts_with('-') && !text[1..].starts_with(|c: char| c.is_ascii_digit() || c == '.');
         if (is_option || text.starts_with('@')) && before_end_of_options.any(|word| word.starts_with(TEXT)) {
-            let why = format!("the text for {} must not begin with {}", self.name, &text[..1]);
+            let why = format!("{TEXT_FOR_ALGORITHM} {} must not begin with {}", self.name, &text[..1]);
             return Err(error::new(Code::Usage, why, ""));
         }
         Ok(())
@@ -156,7 +157,7 @@ impl Algorithms {
 
         match tokio::fs::metadata(&output).await {
             _ if status.code() == Some(REFUSED) => {
-                Err(error::new(Code::Usage, format!("{name} refuses this{message}"), ""))
+                Err(error::new(Code::Usage, format!("{name} {ALGORITHM_REFUSES}{message}"), ""))
             }
             _ if !status.success() => Err(internal(format!("{name} failed ({status}){message}"))),
             Ok(file) if file.len() > store::BLOB_BYTES_MAX => {

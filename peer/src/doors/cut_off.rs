@@ -19,7 +19,8 @@ pub(super) async fn secure_last_copies(
 ) -> Result<bool> {
     let ask = |fetch| ask_with_progress(LastCopies { of: who.clone(), fetch }.into(), control, ui, stop);
     let text_of = |list: &LastCopyList| {
-        ui.spell_offers(&render_reply(&Reply::LastCopies(list.clone()), Paint::Plain, None).out)
+        let reply = Reply::LastCopies(list.clone());
+        ui.spell_offers_about(&reply, |reply| render_reply(reply, Paint::Plain, None).out)
     };
     let mut list: LastCopyList = match ask(false).await {
         // An older node does not know the request, and a device may be known only to the central. The command itself reports a

@@ -20,6 +20,6 @@ pub(super) async fn may_share(request: &Request, control: &Control, ui: &Ui) -> 
         ui.print_message(&warning);
         return Ok(true);
     }
-    let text = ui.spell_offers(&warning);
+    let text = ui.spell_offers_about(&feeders, |feeders| Feeders::warning(feeders).unwrap_or_default());
     run_blocking(move || password::is_confirmed(&text, "Share it? Type yes: ")).await
 }

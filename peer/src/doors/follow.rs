@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use commands::api::wording::SHUTTING_DOWN;
 use commands::api::{AwaitChange, Code, Export, ExportReport, ExportRound, Failure, Reply};
 use commands::control::{Control, ended_before_reply, was_ending};
 use commands::ui::Ui;
@@ -95,7 +96,7 @@ async fn follow(
 
 fn has_node_ended(failure: &Failure) -> bool {
     // A node whose loop has ended still answers the requests that were running, until its process ends.
-    let is_shutting_down = failure.code == Code::Unreachable && failure.message.contains("shutting down");
+    let is_shutting_down = failure.code == Code::Unreachable && failure.message.contains(SHUTTING_DOWN);
 
     is_shutting_down || was_ending(failure) || failure.message == ended_before_reply().message
 }

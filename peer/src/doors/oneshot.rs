@@ -15,6 +15,7 @@ use super::password::{self, NoPassword};
 use super::perform::{CommandError, run_until_interrupt};
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
+use commands::api::wording::is_no_image;
 use commands::api::{Code, Failure, Request, Result, Sync};
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
@@ -101,7 +102,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
 fn suggest_sync(result: &mut Result<(), CommandError>) {
     if let Err(CommandError::Failure(failure)) = result
         && failure.code == Code::NotFound
-        && failure.message.starts_with("no image \"")
+        && is_no_image(&failure.message)
     {
         let separator = if failure.hint.ends_with('?') { "" } else { ";" };
         failure.hint = format!("{}{separator} /sync fetches what is new on other computers", failure.hint);

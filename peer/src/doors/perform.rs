@@ -15,6 +15,7 @@ use super::interrupt::Interrupt;
 use super::recipe_names::{is_list_without_hashes, with_image_names};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
+use commands::api::wording::PASSWORD_FILE;
 use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
@@ -203,9 +204,12 @@ async fn run_door_task(
         }
         DoorTask::Local(local) => ui.print_local_answer(&local)?,
         DoorTask::NeedsPassword { .. } => {
-            return Err(
-                Failure::new(Code::Auth, "there is no password yet", "give --password-file FILE").into()
-            );
+            return Err(Failure::new(
+                Code::Auth,
+                "there is no password yet",
+                format!("give {PASSWORD_FILE}"),
+            )
+            .into());
         }
     }
     Ok(())
@@ -282,7 +286,7 @@ async fn confirm_and_quit(
 ) -> Result<(), CommandError> {
     let reply = ask_with_progress(quit.into(), control, ui, stop).await?;
     let Reply::QuitQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
-    let text = ui.spell_offers(&render_reply(&reply, Paint::Plain, None).out);
+    let text = ui.spell_offers_about(&reply, |reply| render_reply(reply, Paint::Plain, None).out);
     if !run_blocking(move || password::is_confirmed(&text, "Quit the album? Type yes: ")).await? {
         ui.print_message("nothing was changed\n");
         stop.cancel();
@@ -301,8 +305,8 @@ pub(super) async fn confirm_and_enter(
     let reply = ask_with_progress(request, &control.reading_keys(), ui, stop).await?;
     let Reply::FollowQuestion(question) = &reply else { return Ok(Some(reply)) };
 
-    let page = render_reply(&reply, Paint::Plain, None);
-    let text = ui.spell_offers(&page.notes) + &page.out;
+    let notes = ui.spell_offers_about(&reply, |reply| render_reply(reply, Paint::Plain, None).notes);
+    let text = notes + &render_reply(&reply, Paint::Plain, None).out;
     if !run_blocking(move || password::is_confirmed(&text, "Follow? Type yes: ")).await? {
         ui.print_message("you have not followed\n");
         return Ok(None);

@@ -59,3 +59,36 @@ fn that_another_peer_takes_over_the_built_in_server_is_no_news() {
     let (shown, _) = alice.last();
     assert!(!shown.contains("central server"), "{shown}");
 }
+
+#[test]
+fn what_was_typed_is_never_taken_for_a_command() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("a.bmp", 1);
+
+    // Alone, a file's failure is the command's. Among other files, it is a line of the report.
+    for path in ["/storage", "/export", "/index.jpg", "my /storage"] {
+        for words in [&["add-image", path][..], &["add-image", "a.bmp", path]] {
+            let run = alice.run(words, "");
+            let shown = format!("{}{}", run.out, run.err);
+            assert!(run.code != 0 && shown.contains(path), "{run:?}");
+
+            for respelled in ["calotype storage", "calotype export", "calotype index"] {
+                assert!(!shown.contains(respelled), "{run:?}");
+            }
+        }
+    }
+
+    let captioned = alice.run(&["caption", "a.bmp", "see /storage"], "");
+    assert!(captioned.code == 0 && !captioned.err.contains("calotype storage"), "{captioned:?}");
+    assert!(alice.ok(&["info", "a.bmp"]).contains("see /storage"));
+
+    alice.ok(&["create-album", "/storage"]);
+    let refused = alice.run(&["create-album", "/storage"], "");
+    assert!(refused.err.contains("hint: calotype enter-album '/storage', or "), "{refused:?}");
+    assert!(!refused.err.contains("calotype storage"), "{refused:?}");
+
+    let misspelt = alice.run(&["get-images", "--album", "/storaeg"], "");
+    assert!(misspelt.err.contains("hint: did you mean '/storage'?"), "{misspelt:?}");
+}

@@ -6,6 +6,7 @@ mod deleting;
 mod effects;
 mod floors;
 mod groups;
+mod wording;
 
 use std::collections::BTreeSet;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};

@@ -12,6 +12,7 @@
 use ::central::Client;
 use ::central::limits::PASSWORD_BYTES_MAX;
 use crdt::keys::KeyPair;
+use messages::wording::Elsewhere;
 use node::account::{Account, PasswordChange};
 use node::recovery;
 
@@ -222,8 +223,8 @@ impl Show for ChangedPassword {
         let notes = match self.other_devices.is_empty() {
             true => String::new(),
             false => format!(
-                "each machine locks your account's key by itself: if you have not yet, type /changePassword on {} too, \
-                 with the earlier password and this one\n",
+                "each machine locks your account's key by itself: {} on {} too, with the earlier password and this one\n",
+                Elsewhere::IF_NOT_YET_TYPE.offer("/changePassword"),
                 human::list_names(&self.other_devices, 5)
             ),
         };

@@ -5,6 +5,7 @@
 
 use crdt::id::Incarnation;
 use crdt::keys::Revocation;
+use messages::wording::Elsewhere;
 use rand::RngCore as _;
 
 use crate::account::CENTRAL_WAIT;
@@ -132,11 +133,11 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
 
 impl Show for RevokedDevice {
     fn warning(&self) -> Option<String> {
-        let way_back =
-            "if you still have the machine, save the images there with /export DIR and add the files here";
+        let export = Elsewhere::IMAGES_THERE_WITH.offer("/export DIR");
+        let way_back = format!("if you still have the machine, save the {export} and add the files here");
         let holder = self.label.as_deref().unwrap_or("the machine");
 
-        let last_copies = last_copies_warning(holder, &self.last_copies, way_back);
+        let last_copies = last_copies_warning(holder, &self.last_copies, &way_back);
         let unread =
             unread_vaults_warning(&self.unread_vaults, holder).map(|text| format!("warning: {text}"));
         last_copies.into_iter().chain(unread).reduce(|first, second| first + &second)

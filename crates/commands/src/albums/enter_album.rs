@@ -2,6 +2,7 @@
 //! machine, and among those that the central server lists for this user. An album that is not here yet is fetched from a
 //! member who is online.
 
+use messages::wording::Elsewhere;
 use node::view::{NamedAlbum, pick_album};
 use tokio::time::{Instant, sleep};
 
@@ -120,7 +121,7 @@ fn find_removal(node: &Node, id: AlbumId) -> Option<Failure> {
 
 /// Says how to get an album of an unknown name, unless the name looks like a typing error.
 fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
-    let Some(account) = node.account.as_ref().filter(|_| !failure.hint.starts_with("did you mean")) else {
+    let Some(account) = node.account.as_ref().filter(|_| !terminal::is_suggestion(&failure.hint)) else {
         return failure;
     };
 
@@ -132,7 +133,8 @@ fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
     };
 
     let user = as_argument(&account.name);
-    let hint = format!("{own_way}; if it is somebody else's, they can let you in with /addUser {user}");
+    let let_in = Elsewhere::LET_YOU_IN_WITH.offer("/addUser");
+    let hint = format!("{own_way}; if it is somebody else's, they can {let_in} {user}");
     Failure { hint, ..failure }
 }
 

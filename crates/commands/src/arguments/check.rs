@@ -70,10 +70,7 @@ fn article(what: &str) -> &'static str {
 
 /// A hint with the known name that is most like what was typed; `otherwise` if none is.
 pub fn did_you_mean(typed: &str, known_names: &[String], otherwise: &str) -> String {
-    match terminal::nearest(typed, known_names) {
-        Some(nearest_name) => format!("did you mean {nearest_name}?"),
-        None => otherwise.to_owned(),
-    }
+    terminal::did_you_mean(typed, known_names, otherwise)
 }
 
 #[cfg(test)]

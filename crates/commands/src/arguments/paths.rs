@@ -156,12 +156,14 @@ pub mod any_encoding {
 
 fn no_match(word: &OsStr, path: &Path) -> Failure {
     let word = word.display();
+    let in_hint = |folder: &Path| terminal::clean::quote_if_like_command(&folder.to_string_lossy());
+
     if is_pattern(path) {
-        let folder = path.parent().unwrap_or(path).display();
+        let folder = in_hint(path.parent().unwrap_or(path));
         Failure::new(Code::NotFound, format!("no file matches {word}"), format!("check what is in {folder}"))
     } else {
         let hint = match path.ancestors().skip(1).find(|p| p.is_dir()) {
-            Some(folder) => format!("{} exists; check the rest of the path", folder.display()),
+            Some(folder) => format!("{} exists; check the rest of the path", in_hint(folder)),
             None => "check the path".to_owned(),
         };
         Failure::new(Code::NotFound, format!("there is no file or folder {word}"), hint)

@@ -49,7 +49,7 @@ pub fn prompt_command_names() -> &'static [String] {
 }
 
 /// Messages are written with the prompt's spelling of commands (`/addImage`). This function puts them into the spelling
-/// of the place that shows the message: in the shell, `/addImage` becomes `calotype add-image`.
+/// of the place that shows the message: in the shell, `/addImage` becomes `calotype add-image`. Text in quotes stays as it is.
 pub fn respell(text: &str, spelling: Spelling) -> String {
     if spelling == Spelling::Slash || !text.contains('/') {
         return text.to_owned();
@@ -74,21 +74,80 @@ pub(crate) struct CommandName {
     pub span: std::ops::Range<usize>,
 }
 
-/// The commands that a message names in the prompt's spelling. `/quit` is left out, as the shell does not have it.
+/// The commands that a hint offers. Its writer marks each with a slash, and puts names and other values into quotes.
 pub(crate) fn commands_in(text: &str) -> impl Iterator<Item = CommandName> {
-    text.match_indices('/').filter_map(|(slash, _)| {
-        let word: String = text[slash + 1..].chars().take_while(char::is_ascii_alphanumeric).collect();
-        let span = slash..slash + 1 + word.len();
+    let quoted = quoted_parts(text);
+    commands_at_word_starts(text)
+        .filter(move |command| !quoted.iter().any(|part| part.contains(&command.span.start)))
+}
 
-        // A slash within a path, as in `a/list` or `/list/x`, does not begin a command.
+/// All words of a text that read as a command in the prompt's spelling, also those in quotes.
+pub(crate) fn commands_at_word_starts(text: &str) -> impl Iterator<Item = CommandName> {
+    text.match_indices('/').filter_map(|(slash, _)| {
+        // A slash within a path, as in `a/list`, does not begin a command.
         let word_begins =
             text[..slash].chars().next_back().is_none_or(|c| c.is_whitespace() || "`(\"'".contains(c));
-        let word_ends = !text[span.end..].starts_with(['/', '-', '_']);
+        if !word_begins {
+            return None;
+        }
 
-        let name = to_kebab_case(&word);
-        let is_command = word_begins && word_ends && name != "quit" && prompt_command_names().contains(&name);
-        is_command.then_some(CommandName { name, span })
+        let word = command_at_start(&text[slash + 1..])?;
+        Some(CommandName { name: to_kebab_case(word), span: slash..slash + 1 + word.len() })
     })
+}
+
+/// The name of a command with which the text after a slash begins. `quit` does not count, as the shell does not have it.
+pub(crate) fn command_at_start(text: &str) -> Option<&str> {
+    let length = text.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(text.len());
+    let (word, rest) = text.split_at(length);
+
+    // These are paths: `/list/x`, `/list-2` and `/index.jpg`.
+    let has_extension = rest.strip_prefix('.').is_some_and(|after| after.starts_with(char::is_alphanumeric));
+    if has_extension || rest.starts_with(['/', '-', '_']) {
+        return None;
+    }
+
+    let name = to_kebab_case(word);
+    (name != "quit" && prompt_command_names().contains(&name)).then_some(word)
+}
+
+/// Where a text has something in single or double quotes.
+fn quoted_parts(text: &str) -> Vec<std::ops::Range<usize>> {
+    let mut parts: Vec<std::ops::Range<usize>> = Vec::new();
+
+    for (start, quote) in text.char_indices().filter(|(_, c)| matches!(c, '\'' | '"')) {
+        let is_inside = parts.last().is_some_and(|part| part.contains(&start));
+        // An apostrophe, as in "Bob's", opens nothing.
+        let opens = text[..start].chars().next_back().is_none_or(|c| c.is_whitespace() || "`(=".contains(c));
+
+        if opens
+            && !is_inside
+            && let Some(rest) = after_closing_quote(&text[start + 1..], quote)
+        {
+            parts.push(start..text.len() - rest.len());
+        }
+    }
+
+    parts
+}
+
+/// What follows the quote that closes a quoted part; `None` if the line has no such quote.
+fn after_closing_quote(mut text: &str, quote: char) -> Option<&str> {
+    loop {
+        let (before, rest) = text.split_at(text.find([quote, '\n'])?);
+
+        // This is how a Unix shell and PowerShell write a single quote within single quotes.
+        if let Some(after) = rest.strip_prefix(r"'\''").or(rest.strip_prefix("''")) {
+            text = after;
+            continue;
+        }
+
+        text = rest.strip_prefix(quote)?;
+        let is_escaped = quote == '"' && before.ends_with('\\');
+        if !is_escaped && !text.starts_with(char::is_alphanumeric) {
+            return Some(text);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -116,6 +175,24 @@ mod tests {
         check("/", "/");
         check("plain", "plain");
         assert_eq!(respell("/addUser bob", Spelling::Slash), "/addUser bob");
+    }
+
+    #[test]
+    fn values_in_a_hint_are_not_respelled() {
+        let check = |text: &str, expect: &str| assert_eq!(respell(text, Spelling::Shell), expect, "{text}");
+        check("/addImage /index.jpg", "calotype add-image /index.jpg");
+        check("see /index.", "see calotype index.");
+        check("Bob's /list and Eve's /log", "Bob's calotype list and Eve's calotype log");
+        check("the '90s: /list", "the '90s: calotype list");
+
+        for name in ["/storage", "my /storage", "it's /storage", "$5 for the boys' /storage"] {
+            for value in [terminal::as_argument(name), format!("{name:?}")] {
+                check(
+                    &format!("/enterAlbum {value}, /list"),
+                    &format!("calotype enter-album {value}, calotype list"),
+                );
+            }
+        }
     }
 
     #[test]

@@ -2,13 +2,14 @@
 
 use filters::Draft;
 use lab_client::AlgorithmCall;
+use messages::wording::{ALGORITHM_REFUSES, TEXT_FOR_ALGORITHM};
 
 use crate::arguments::recipe_words::strict_form;
 use crate::prelude::*;
 
 /// The hint for a job that has failed. The service gives no code for it, only the worker's message.
 pub(super) fn after_failed_algorithm(message: &str) -> &'static str {
-    if message.contains(" refuses this") || message.starts_with("the text for ") {
+    if message.contains(ALGORITHM_REFUSES) || message.starts_with(TEXT_FOR_ALGORITHM) {
         "try another text"
     } else {
         "try again later, or ask whoever runs the worker"

@@ -3,6 +3,7 @@
 
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
+use messages::wording::Elsewhere;
 use node::stacks::{self, Reach, Stacks};
 
 use crate::changes::effects::RemovedEntry;
@@ -275,9 +276,10 @@ fn only_of_others(node: &Snapshot, album: &Album, views: &[ImageView]) -> Failur
     let authors: Vec<UserId> = views.iter().map(|view| view.user).collect();
     let name_of = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
     let hint = format!(
-        "{}; {} can make you a curator with /setRole {} curator",
+        "{}; {} can make you {} {} curator",
         rights::whom_to_ask(node, album, &authors),
         name_of(album.owner()),
+        Elsewhere::A_CURATOR_WITH.offer("/setRole"),
         as_argument(&name_of(node.user()))
     );
     Failure::new(Code::Denied, message, hint)

@@ -80,8 +80,8 @@ async fn find_user(node: &Handle, name: &str) -> Result<UserId> {
     let account = client.lookup(name).await.map_err(|error| {
         let mut failure = central::client_failure(error);
         if failure.code == Code::NotFound {
-            failure.message = format!("there is no account {name:?}");
-            if !failure.hint.starts_with("did you mean") {
+            failure.message = format!("{} {name:?}", messages::wording::NO_ACCOUNT);
+            if !failure.hint.starts_with(::central::proto::SIMILAR_NAME_HINT) {
                 failure.hint = "check the name, or let them in with a code: /invite".to_owned();
             }
         }

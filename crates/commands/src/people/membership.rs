@@ -6,6 +6,7 @@
 use std::cmp::Ordering;
 
 use clap::ValueEnum;
+use messages::wording::Elsewhere;
 
 use crate::common::named::find_member;
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
@@ -178,8 +179,8 @@ impl Show for Membership {
         let mut page = match (&*was, &*role) {
             (_, "none") => page_with_next(format!("{user} is no longer a member of {album}"), "/members"),
             ("none", _) => {
-                let next =
-                    format!("{user} enters it with /enterAlbum {}", terminal::as_argument(&self.album));
+                let enter = Elsewhere::ENTERS_IT_WITH.offer("/enterAlbum");
+                let next = format!("{user} {enter} {}", terminal::as_argument(&self.album));
                 page_with_next(format!("{user} is {role} of {album} now"), next)
             }
             _ => page_with_next(format!("{user} is {role} of {album} now, was {was}"), "/members"),

@@ -4,6 +4,7 @@
 //! users, so the two see the same words only if each has the other's true key. This node notes which user has a name, and
 //! whether the words were compared.
 
+use messages::wording::Elsewhere;
 use node::name_keys::key_changed_failure;
 use node::safety_words;
 
@@ -154,7 +155,8 @@ impl Show for SafetyWords {
         let name = terminal::quote_if_needed(&self.user);
         Page {
             notes: format!(
-                "{user} sees the same words after /verifyUser with your name; compare them on the phone or in person\n"
+                "{user} sees the {} with your name; compare them on the phone or in person\n",
+                Elsewhere::SAME_WORDS_AFTER.offer("/verifyUser")
             ),
             next: Some(format!("/verifyUser {name} --yes if they are the same")),
             out,

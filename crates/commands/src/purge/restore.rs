@@ -248,7 +248,7 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
     }
     let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
     let hint = did_you_mean(name, &names, "/trash lists what can be restored");
-    let message = format!("no image {name:?} in the trash of {}", album.name());
+    let message = messages::wording::no_image(name, &format!("the trash of {}", album.name()));
     Failure::new(Code::NotFound, message, hint)
 }
 

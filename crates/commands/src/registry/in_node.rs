@@ -5,6 +5,7 @@
 
 use std::pin::Pin;
 
+use messages::wording::GO_ONLINE;
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
@@ -162,8 +163,8 @@ pub(super) async fn enter_with_yes(request: crate::api::EnterAlbum, node: &Handl
 
 /// Whatever could not be reached, other advice does not help while the node is offline.
 fn with_offline_hint(mut failure: Failure, node: &Handle) -> Failure {
-    if failure.code == Code::Unreachable && node.is_offline() && !failure.hint.contains("/online") {
-        failure.hint = format!("this peer is offline, so try /online first; {}", failure.hint);
+    if failure.code == Code::Unreachable && node.is_offline() && !failure.hint.contains(GO_ONLINE) {
+        failure.hint = format!("this peer is offline, so try {GO_ONLINE} first; {}", failure.hint);
     }
     failure
 }

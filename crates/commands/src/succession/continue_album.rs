@@ -4,6 +4,7 @@
 use crdt::carry::Scope;
 use crdt::succession::Unfit;
 use messages::Progress;
+use messages::wording::Elsewhere;
 use node::succession;
 use tokio::time::{Instant, sleep};
 
@@ -365,13 +366,14 @@ impl Show for ContinuedAlbums {
         }
 
         let to_ask: Vec<_> = self.albums.iter().filter(|album| album.created && !album.handed_over).collect();
+        let type_enter = Elsewhere::TO_TYPE.offer("/enterAlbum");
         let next = match to_ask[..] {
             [] => "/members".to_owned(),
             [one] => {
                 let label = format!("{}@{}", one.album, one.owner);
-                format!("ask each member to type /enterAlbum {}", as_argument(&label))
+                format!("ask each member {type_enter} {}", as_argument(&label))
             }
-            _ => "ask each member to type /enterAlbum --all-albums".to_owned(),
+            _ => format!("ask each member {type_enter} --all-albums"),
         };
         Page { out: self.albums.iter().map(ContinuedAlbum::lines).collect(), notes, next: Some(next) }
     }

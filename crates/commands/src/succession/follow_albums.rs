@@ -3,6 +3,7 @@
 
 use crdt::succession::Unfit;
 use engine::Shelf;
+use messages::wording::Elsewhere;
 use node::succession;
 use tokio::time::{Instant, sleep};
 
@@ -263,15 +264,14 @@ fn last_heard(node: &Snapshot, user: UserId) -> Option<u64> {
 }
 
 pub(super) fn explain(unfit: Unfit) -> Failure {
+    let ask_owner = format!("its owner can {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser"));
     let (code, why, hint) = match unfit {
         Unfit::Incomplete => (
             Code::Unreachable,
             "nobody who has all of that album is online, or its owner has not finished it",
             "it comes by itself as soon as one of them is; then try again",
         ),
-        Unfit::LeftOut => {
-            (Code::Denied, "you are no member of that album", "its owner can let you in with /addUser")
-        }
+        Unfit::LeftOut => (Code::Denied, "you are no member of that album", ask_owner.as_str()),
         Unfit::Disowned => (
             Code::Denied,
             "that album was begun by a member or a computer that is shut out of yours",

@@ -1,5 +1,7 @@
 //! `set-role NAME owner`: the owner names an heir, with her root key. When that member continues the album, all follow unasked.
 
+use messages::wording::Elsewhere;
+
 use crate::arguments::context::PasswordSource;
 use crate::common::named::find_member;
 use crate::common::password::{own_account, unseal_root_key, with_password};
@@ -123,6 +125,7 @@ impl Show for HandedOver {
         let flag = if self.albums.len() > 1 { " --all-albums" } else { "" };
         let out =
             format!("{heir} may take over {albums}; the members' computers will follow when that happens");
-        Page { notes, ..page_with_next(out, format!("ask {heir} to type /continueAlbum{flag}")) }
+        let type_continue = Elsewhere::TO_TYPE.offer("/continueAlbum");
+        Page { notes, ..page_with_next(out, format!("ask {heir} {type_continue}{flag}")) }
     }
 }

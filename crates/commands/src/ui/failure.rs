@@ -1,16 +1,18 @@
 //! Failures as text: what is wrong and why, and in the last line what to do next.
 
+use messages::wording::ERROR_LABEL;
+
 use super::{Paint, clean};
 use crate::api::Failure;
 use crate::cli::names::{self, Spelling};
 pub use crate::printing::page::item_line;
 
-/// The lines `error: …` and `hint: …`.
+/// The lines `error: …` and `hint: …`. Only the hint offers commands. The message repeats what was typed, so it is never respelled.
 pub fn text(failure: &Failure, spelling: Spelling, paint: Paint) -> String {
-    let respelled = |text: &str| clean(&names::respell(text, spelling)).into_owned();
-    let mut out = format!("{} {}\n", paint.bad("error:"), respelled(&failure.message));
+    let mut out = format!("{} {}\n", paint.bad(ERROR_LABEL), clean(&failure.message));
     if !failure.hint.is_empty() {
-        out.push_str(&format!("{} {}\n", paint.warn("hint:"), respelled(&failure.hint)));
+        let hint = names::respell(&failure.hint, spelling);
+        out.push_str(&format!("{} {}\n", paint.warn("hint:"), clean(&hint)));
     }
     out
 }

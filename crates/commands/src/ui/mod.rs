@@ -4,6 +4,9 @@
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, Write};
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::{self, Spelling};
 use crate::registry::LocalAnswer;
@@ -18,6 +21,7 @@ pub mod offers;
 pub mod picture;
 mod progress;
 mod screen;
+mod verbatim;
 
 pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
 pub use json::WrittenReply;
@@ -64,13 +68,14 @@ impl Ui {
         offers::follow_renaming(reply);
 
         if self.json {
-            if let Some(warning) = reply.as_show().warning() {
-                self.print_message(&self.spell_offers(&warning));
+            if reply.as_show().warning().is_some() {
+                let warning = |reply: &Reply| reply.as_show().warning().unwrap_or_default();
+                self.print_message(&self.spell_offers_about(reply, warning));
             }
             return write_out(&reply.json());
         }
 
-        let mut page = render_reply(reply, self.out, screen_columns());
+        let mut page = self.render_with_masked_values(reply);
         if reply.as_show().names_commands() {
             page.out = self.spell_offers(&page.out);
         }
@@ -101,7 +106,7 @@ impl Ui {
             return write_out(&json::failure(failure, self.spelling));
         }
         if let Some(reply) = Reply::from_failure(failure) {
-            let page = render_reply(&reply, self.out, screen_columns());
+            let page = self.render_with_masked_values(&reply);
             write_folded(&page.out)?;
             self.print_message(&self.spell_offers(&page.notes));
         }
@@ -116,7 +121,7 @@ impl Ui {
         }
         let time = terminal::time::time_of_day(&notice.at);
         let scope = offers::Scope { album: notice.album.clone(), ..self.scope() };
-        let text = names::respell(&notice::text_in(notice, &scope), self.spelling);
+        let text = notice::text_in(notice, &scope, self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 
@@ -149,7 +154,34 @@ impl Ui {
     /// Writes the commands in a message as they have to be typed here.
     #[doc(hidden)]
     pub fn spell_offers(&self, text: &str) -> String {
-        names::respell(&self.scope().apply(text), self.spelling)
+        verbatim::unmask(&names::respell(&self.scope().apply(text), self.spelling))
+    }
+
+    /// As [`Self::spell_offers`], for the text that `write` makes of a reply. The reply's names and other values stay as they are.
+    #[doc(hidden)]
+    pub fn spell_offers_about<T: Serialize + DeserializeOwned>(
+        &self,
+        reply: &T,
+        write: impl FnOnce(&T) -> String,
+    ) -> String {
+        let masked = verbatim::mask_values(reply);
+        self.spell_offers(&write(masked.as_ref().unwrap_or(reply)))
+    }
+
+    /// The page of a reply. Values are masked in the parts that may offer commands, so these have to go through `spell_offers`.
+    fn render_with_masked_values(&self, reply: &Reply) -> Page {
+        let page = render_reply(reply, self.out, screen_columns());
+        let has_offers_in_out = reply.as_show().names_commands();
+
+        // Masking reads the whole reply, which a script that lists 100,000 images should not wait for.
+        let shows_next = self.has_person && page.next.is_some();
+        if !has_offers_in_out && !shows_next && !page.notes.contains('/') {
+            return page;
+        }
+
+        let Some(masked_reply) = verbatim::mask_values(reply) else { return page };
+        let masked = render_reply(&masked_reply, self.out, screen_columns());
+        if has_offers_in_out { masked } else { Page { out: page.out, ..masked } }
     }
 
     fn scope(&self) -> offers::Scope {

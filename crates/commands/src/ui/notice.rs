@@ -5,8 +5,9 @@
 use terminal::as_argument;
 
 use super::offers::Scope;
-use super::{clean, human, shorten};
+use super::{clean, human, shorten, verbatim};
 use crate::api::{NamedNote, News, Notes, Notice};
+use crate::cli::names::{Spelling, respell};
 use crate::outsiders::WAITING_TAG;
 use crate::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
@@ -16,7 +17,7 @@ const NAME_COLUMNS: usize = 60;
 const GROUP_NOTICES_MIN: usize = 3;
 
 /// One piece of news, without control characters and without a line end. Long texts are cut, except in the chat.
-/// Commands are spelt as at the prompt; [`respell`](crate::names::respell) changes them for a shell.
+/// Commands are spelt as at the prompt; [`respell`] changes them for a shell.
 pub fn text(notice: &Notice) -> String {
     let album = clean(notice.album.as_deref().unwrap_or("the album"));
     let short = |text: &str| shorten(text, NAME_COLUMNS);
@@ -189,13 +190,19 @@ pub fn text(notice: &Notice) -> String {
     }
 }
 
-/// As [`text`], with the flags that its commands need. What members wrote stays as it is.
-pub(super) fn text_in(notice: &Notice, scope: &Scope) -> String {
-    match &notice.news {
-        News::Chat { .. } => text(notice),
-        News::Noted { key, .. } if key != WAITING_TAG => text(notice),
-        _ => scope.apply(&text(notice)),
-    }
+/// As [`text`], with its commands as they have to be typed. Names, and what members wrote, stay as they are.
+pub(super) fn text_in(notice: &Notice, scope: &Scope, spelling: Spelling) -> String {
+    let masked = match &notice.news {
+        // These offer no command.
+        News::Chat { .. } => return text(notice),
+        News::Noted { key, .. } if key != WAITING_TAG => return text(notice),
+        // A warning is a sentence of the node, with its commands. All other news consists of values.
+        News::Warning { .. } => None,
+        _ => verbatim::mask_all(notice),
+    };
+
+    let line = scope.apply(&text(masked.as_ref().unwrap_or(notice)));
+    verbatim::unmask(&respell(&line, spelling))
 }
 
 /// News that came at the same moment, in few lines: many images of one member become one line.
@@ -208,7 +215,7 @@ pub fn summary(notices: &[Notice]) -> Vec<String> {
 pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
     summarise(notices, &|notice| {
         let album = notice.album.clone().filter(|album| Some(album.as_str()) != own_album);
-        let line = text_in(notice, &Scope { album: album.clone(), home: None });
+        let line = text_in(notice, &Scope { album: album.clone(), home: None }, Spelling::Slash);
 
         match album.filter(|_| leaves_album_unsaid(notice)) {
             Some(album) => format!("in {}: {line}", shorten(&album, NAME_COLUMNS)),
@@ -306,5 +313,30 @@ fn device_label(label: &Option<String>) -> String {
     match label {
         Some(label) => format!(" ({})", shorten(label, DEVICE_NAME_COLUMNS)),
         None => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn in_shell(album: &str, news: News) -> String {
+        let notice = Notice { at: String::new(), news, album: Some(album.to_owned()) };
+        text_in(&notice, &Scope { album: notice.album.clone(), home: None }, Spelling::Shell)
+    }
+
+    #[test]
+    fn the_chat_and_names_are_not_respelled() {
+        let chat = News::Chat { user: "bob".into(), text: "try /storage, or\n/undo".into() };
+        assert_eq!(in_shell("trip", chat), "bob: try /storage, or /undo");
+
+        let renamed = News::AlbumRenamed { was: "/export".into(), by: "bob".into() };
+        assert_eq!(in_shell("my /storage", renamed), "bob renamed /export to my /storage");
+    }
+
+    #[test]
+    fn a_warning_offers_its_commands() {
+        let warning = News::Warning { text: "see /storage".into() };
+        assert_eq!(in_shell("trip", warning), "see calotype storage");
     }
 }

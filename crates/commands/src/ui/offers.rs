@@ -8,6 +8,7 @@
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use messages::wording::Elsewhere;
 use terminal::{as_argument, quote_if_needed};
 
 use crate::api::{Reply, Request};
@@ -28,13 +29,6 @@ const WITHOUT_ALBUM: &[&str] = &[
 
 /// The commands whose first argument is an album.
 const WITH_ALBUM_ARGUMENT: &[&str] = &["delete-album", "invite", "quit-album"];
-
-/// After these words comes a command for another person or computer, which has another home.
-const FOR_SOMEBODY_ELSE: &[&str] = &[
-    "enters it with ", "let you in with ", "let you in again with ", "same words after ",
-    "members use it after ", " to type ", "if you have not yet, type ", "runs there and ", "a curator with ",
-    "images there with ",
-];
 
 /// What offered commands have to name.
 #[derive(Debug, Clone, Default)]
@@ -102,7 +96,7 @@ impl Scope {
         while let Some(CommandName { name, span }) = commands.next() {
             let next_start = commands.peek().map_or(text.len(), |next| next.span.start);
             let clause = text[span.end..next_start].split([';', '\n']).next().unwrap_or_default();
-            let is_for_user = !FOR_SOMEBODY_ELSE.iter().any(|words| text[..span.start].ends_with(words));
+            let is_for_user = !Elsewhere::is_marked(&text[..span.start]);
 
             out.push_str(&text[copied..span.end]);
             copied = span.end;

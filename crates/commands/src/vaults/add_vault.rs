@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use messages::Progress;
+use messages::wording::Elsewhere;
 use node::vaults::{Place, Site, Vault, VaultStatus, shared_vaults};
 use remote::Credentials;
 
@@ -309,9 +310,11 @@ impl Show for AddedVault {
             out += &format!("this computer no longer looks for it at {}\n", clean(old_place));
         }
         let is_public = Place::stated(place, &[]).is_some_and(|it| it.address.is_public());
+        let after_adding =
+            format!("other {} on their machines", Elsewhere::MEMBERS_USE_IT_AFTER.offer("/addVault"));
         let others = match self.shared {
             true if is_public => "other members use it by themselves",
-            true => "other members use it after /addVault on their machines",
+            true => after_adding.as_str(),
             false if vault.library.is_some() => {
                 "other members are not told of it: that needs --share, and a curator"
             }

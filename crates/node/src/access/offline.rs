@@ -36,7 +36,8 @@ impl Handle {
     #[doc(hidden)]
     pub fn require_online(&self) -> Result<(), Failure> {
         if self.is_offline() {
-            return Err(Failure::new(Code::Unreachable, "this peer is offline", "/online syncs again"));
+            let hint = format!("{} syncs again", messages::wording::GO_ONLINE);
+            return Err(Failure::new(Code::Unreachable, "this peer is offline", hint));
         }
         Ok(())
     }

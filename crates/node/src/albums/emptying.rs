@@ -196,7 +196,7 @@ impl Emptying {
         let text = format!(
             "nobody proved a copy of {} in {}, which you have quit: set aside, see /storage",
             human::list_names(&names, 5),
-            self.album_name
+            terminal::clean::quote_if_like_command(&self.album_name)
         );
         self.handle.enqueue(move |node| news::warn(node, text));
     }

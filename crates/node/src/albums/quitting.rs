@@ -224,7 +224,7 @@ async fn stored(durable: Durable) -> Result<(), Failure> {
 }
 
 fn broke_off() -> Failure {
-    Failure::new(Code::Unreachable, "calotype is shutting down here", "quitting goes on at its next start")
+    Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "quitting goes on at its next start")
 }
 
 /// Quits an album, as far as that can be done now. It goes on if the caller is dropped.

@@ -144,7 +144,8 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
     let request: R = match serde_json::from_str(&line) {
         Ok(RequestLine { request }) => request,
         Err(error) => {
-            let message = format!("the calotype that runs here does not understand this request: {error}");
+            let message =
+                format!("the calotype that runs here {}: {error}", messages::wording::NOT_UNDERSTOOD);
             let hint = "it may be another version: end it and start it again";
             let failure = Failure::new(Code::Usage, message, hint);
             return drop(send_answer(&mut write_half, &Answer::<R::Reply>::Failure(failure)).await);

@@ -95,7 +95,7 @@ impl Handle {
 
         match stage {
             Ok(Stage::Whole) => Ok(WholeHome(())),
-            _ => Err(Failure::new(Code::Unreachable, "calotype is shutting down here", "start it again")),
+            _ => Err(Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")),
         }
     }
 

@@ -346,7 +346,7 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
             "{} purged {} from {}; /purges tells when the files are deleted here",
             terminal::human::list_names(&Vec::from_iter(users), 3),
             terminal::human::count(purges.len() as u64, "image", "images"),
-            album.name()
+            terminal::clean::quote_if_like_command(album.name())
         );
         News::Warning { text }
     })

@@ -59,7 +59,7 @@ impl Handle {
         let (slot_to_fill, result) = slot();
         self.call_on_loop(Box::new(move |node| slot_to_fill.fill(closure(node)))).await;
         result.take().ok_or_else(|| {
-            Failure::new(Code::Unreachable, "calotype is shutting down here", "start it again")
+            Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")
         })
     }
 

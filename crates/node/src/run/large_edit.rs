@@ -214,5 +214,5 @@ impl LargeEdit {
 }
 
 fn shutting_down() -> Failure {
-    Failure::new(Code::Unreachable, "calotype is shutting down here", "start it again")
+    Failure::new(Code::Unreachable, messages::wording::SHUTTING_DOWN, "start it again")
 }

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use crate::doors::oneshot::SYNC_MS;
 use crate::doors::perform::CommandError;
 use commands::DoorTask;
+use commands::api::wording::NO_ACCOUNT;
 use commands::api::{Code, MemberList, Members, Request, Result, Sync, SyncReport};
 use commands::control::Control;
 use commands::ui::{Ui, clean};
@@ -27,7 +28,7 @@ pub fn awaited_step(task: &DoorTask, error: &CommandError) -> Option<String> {
 
     match (task, failure.code) {
         // The same code is also given for an album that is missing.
-        (DoorTask::Ask(Request::AddUser(add)), Code::NotFound) if failure.message.contains("no account") => {
+        (DoorTask::Ask(Request::AddUser(add)), Code::NotFound) if failure.message.starts_with(NO_ACCOUNT) => {
             Some(format!("{} to register", clean(&add.user)))
         }
         (DoorTask::Ask(Request::EnterAlbum(enter)), Code::NotFound | Code::Unreachable) => {

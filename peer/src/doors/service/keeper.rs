@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
 
+use commands::api::wording::ERROR_LABEL;
 use commands::api::{Code, Failure, Result};
 use commands::control::Control;
 use commands::service::{Launch, ServiceFolder, ServiceState};
@@ -97,7 +98,8 @@ impl Keeper<'_> {
             while let Ok(Some(line)) = lines.next_segment().await {
                 let line = String::from_utf8_lossy(&line);
                 self.log(&line);
-                last_error = line.strip_prefix("error: ").map(str::to_owned).or(last_error);
+                last_error =
+                    line.strip_prefix(ERROR_LABEL).map(|rest| rest.trim_start().to_owned()).or(last_error);
             }
             last_error
         };

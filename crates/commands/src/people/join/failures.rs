@@ -1,5 +1,6 @@
 //! What `join` tells a guest who did not get into the album, and what they can do then.
 
+use messages::wording::Elsewhere;
 use node::code::invite_words::SpokenCode;
 
 use crate::prelude::*;
@@ -52,7 +53,10 @@ pub(super) fn host_went_away(address: std::net::SocketAddr) -> Failure {
         format!(
             "the computer of the person who invited you was found at {address}, but did not answer for the code"
         ),
-        "ask whether calotype still runs there and /invites shows the code as open, then join again with it",
+        format!(
+            "ask whether calotype still {} shows the code as open, then join again with it",
+            Elsewhere::RUNS_THERE_AND.offer("/invites")
+        ),
     )
 }
 

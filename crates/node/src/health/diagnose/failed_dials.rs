@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use messages::wording::Elsewhere;
 use net::DialError;
 
 use super::facts::{Facts, Member};
@@ -105,7 +106,7 @@ pub(super) fn explain_failed_dial(
             "unwelcome",
             format!("{name} closes every connection from this device"),
             "that happens if they blocked you, or if this device sent too much that was wrong".into(),
-            format!("ask {name} to type /unblock with your name, or wait an hour"),
+            format!("ask {name} {} with your name, or wait an hour", Elsewhere::TO_TYPE.offer("/unblock")),
         ),
         DialError::Unwelcome(reason) => explain(
             "unwelcome",

@@ -177,7 +177,7 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
                 Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)),
                 None => terminal::did_you_mean(name, &names, "/getImages lists what is here"),
             };
-            Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
+            Err(Failure::new(Code::NotFound, messages::wording::no_image(name, album.name()), hint))
         }
     }
 }
