@@ -24,6 +24,7 @@ mod newer;
 mod published;
 mod published_changes;
 mod published_state;
+mod published_warnings;
 mod quitting;
 mod roles;
 mod set_aside;

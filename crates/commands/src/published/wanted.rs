@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use codec::UndecodedMedia;
+use crdt::ImageView;
 use publish::{About, Contents, Heading, Step, Wish};
 
 use super::edition::Edition;
@@ -13,7 +14,7 @@ use crate::entrances::announcements::has_permit;
 use crate::entrances::shared_album::shared_album;
 use crate::images::finished::Finishing;
 use crate::outsiders::left_out::{LeftOut, undecoded_kind};
-use crate::outsiders::{OutgoingPhoto, Outside};
+use crate::outsiders::{Grant, OutgoingPhoto, Outside, Withheld};
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
@@ -85,6 +86,37 @@ impl Wanted {
     }
 }
 
+/// The entries that a link chooses, divided into those that its visitors get and those that are withheld.
+pub(super) struct Sifted {
+    pub selection: Selection,
+    withheld: Vec<(ImageView, Withheld)>,
+    /// The link's grant, which also covers the answers that it shows.
+    pub grant: Grant,
+}
+
+impl Sifted {
+    /// `looked_up` has the link's flags after the look-up of their place.
+    pub fn find(
+        node: &Snapshot,
+        album: &Album,
+        link: Option<&Link>,
+        looked_up: Result<SelectFlags>,
+    ) -> Result<Self> {
+        let mut selection = match link {
+            Some(link) => Selection::find(node, album, link, looked_up)?,
+            None => Selection { views: looked_up?.find(node, album)?.views, problem: None },
+        };
+
+        let answers = link.map(|link| link.own_answers(node, album)).unwrap_or_default();
+        let mut grant = link.map(Link::grant).unwrap_or_default();
+        grant.chosen = grant.chosen.map(|chosen| chosen.with(answers.iter().map(|view| view.image.hash)));
+        selection.views.extend(answers);
+
+        let withheld = Outside::of(node, album, grant.clone()).sift_with_reasons(&mut selection.views);
+        Ok(Sifted { selection, withheld, grant })
+    }
+}
+
 /// What a link gives beside its photos, and what it does not give.
 pub(super) struct Outgoing {
     pub heading: Heading,
@@ -104,7 +136,6 @@ impl Outgoing {
         mut take: impl FnMut(OutgoingPhoto) + Send,
     ) -> Result<Self> {
         let link = link.cloned();
-        let mut grant = link.as_ref().map(|link| link.grant()).unwrap_or_default();
 
         let mut select = match &link {
             Some(link) => link.select.clone(),
@@ -114,16 +145,8 @@ impl Outgoing {
 
         let read = move |node: &Snapshot| {
             let album = album_here(node, id)?;
-            let mut selection = match &link {
-                Some(link) => Selection::find(node, album, link, looked_up)?,
-                None => Selection { views: looked_up?.find(node, album)?.views, problem: None },
-            };
-
-            let answers = link.as_ref().map(|link| link.own_answers(node, album)).unwrap_or_default();
-            grant.chosen = grant.chosen.map(|chosen| chosen.with(answers.iter().map(|view| view.image.hash)));
-            selection.views.extend(answers);
-
-            let withheld = Outside::of(node, album, grant.clone()).sift_with_reasons(&mut selection.views);
+            let Sifted { selection, withheld, grant } =
+                Sifted::find(node, album, link.as_deref(), looked_up)?;
 
             let heading = Heading {
                 album: album.name().to_owned(),

@@ -10,7 +10,7 @@ use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
 use super::{Reply, Request};
-use crate::api::{Code, Failure, GalleryChange, Result};
+use crate::api::{Code, Failure, Result};
 use crate::edits;
 use crate::published::still_shown::ShownBefore;
 use crate::registry::short_names;
@@ -58,10 +58,8 @@ impl Request {
         }
 
         short_names::complete_names(&mut self, &node).await?;
-        let shown_before = match self.album_that_may_lose_photos().cloned() {
-            Some(album) => Box::pin(ShownBefore::read(&node, album)).await,
-            None => None,
-        };
+        let shown_before =
+            if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
 
         let result = match self {
             Request::EnterAlbum(enter) => {
@@ -73,28 +71,8 @@ impl Request {
         let reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
 
         match shown_before {
-            Some(shown_before) => Ok(Box::pin(shown_before.add_to(reply, &node)).await),
+            Some(shown_before) => Ok(Box::pin(shown_before.add_to(reply, &node, &progress_sender)).await),
             None => Ok(reply),
-        }
-    }
-
-    /// The field `album` of a request that can take photos out of it.
-    fn album_that_may_lose_photos(&self) -> Option<&Option<String>> {
-        match self {
-            Request::RemoveImage(request) => Some(&request.album),
-            Request::RemoveImages(request) => Some(&request.album),
-            Request::MoveImage(request) => Some(&request.album),
-            Request::KeepBest(request) => Some(&request.album),
-            Request::KeepCopies(request) => Some(&request.album),
-            Request::Purge(request) => Some(&request.album),
-            Request::Undo(request) => Some(&request.album),
-            Request::Answers(request) if request.remove.is_some() => Some(&request.album),
-            Request::GalleryAct(request) => {
-                let removes =
-                    matches!(request.deed, GalleryChange::Remove { .. } | GalleryChange::Undo { .. });
-                removes.then_some(&request.album)
-            }
-            _ => None,
         }
     }
 }
