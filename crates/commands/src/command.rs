@@ -9,7 +9,9 @@ use messages::{Code, Failure};
 use crate::printing::page::Page;
 use crate::registry::{Reply, Request};
 use crate::selection::select::SelectFlags;
+use crate::selection::short_names::TypedNames;
 use node::ProgressSender;
+use node::loading::OneAlbum;
 use node::run::Handle;
 use terminal::Paint;
 
@@ -55,6 +57,32 @@ impl Access {
     }
 }
 
+/// Whether a hint that offers a command adds `--album` to it, when the hint is about another album than the current one
+/// (`ui/offers.rs`).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AlbumInHints {
+    /// It adds the flag, which does no harm where it is not needed.
+    Flag,
+    /// It adds the flag, unless the hint already gives the album as the command's argument.
+    FlagOrArgument,
+    /// The command is about no album or about all of them, or it always names its album.
+    Never,
+}
+
+/// The properties of a typed command that are needed when only its name is known, and their defaults.
+///
+/// They belong to the struct that clap fills, because one typed command may lead to several requests or to none. To differ from a
+/// default, declare a constant of the same name in an `impl` of that struct, as `system/config.rs` does. Rust prefers that constant
+/// to the trait's, and reports a misspelt one as unused.
+pub(crate) trait TypedDefaults {
+    const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Flag;
+
+    /// Whether the command may ask for a password. A script then never sends the next line as chat, even if the command is mistyped.
+    const MAY_ASK_FOR_PASSWORD: bool = false;
+}
+
+impl<T: clap::Args> TypedDefaults for T {}
+
 /// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.
 pub trait Command: Into<Request> + Send + Sized {
     /// The least trusted who may send it. It has no default, so that a new command has to choose.
@@ -63,6 +91,33 @@ pub trait Command: Into<Request> + Send + Sized {
     /// As `ACCESS`, for commands where that depends on their arguments. `ACCESS` is then the strictest case.
     fn access(&self) -> Access {
         Self::ACCESS
+    }
+
+    /// Whether the gallery's page gets the added keys of the reply. By default it does not, because they may tell more than a
+    /// paired phone should know.
+    #[doc(hidden)]
+    const GIVES_KEYS_TO_GALLERY: bool = false;
+
+    /// Whether the command creates the home if that is missing, unless it only looks. That is right for commands that bring an
+    /// account, or that store a setting before there is one. `missing_home.rs` explains why the others must not.
+    #[doc(hidden)]
+    const MAY_MAKE_HOME: bool = false;
+
+    /// The album that is enough for this request, so that a node which is started for it need not load the others
+    /// (`node::loading`). By default the whole home is loaded. `needs_one_album!` writes this method.
+    ///
+    /// One album is enough if the command reads no other album, and nothing of the trash's files, purges or vaults. Such a command
+    /// also needs a line in `peer/tests/doors/one_album.rs`, which compares its answers from both kinds of node.
+    #[doc(hidden)]
+    fn one_album(&self) -> Option<OneAlbum> {
+        None
+    }
+
+    /// The names of images in this request whose file extension may be left out. By default full names are required, and a
+    /// command that deletes images or files must keep that default. `completes_names_in!` writes this method.
+    #[doc(hidden)]
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        None
     }
 
     /// Whether Ctrl-C waits for the reply, which tells what was done by then. Other commands are dropped at once.
@@ -114,6 +169,32 @@ pub trait Command: Into<Request> + Send + Sized {
         progress_sender: &ProgressSender,
     ) -> impl Future<Output = Result<Reply>> + Send;
 }
+
+/// Says in an `impl Command` that the album in the field `album` is enough, and what the command does with it: `ReadsFacts`,
+/// `ReadsFiles` or `Edits`.
+macro_rules! needs_one_album {
+    ($usage:ident) => {
+        fn one_album(&self) -> Option<::node::loading::OneAlbum> {
+            let usage = ::node::loading::AlbumUse::$usage;
+            Some(::node::loading::OneAlbum { label: self.album.clone(), usage })
+        }
+    };
+}
+pub(crate) use needs_one_album;
+
+/// Says in an `impl Command` which field has names of images whose file extension may be left out. The images are looked for in
+/// the album, unless a second argument says `Trash` or `AlbumAndTrash`.
+macro_rules! completes_names_in {
+    ($($field:ident).+ $(, $among:ident)?) => {
+        fn names_to_complete(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
+            use $crate::selection::short_names::{NameField, TypedNames};
+
+            let names = NameField::names(&mut self.$($field).+);
+            Some(TypedNames::new(&self.album, names)$(.among($crate::selection::short_names::Among::$among))?)
+        }
+    };
+}
+pub(crate) use completes_names_in;
 
 /// Says in an `impl Command` which field has the flags that select images. `--place` needs to know.
 macro_rules! selects_by {

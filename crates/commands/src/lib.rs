@@ -109,6 +109,8 @@ pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 #[doc(hidden)]
 pub use cli::parse::{parse_line_with_flags, parse_shell_with_flags};
+#[doc(hidden)]
+pub use cli::properties::commands_asking_for_password;
 pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 pub use registry::door_task::Newcomer;
 pub use registry::{CommonCommand, DoorTask, LocalAnswer, PasswordCommand, start};

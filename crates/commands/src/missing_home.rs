@@ -9,7 +9,7 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use crate::api::{Code, Failure, Request, Result};
+use crate::api::{Code, Failure, Result};
 use crate::registry::DoorTask;
 use crate::settings::Settings;
 
@@ -33,26 +33,11 @@ pub(crate) fn cannot_be_made(home: &Path) -> bool {
 /// Whether a task needs the real home even if that has to be made.
 pub(crate) fn may_make_home(task: &DoorTask) -> bool {
     match task {
-        // These bring an account.
-        DoorTask::Join(_)
-        | DoorTask::Ask(
-            Request::Register(_)
-            | Request::Login(_)
-            | Request::Recover(_)
-            | Request::Link(_)
-            | Request::Begin(_)
-            | Request::Join(_),
-        ) => true,
+        // It brings an account.
+        DoorTask::Join(_) => true,
         // These keep running like `up`, and an account may be brought meanwhile.
         DoorTask::Watch | DoorTask::Repeat { .. } | DoorTask::Gallery(_) => true,
-        // These may store a setting before there is an account.
-        DoorTask::Ask(
-            request @ (Request::TrustCentral(_)
-            | Request::Storage(_)
-            | Request::GuestProxy(_)
-            | Request::Index(_)
-            | Request::IndexFaces(_)),
-        ) => !request.only_looks(),
+        DoorTask::Ask(request) => request.may_make_home() && !request.only_looks(),
         _ => false,
     }
 }

@@ -23,8 +23,8 @@ pub(crate) use crate::arguments::check;
 pub use crate::arguments::check::did_you_mean;
 pub use crate::arguments::context::Context;
 pub use crate::arguments::paths;
-pub(crate) use crate::command::selects_by;
 pub use crate::command::{Access, Command, Result, Show};
+pub(crate) use crate::command::{AlbumInHints, completes_names_in, needs_one_album, selects_by};
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
 pub use crate::printing::done::reply_done;
@@ -32,6 +32,7 @@ pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;
 pub use crate::registry::{DoorTask, PasswordCommand, Reply, Request};
 pub use crate::rights;
+pub(crate) use crate::selection::short_names::TypedNames;
 
 /// Fewest digits of an id or a key that can stand for the whole.
 pub const DIGITS_MIN: usize = 6;

@@ -8,7 +8,7 @@ use std::sync::{Arc, PoisonError};
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use commands::api::{Access, Code, Failure, Progress, Reply, Request, Result};
+use commands::api::{Access, Code, Failure, PageCommand, Progress, Reply, Request, Result};
 use commands::control::{Control, was_ending};
 use commands::host::Host;
 use commands::settings::Settings;
@@ -101,27 +101,33 @@ impl NodeConnection {
         mut progress: impl FnMut(&Progress),
     ) -> Result<Reply> {
         self.sender.require(request.access())?;
-        let answer = self.control_for(&request).ask_until(request.clone(), stop, &mut progress).await;
+        let answer = self.ask_once(request.clone(), stop, &mut progress).await;
         let is_lost = matches!(&answer, Err(failure) if was_ending(failure));
         if is_lost && self.replace_lost_node().await? {
-            return self.control_for(&request).ask_until(request, stop, progress).await;
+            return self.ask_once(request, stop, progress).await;
         }
         answer
     }
 
-    /// A page gets the added keys only of the commands that are listed, since others may tell more than a phone is to know.
-    fn control_for(&self, request: &Request) -> Control {
-        const WITH_KEYS: &[&str] = &[
-            "health", "holders", "remove", "move-image", "keep-best", "purge", "undo", "answers",
-            "published", "web-space", "test-place", "filter", "set-top", "info", "log", "purges", "recover",
-        ];
-
-        let command = match request {
-            Request::PageCommand(page) => page.command.as_str(),
-            Request::VisitorCommand(visitor) => visitor.0.command.as_str(),
-            _ => "",
+    /// The answer to a page's command has those added keys that a page may get.
+    async fn ask_once(
+        &self,
+        request: Request,
+        stop: &CancellationToken,
+        progress: impl FnMut(&Progress),
+    ) -> Result<Reply> {
+        let page_command = match &request {
+            Request::PageCommand(page) => Some(page.command.clone()),
+            Request::VisitorCommand(visitor) => Some(visitor.0.command.clone()),
+            _ => None,
         };
-        if WITH_KEYS.contains(&command) { self.control().reading_keys() } else { self.control() }
+        let control = if page_command.is_some() { self.control().reading_keys() } else { self.control() };
+
+        let answer: Result<Reply> = control.ask_until(request, stop, progress).await;
+        match page_command {
+            Some(command) => PageCommand::withhold_keys(&command, answer),
+            None => answer,
+        }
     }
 
     /// Looks for a new node if the old one does not answer. Returns whether there is a new one, and fails if there is none at all.

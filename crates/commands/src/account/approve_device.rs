@@ -38,6 +38,9 @@ pub struct ApproveDevice {
 }
 
 impl ApproveDevice {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let from = context.own_password_source("/approveDevice")?;
         let command = PasswordCommand::ApproveDevice;

@@ -25,6 +25,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let source = match self.words_file {
             Some(file) => RecoveryWordsSource::File(paths::make_absolute(&file, context)),

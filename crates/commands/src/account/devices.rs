@@ -42,6 +42,10 @@ pub struct Device {
     pub unaware: Vec<String>,
 }
 
+impl Devices {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Devices {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;

@@ -40,6 +40,9 @@ pub enum EscrowChoice {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(match self.what {
             EscrowChoice::On => DoorTask::NeedsPassword {

@@ -48,6 +48,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let (code, host) = codes::parse_code_and_central(&self.code)?;
         Ok(DoorTask::Ask(Link { code, host }.into()))
@@ -62,6 +64,7 @@ pub struct Link {
 
 impl Command for Link {
     const ACCESS: Access = Access::Local;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let code = codes::parse_code(&self.code)?;

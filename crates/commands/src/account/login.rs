@@ -29,6 +29,9 @@ pub struct Login {
 }
 
 impl Login {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = &self.user;
         let owner = home_owner::read(context);
@@ -62,6 +65,7 @@ fn offer_to_register(user: &str, failure: Failure) -> Failure {
 
 impl Command for Login {
     const ACCESS: Access = Access::Paired;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| login(node, &self.user, password)).await

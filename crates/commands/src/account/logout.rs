@@ -16,6 +16,10 @@ use crate::prelude::*;
   /logout")]
 pub struct Logout {}
 
+impl Logout {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Logout {
     const ACCESS: Access = Access::Terminal;
 

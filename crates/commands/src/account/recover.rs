@@ -48,6 +48,9 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::user_name(&self.user)?;
         let words = match self.words_file {
@@ -88,6 +91,8 @@ pub struct Recover {
 
 impl Command for Recover {
     const ACCESS: Access = Access::Local;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { user, words, password, anew, vault, host } = self;

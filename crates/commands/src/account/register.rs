@@ -33,6 +33,9 @@ pub struct Register {
 }
 
 impl Register {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let user = check::new_user_name(&self.user)?;
         let from = context.password_source("/register", &user);
@@ -137,6 +140,7 @@ impl Command for Register {
     const ACCESS: Access = Access::Paired;
     // The server may have the account already, and the reply has its recovery words.
     const IS_AWAITED_AFTER_STOP: bool = true;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.make_account(node, progress_sender).await.map(Reply::Session)

@@ -33,6 +33,9 @@ pub struct RevokeDevice {
 }
 
 impl RevokeDevice {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let is_confirmed = context.flags.yes;
         if !is_confirmed && !context.can_ask() {

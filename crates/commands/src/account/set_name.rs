@@ -24,6 +24,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let name = (self.clear || !self.called.is_empty()).then(|| self.called.join(" "));
         Ok(DoorTask::Ask(SetName { name }.into()))

@@ -22,6 +22,8 @@ pub struct CreateAlbum {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         let name = check::album_name(&self.name.join(" "))?;
         Ok(DoorTask::Ask(CreateAlbum { name }.into()))

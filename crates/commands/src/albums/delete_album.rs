@@ -20,6 +20,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(DeleteAlbum { album: super::named_album(&self.name, context)? }.into()))
     }

@@ -37,6 +37,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, at_once) = (self.album.join(" "), context.can_ask());
         Ok(DoorTask::Ask(

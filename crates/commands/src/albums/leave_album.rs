@@ -12,6 +12,10 @@ use crate::prelude::*;
   /leaveAlbum")]
 pub struct LeaveAlbum {}
 
+impl LeaveAlbum {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for LeaveAlbum {
     const ACCESS: Access = Access::Terminal;
 

@@ -62,6 +62,8 @@ impl Command for List {
 }
 
 impl List {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     /// The list for somebody whose current album is this one.
     pub(crate) async fn in_album(node: &Handle, current: Option<AlbumId>) -> Result<Reply> {
         let mut list = Self::read(node).await?;

@@ -36,6 +36,8 @@ pub struct SetCover {
 
 impl Command for SetCover {
     const ACCESS: Access = Access::Visitor;
+    needs_one_album!(Edits);
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, name } = self;

@@ -44,6 +44,10 @@ pub struct BrowserEntry {
     pub until: Option<String>,
 }
 
+impl Browsers {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Browsers {
     const ACCESS: Access = Access::Paired;
 

@@ -13,6 +13,7 @@ pub mod man;
 pub mod names;
 pub(crate) mod parse;
 pub(crate) mod plain_words;
+pub(crate) mod properties;
 mod succession;
 mod suggest;
 pub mod usage;

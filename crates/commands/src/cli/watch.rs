@@ -26,6 +26,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(every) = self.every else { return Ok(DoorTask::Watch) };
         let heading = self.command.join(" ");

@@ -35,6 +35,7 @@ pub struct CopyImage {
 impl Command for CopyImage {
     const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
+    completes_names_in!(which.names);
 
     fn changes(&self) -> bool {
         true

@@ -33,6 +33,7 @@ pub struct MoveImage {
 
 impl Command for MoveImage {
     const ACCESS: Access = Access::Visitor;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -57,6 +57,8 @@ fn check_shift(text: &str) -> Result<String, String> {
 impl Command for SetDate {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    needs_one_album!(Edits);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // clap has checked these, but anything can be written to the socket.

@@ -58,6 +58,7 @@ pub struct YearCount {
 impl Command for Timeline {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     selects_by!(select);
 

@@ -15,6 +15,8 @@ use crate::registry::LocalAnswer;
 pub struct Filters {}
 
 impl Filters {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, _context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Local(LocalAnswer::Filters(FilterList::all())))
     }

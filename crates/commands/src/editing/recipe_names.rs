@@ -24,6 +24,7 @@ impl Command for NameRecipes {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
+    needs_one_album!(ReadsFacts);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         node.read_snapshot(move |node| Ok(Reply::NamedRecipes(self.look_up(node)?))).await?

@@ -48,6 +48,7 @@ pub struct VersionVerdict {
 
 impl Command for Verify {
     const ACCESS: Access = Access::Visitor;
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let find_version = move |node: &Snapshot| {

@@ -75,6 +75,7 @@ pub struct DuplicateGroups {
 impl Command for Duplicates {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    completes_names_in!(names);
 
     selects_by!(select);
 

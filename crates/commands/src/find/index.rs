@@ -43,6 +43,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let index = Index {
             album: if self.faces { context.album() } else { context.album_flag() },
@@ -109,6 +111,7 @@ pub struct IndexedAlbum {
 impl Command for Index {
     const ACCESS: Access = Access::Paired;
     const IS_AWAITED_AFTER_STOP: bool = true;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let model = content::model(node);

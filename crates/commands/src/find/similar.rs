@@ -43,6 +43,7 @@ impl Similar {
 impl Command for Similar {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    completes_names_in!(image);
 
     selects_by!(select);
 

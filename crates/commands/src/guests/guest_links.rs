@@ -34,6 +34,8 @@ pub struct GuestLinkList {
 }
 
 impl GuestLinks {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(Self { album: context.album_flag(), ..self }.into()))
     }

@@ -54,8 +54,13 @@ pub struct ProxyState {
     pub ended_connections: Vec<String>,
 }
 
+impl GuestProxy {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for GuestProxy {
     const ACCESS: Access = Access::Terminal;
+    const MAY_MAKE_HOME: bool = true;
 
     fn only_looks(&self) -> bool {
         self.url.is_none() && !self.off

@@ -59,6 +59,9 @@ pub struct History {
 impl Command for Log {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    needs_one_album!(ReadsFacts);
+    completes_names_in!(image, AlbumAndTrash);
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {
         match reply {

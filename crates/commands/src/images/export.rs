@@ -180,6 +180,7 @@ impl Command for Export {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    needs_one_album!(ReadsFiles);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (dir, replace_files) = (self.dir.clone(), false);

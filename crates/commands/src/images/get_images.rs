@@ -114,6 +114,7 @@ impl Images {
 impl Command for GetImages {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     selects_by!(select);
 

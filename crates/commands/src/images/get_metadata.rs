@@ -73,6 +73,7 @@ pub struct MemberEntry {
 impl Command for GetMetadata {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFiles);
 
     selects_by!(select);
 

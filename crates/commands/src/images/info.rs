@@ -72,6 +72,9 @@ pub struct Exposure {
 impl Command for Info {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let read_details = move |node: &Snapshot| {

@@ -122,6 +122,8 @@ pub struct RatedEntry {
 
 impl Command for RateImage {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(Edits);
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
@@ -143,6 +145,8 @@ impl Command for RateImage {
 impl Command for RateImages {
     const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
+    needs_one_album!(Edits);
+    completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         Ok(Reply::RatedMany(rate_images(node, self.album, self.which, self.stars).await?.0))

@@ -93,6 +93,7 @@ pub struct RemovedImages {
 
 impl Command for RemoveImage {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let is_single_name = means_one_image(node, self.album.as_deref(), &self.name).await?;
@@ -137,6 +138,7 @@ impl RemoveImage {
 impl Command for RemoveImages {
     const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
+    needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         Ok(Reply::RemovedMany(remove_images(node, self.album, self.which).await?.0))

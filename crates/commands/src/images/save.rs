@@ -115,6 +115,8 @@ pub struct SavedFile {
 
 impl Command for Save {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
@@ -186,6 +188,8 @@ impl Command for SaveImages {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (album_label, which) = (self.album, self.which);

@@ -25,6 +25,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let folder = Some(self.folder.join(" ")).filter(|_| !self.folder.is_empty());
         Ok(DoorTask::Ask(DeleteSetAside { folder, is_confirmed: context.flags.yes }.into()))

@@ -97,6 +97,8 @@ fn other_albums(node: &Snapshot, id: AlbumId) -> Vec<(&Album, Custody<'_>)> {
 impl Command for Holders {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    completes_names_in!(names);
 
     selects_by!(select);
 

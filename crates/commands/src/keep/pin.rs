@@ -48,6 +48,7 @@ pub struct PinnedImages {
 impl Command for Pin {
     const ACCESS: Access = Access::Paired;
     selects_by!(which.select);
+    completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let pinned = self.pinned;

@@ -52,6 +52,8 @@ pub enum StorageSetting {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let value = self.value.join(" ");
         let refuse = |why: &str, hint| Failure::new(Code::Usage, format!("{value:?} {why}"), hint);
@@ -194,6 +196,7 @@ impl StorageUse {
 
 impl Command for Storage {
     const ACCESS: Access = Access::Paired;
+    const MAY_MAKE_HOME: bool = true;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }

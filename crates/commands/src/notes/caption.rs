@@ -36,6 +36,15 @@ pub struct Caption {
 impl Command for Caption {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    needs_one_album!(Edits);
+
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        if self.clear {
+            Some(TypedNames::new(&self.album, &mut self.words))
+        } else {
+            Some(TypedNames::before_text(&self.album, &mut self.words))
+        }
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, words, clear, select, stacks } = self;

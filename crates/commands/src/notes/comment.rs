@@ -27,6 +27,11 @@ pub struct Comment {
 impl Command for Comment {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    needs_one_album!(Edits);
+
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::before_text(&self.album, &mut self.words))
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, words, select } = self;

@@ -40,6 +40,14 @@ pub struct CommentList {
 
 impl Command for Comments {
     const ACCESS: Access = Access::Visitor;
+    needs_one_album!(ReadsFacts);
+
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        if self.remove.is_some() {
+            return None;
+        }
+        Some(TypedNames::new(&self.album, [&mut self.name]))
+    }
 
     fn only_looks(&self) -> bool {
         self.remove.is_none()

@@ -53,6 +53,8 @@ pub struct RenameImage {
 impl Command for RenameImage {
     const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
+    needs_one_album!(Edits);
+    completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, which, new_name } = self;

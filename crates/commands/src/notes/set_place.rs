@@ -44,6 +44,8 @@ pub struct SetPlace {
 impl Command for SetPlace {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    needs_one_album!(Edits);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };

@@ -43,7 +43,9 @@ impl SetTop {
 
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(select);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which =

@@ -30,6 +30,7 @@ pub struct TagCount {
 impl Command for Tags {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_tags = move |node: &Snapshot| {

@@ -66,6 +66,8 @@ pub struct Turn {
 impl Command for Turn {
     const ACCESS: Access = Access::Visitor;
     selects_by!(which.select);
+    needs_one_album!(Edits);
+    completes_names_in!(which.names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, which, quarters } = self;

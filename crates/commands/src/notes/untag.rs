@@ -35,6 +35,8 @@ pub struct Untag {
 impl Command for Untag {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    needs_one_album!(Edits);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let typed = checked_tag(&self.word)?;

@@ -4,21 +4,27 @@
 //! Which browsers may send the request is said by the request itself ([`Access`]), and each arm says whether it works away from
 //! home (`rule`).
 //!
-//! `input` reads fields and images, and `answer` adds to a reply what only a page needs.
+//! `input` reads fields and images, `keys` takes from a reply what a page must not get, and `answer` adds what only a page needs.
 
 mod answer;
 mod input;
+mod keys;
 mod rule;
 
 pub use self::answer::page_answer;
 use self::input::Input;
 pub use self::input::PageFields;
-use self::rule::{Rule, anywhere, at_home};
+use self::rule::{Rule, anywhere, at_home, at_home_either};
+use crate::account::approve_device::Approval;
+use crate::account::devices::Devices;
+use crate::albums::list::List;
 use crate::api::*;
 use crate::common::codes;
 use crate::extension::OnlyCopies;
 use crate::extension::editing::EditKind;
+use crate::people::invites::Invites;
 use crate::prelude::*;
+use crate::system::health::Health;
 
 /// How long a join looks for its code, and waits for an answer, in milliseconds.
 const JOIN_TIMEOUT_MS: u64 = 60_000;
@@ -78,7 +84,7 @@ fn request_for(command: &str) -> Option<Rule> {
                 GalleryChange::Restore { images: page.images()?, stacks: page.get("stacks")? },
             ))
         }),
-        "filter" => at_home(|page| {
+        "filter" => at_home_either::<GalleryAct, GalleryEdit>(|page| {
             let (album, images, recipe) = (page.album()?, page.images()?, page.required("recipe")?);
             let show: bool = page.get("show")?;
             let kind = match (page.get::<bool>("separate")?, page.get::<bool>("on_shown")?) {
@@ -305,7 +311,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "register" => at_home(|page| page.new_account()),
         "login" => at_home(|page| Ok(Login { user: page.get("user")?, password: page.get("password")? })),
         "set-name" => at_home(|page| Ok(SetName { name: page.get("name")? })),
-        "devices" => at_home(|_| Ok(Request::Devices)),
+        "devices" => at_home(|_| Ok(Devices {})),
         "recovery-words" => at_home(|page| Ok(RecoveryWords { password: page.get("password")? })),
         "change-password" => at_home(|page| {
             let root_key_from = match page.get("words")? {
@@ -315,7 +321,7 @@ fn request_for(command: &str) -> Option<Rule> {
             Ok(ChangePassword { root_key_from, new_password: page.new_password("new_password")? })
         }),
         "approve-device" => at_home(|page| Ok(ApproveDevice { password: page.get("password")? })),
-        "approval" => at_home(|_| Ok(Request::Approval)),
+        "approval" => at_home(|_| Ok(Approval {})),
         "link" => at_home(|page| {
             let (code, host) = codes::parse_code_and_central(&[page.get("code")?])?;
             Ok(Link { code, host })
@@ -351,7 +357,7 @@ fn request_for(command: &str) -> Option<Rule> {
         }),
 
         // Albums and members.
-        "list" => anywhere(|_| Ok(Request::List)),
+        "list" => anywhere(|_| Ok(List {})),
         "create-album" => {
             at_home(|page| Ok(CreateAlbum { name: check::album_name(&page.get::<String>("name")?)? }))
         }
@@ -392,7 +398,7 @@ fn request_for(command: &str) -> Option<Rule> {
             })
         }),
         "invite-back" => at_home(|page| Ok(InviteBack { user: page.get("user")? })),
-        "invites" => at_home(|_| Ok(Request::Invites)),
+        "invites" => at_home(|_| Ok(Invites {})),
         "cancel-invite" => at_home(|page| Ok(CancelInvite { number: page.get("number")? })),
         "set-role" => at_home(|page| {
             Ok(SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? })
@@ -473,7 +479,7 @@ fn request_for(command: &str) -> Option<Rule> {
             };
             Ok(ManageWebSpace { deed })
         }),
-        "publish" => at_home(|page| {
+        "publish" => at_home_either::<Publish, PublishForAnswers>(|page| {
             Ok(PublishForAnswers::request(
                 Publish {
                     album: page.album()?,
@@ -586,7 +592,7 @@ fn request_for(command: &str) -> Option<Rule> {
                 set,
             })
         }),
-        "health" => anywhere(|_| Ok(Request::Health)),
+        "health" => anywhere(|_| Ok(Health {})),
         "holders" => anywhere(|page| {
             let mut flags = page.within("select")?;
             let (copies, limit, offset) = (flags.get("copies")?, flags.limit(200)?, flags.get("offset")?);

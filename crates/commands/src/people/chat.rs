@@ -78,6 +78,7 @@ pub struct ChatLine {
 impl Command for Chat {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_lines = move |node: &mut Node| {

@@ -49,6 +49,10 @@ pub struct InviteEntry {
     pub back: Option<String>,
 }
 
+impl Invites {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Invites {
     const ACCESS: Access = Access::Paired;
     const ONLY_LOOKS: bool = true;

@@ -51,6 +51,7 @@ pub struct Member {
 impl Command for Members {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         node.read_snapshot(move |node| list_members(node, self.album.as_deref())).await?

@@ -41,6 +41,7 @@ impl Say {
 
 impl Command for Say {
     const ACCESS: Access = Access::Visitor;
+    needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let bytes = self.text.len();

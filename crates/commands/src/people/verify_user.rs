@@ -35,6 +35,8 @@ pub struct VerifyUser {
 }
 
 impl VerifyUser {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.user = check::user_name(&check::without_spaces(&self.user))?;
         self.confirm = context.flags.yes;

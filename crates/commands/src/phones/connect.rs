@@ -52,6 +52,9 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    /// Here `--album` would mean that a phone's photos go into that album, which others may see.
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Arguments { kind, label, see, by_address, renew } = self;
         let (album, no_lan) = (context.album_flag(), !context.settings.lan.value);

@@ -25,6 +25,8 @@ pub struct Connections {
 }
 
 impl Connections {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // For guest links and published links, `--album` narrows `--end all`. Here it does not, so it must not be ignored.
         let ends_all = self.end.as_ref().is_some_and(|id| id.trim().eq_ignore_ascii_case("all"));

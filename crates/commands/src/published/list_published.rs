@@ -54,6 +54,9 @@ pub struct Publications {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if self.list.forget && self.list.end.is_none() {
             return Err(Failure::new(Code::Usage, "--forget is for ending a link", "use --end ID --forget"));
@@ -155,6 +158,7 @@ pub enum LinkState {
 impl Command for Publications {
     const ACCESS: Access = Access::Paired;
     const PAUSES_BACKGROUND_WORK: bool = false;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn only_looks(&self) -> bool {
         self.end.is_none() && !self.update && self.resend.is_none()

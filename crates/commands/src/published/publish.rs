@@ -77,6 +77,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Flattened, they would ask for the `--place` that selects images.
         let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };

@@ -48,6 +48,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(file) = &self.add_secret_file {
             let deed = WebSpaceDeed::RememberAnswerKey(key::read(file, context)?);
@@ -113,6 +115,7 @@ pub struct WebSpaceReport {
 
 impl Command for ManageWebSpace {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn only_looks(&self) -> bool {
         matches!(self.deed, WebSpaceDeed::Show { .. })

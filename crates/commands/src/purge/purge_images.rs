@@ -193,6 +193,7 @@ impl Purge {
 
 impl Command for Purge {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))

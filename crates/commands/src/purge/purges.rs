@@ -109,6 +109,7 @@ impl DeviceState {
 impl Command for Purges {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;

@@ -74,6 +74,7 @@ pub struct RestoredImages {
 
 impl Command for Restore {
     const ACCESS: Access = Access::Terminal;
+    completes_names_in!(names, Trash);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         RestoreImages {
@@ -88,6 +89,7 @@ impl Command for Restore {
 impl Command for RestoreImages {
     const ACCESS: Access = Access::Terminal;
     selects_by!(which.select);
+    completes_names_in!(which.names, Trash);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (album, mut restored, _) = self.restore(node).await?;

@@ -31,6 +31,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = crate::albums::named_album(&self.name, context)?;
         let consent = match (context.flags.yes, context.can_ask()) {

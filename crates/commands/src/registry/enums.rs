@@ -68,6 +68,30 @@ macro_rules! commands {
             }
         }
 
+        /// What the file of each typed command declares about it.
+        pub(crate) const TYPED_COMMANDS: &[crate::cli::properties::TypedProperties] = {
+            use crate::cli::properties::TypedProperties;
+            use crate::command::TypedDefaults as _;
+
+            &[$(
+                $(TypedProperties {
+                    variant: stringify!($Typed),
+                    album_in_hints: $file::$Arguments::ALBUM_IN_HINTS,
+                    may_ask_for_password: $file::$Arguments::MAY_ASK_FOR_PASSWORD,
+                },)?
+                $(TypedProperties {
+                    variant: stringify!($Plain),
+                    album_in_hints: $file::$Plain::ALBUM_IN_HINTS,
+                    may_ask_for_password: $file::$Plain::MAY_ASK_FOR_PASSWORD,
+                },)?
+                $(TypedProperties {
+                    variant: stringify!($InAlbum),
+                    album_in_hints: $file::$InAlbum::ALBUM_IN_HINTS,
+                    may_ask_for_password: $file::$InAlbum::MAY_ASK_FOR_PASSWORD,
+                },)?
+            )*]
+        };
+
         // 2. What the node is asked.
 
         /// One request to the node. Paths are absolute; `album: None` means the current album, which the user entered last.
@@ -116,6 +140,33 @@ macro_rules! commands {
                     $(Self::$Ask(request) => request.access(),)*
                     $(Self::$Change(request) => request.access(),)*
                     $(Self::$Say => $file::$Say {}.access(),)*
+                )*}
+            }
+
+            /// Whether the request creates a missing home, unless it only looks.
+            pub(crate) fn may_make_home(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(_) => $file::$Ask::MAY_MAKE_HOME,)*
+                    $(Self::$Change(_) => $file::$Change::MAY_MAKE_HOME,)*
+                    $(Self::$Say => $file::$Say::MAY_MAKE_HOME,)*
+                )*}
+            }
+
+            /// The album that is enough for the command, whatever its flags select. `only_album` also looks at those.
+            fn one_album(&self) -> Option<node::loading::OneAlbum> {
+                match self {$(
+                    $(Self::$Ask(request) => request.one_album(),)*
+                    $(Self::$Change(request) => request.one_album(),)*
+                    $(Self::$Say => $file::$Say {}.one_album(),)*
+                )*}
+            }
+
+            /// The names of images in the request whose file extension may be left out.
+            pub(crate) fn names_to_complete(&mut self) -> Option<crate::selection::short_names::TypedNames<'_>> {
+                match self {$(
+                    $(Self::$Ask(request) => request.names_to_complete(),)*
+                    $(Self::$Change(request) => request.names_to_complete(),)*
+                    $(Self::$Say => None,)*
                 )*}
             }
 

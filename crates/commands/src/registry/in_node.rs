@@ -13,7 +13,7 @@ use super::{Reply, Request};
 use crate::api::{Code, Failure, Result};
 use crate::edits;
 use crate::published::still_shown::ShownBefore;
-use crate::registry::short_names;
+use crate::selection::short_names;
 
 /// Starts a node that has these commands.
 ///

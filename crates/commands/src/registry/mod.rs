@@ -46,7 +46,6 @@ pub(crate) mod door_task;
 pub(crate) mod extended;
 mod in_node;
 mod one_album;
-mod short_names;
 
 pub use door_task::{DoorTask, LocalAnswer, PasswordCommand};
 pub use in_node::start;

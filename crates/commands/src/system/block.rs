@@ -15,6 +15,10 @@ pub struct Block {
     pub peer: String,
 }
 
+impl Block {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Block {
     const ACCESS: Access = Access::Terminal;
 

@@ -113,6 +113,7 @@ pub struct TrustedCentral {
 
 impl Command for TrustCentral {
     const ACCESS: Access = Access::Terminal;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let usage_failure = |message: String| {

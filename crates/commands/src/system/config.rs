@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 
 use crate::arguments::context::Context;
-use crate::command::Result;
+use crate::command::{AlbumInHints, Result};
 use crate::registry::{DoorTask, LocalAnswer};
 use crate::settings::SettingChange;
 
@@ -47,6 +47,8 @@ enum ConfigCommand {
 }
 
 impl Config {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(match self.subcommand {
             ConfigCommand::Show { origin } => DoorTask::Local(LocalAnswer::Config {

@@ -28,6 +28,10 @@ pub(super) struct Mark {
 /// By the album's id in hex.
 pub(super) type Marks = BTreeMap<String, Mark>;
 
+impl Offline {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Offline {
     const ACCESS: Access = Access::Terminal;
 

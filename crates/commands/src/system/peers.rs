@@ -72,6 +72,10 @@ pub struct Lag {
     pub missing_there: Option<u64>,
 }
 
+impl Peers {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Peers {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;

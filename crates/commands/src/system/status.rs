@@ -261,6 +261,8 @@ impl Command for Status {
 }
 
 impl Status {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     /// How things stand for somebody whose current album is this one.
     pub(crate) async fn in_album(node: &Handle, current: Option<AlbumId>) -> Result<Reply> {
         let is_connecting = node.with(|node| {

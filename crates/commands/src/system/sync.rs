@@ -8,6 +8,7 @@ use messages::Progress;
 use node::custody::Custody;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::jobs::JobKind;
+use node::loading::{AlbumUse, OneAlbum};
 use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
@@ -125,6 +126,11 @@ impl MemberBehind {
 
 impl Command for Sync {
     const ACCESS: Access = Access::Terminal;
+
+    fn one_album(&self) -> Option<OneAlbum> {
+        // A quiet `sync` is the wait after an edit. A typed one reports on all albums.
+        self.quiet.then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let quiet = self.quiet;

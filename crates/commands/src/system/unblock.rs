@@ -13,6 +13,10 @@ pub struct Unblock {
     pub peer: String,
 }
 
+impl Unblock {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Unblock {
     const ACCESS: Access = Access::Terminal;
 

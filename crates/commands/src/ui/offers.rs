@@ -12,22 +12,9 @@ use terminal::{as_argument, quote_if_needed};
 
 use crate::api::{Reply, Request};
 use crate::cli::names::{CommandName, commands_in};
+use crate::cli::properties::album_in_hints;
+use crate::command::AlbumInHints;
 use crate::registry::DoorTask;
-
-/// The commands that get no `--album`: they are about no album or about all, or they always name theirs. Any other command gets the
-/// flag, which does no harm where it is not needed. To `connect` it would mean that a phone's photos go into that album, which others
-/// may see.
-const WITHOUT_ALBUM: &[&str] = &[
-    "approve-device", "block", "browsers", "central", "change-password", "config", "confirm-words",
-    "connect", "connections", "create-album", "delete-set-aside", "devices", "doctor", "enter-album",
-    "escrow", "filters", "guest-links", "guest-proxy", "help", "index", "invites", "join", "leave-album",
-    "link", "list", "login", "logout", "more", "net", "notices", "offline", "online", "peers", "published",
-    "recover", "recovery-words", "register", "revoke-device", "set-name", "status", "storage", "unblock",
-    "verify-user", "watch", "web-space",
-];
-
-/// The commands whose first argument is an album.
-const WITH_ALBUM_ARGUMENT: &[&str] = &["delete-album", "invite", "quit-album"];
 
 /// After these words comes a command for another person or computer, which has another home.
 const FOR_SOMEBODY_ELSE: &[&str] = &[
@@ -122,9 +109,12 @@ impl Scope {
 /// Whether a command needs `--album`. `clause` is the text after its name.
 fn lacks_album(command: &str, clause: &str, album: &str) -> bool {
     let has_flag = clause.contains(" --album") || clause.contains(" --all-albums");
-    let has_argument = WITH_ALBUM_ARGUMENT.contains(&command) && clause.trim() == as_argument(album);
 
-    !WITHOUT_ALBUM.contains(&command) && !has_flag && !has_argument
+    match album_in_hints(command) {
+        AlbumInHints::Flag => !has_flag,
+        AlbumInHints::FlagOrArgument => !has_flag && clause.trim() != as_argument(album),
+        AlbumInHints::Never => false,
+    }
 }
 
 fn flag(name: &str, value: &str) -> String {

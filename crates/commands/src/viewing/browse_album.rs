@@ -98,6 +98,7 @@ pub struct SheetPage {
 impl Command for ContactSheet {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    completes_names_in!(which.names);
 
     selects_by!(which.select);
 

@@ -35,6 +35,8 @@ impl Locate {
 
 impl Command for Locate {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(ReadsFiles);
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let image = find_local_image(node, self.album, self.name, progress_sender).await?;

@@ -108,6 +108,11 @@ pub struct PictureFile {
 
 impl Command for Picture {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(ReadsFiles);
+
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&self.album, std::iter::once(&mut self.name).chain(&mut self.beside)))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let file_choice = FileChoice { whole: self.whole, copy: self.copy };

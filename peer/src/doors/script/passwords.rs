@@ -28,11 +28,6 @@ const ANSWER_WAIT: Duration = Duration::from_millis(500);
 
 const CHAT_HINT: &str = "if it is meant as chat, begin the line with /say";
 
-const ASKING_COMMANDS: [&str; 11] = [
-    "register", "login", "recover", "join", "change-password", "recovery-words", "escrow", "approve-device",
-    "revoke-device", "publish", "published",
-];
-
 /// A command that asks for a password.
 pub struct Question {
     /// What to do if the next lines answer. [`PasswordSource::Stdin`] stands for those lines.
@@ -129,10 +124,11 @@ pub fn may_ask(line: &str) -> bool {
     let first_word = command_line::trim_invisible(line).split_whitespace().next().unwrap_or_default();
     let command = commands::bare::command_named(first_word.trim_start_matches('/'));
 
-    let is_misspelt = |typed| terminal::nearest(typed, &ASKING_COMMANDS.map(str::to_owned)).is_some();
+    let asking_commands = commands::commands_asking_for_password();
+    let is_misspelt = |typed| terminal::nearest(typed, &asking_commands).is_some();
     let asks = match command {
         Some("set-role") => line.split_whitespace().any(|word| word == "owner"),
-        Some(name) => ASKING_COMMANDS.contains(&name),
+        Some(name) => asking_commands.iter().any(|asking| asking == name),
         None => first_word.strip_prefix('/').is_some_and(is_misspelt),
     };
     asks && !line.contains("--password-file")

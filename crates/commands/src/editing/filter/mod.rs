@@ -222,6 +222,7 @@ pub struct FilterMany {
 
 impl Command for Filter {
     const ACCESS: Access = Access::Terminal;
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
@@ -248,6 +249,7 @@ impl Command for Filter {
 
 impl Command for FilterAtLab {
     const ACCESS: Access = Access::Terminal;
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;

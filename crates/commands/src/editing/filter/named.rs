@@ -20,6 +20,10 @@ impl Command for FilterNamed {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&self.filter.album, &mut self.names))
+    }
+
     fn changes(&self) -> bool {
         true
     }

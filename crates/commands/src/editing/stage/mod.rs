@@ -149,6 +149,11 @@ pub enum StageAct {
 impl Command for Stage {
     const ACCESS: Access = Access::Terminal;
 
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        let StageAct::Open { name } = &mut self.act else { return None };
+        Some(TypedNames::new(&self.album, [name]))
+    }
+
     fn access(&self) -> Access {
         match self.act {
             // No browser may make this computer contact an address.

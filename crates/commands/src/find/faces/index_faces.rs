@@ -32,6 +32,7 @@ pub struct IndexedFaces {
 impl Command for IndexFaces {
     const ACCESS: Access = Access::Paired;
     const IS_AWAITED_AFTER_STOP: bool = true;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (IndexFaces { index, off }, model) = (self, faces::model(node).files());

@@ -160,6 +160,7 @@ impl Command for KeepBest {
 
 impl Command for KeepCopies {
     const ACCESS: Access = Access::Visitor;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: label, groups } = self;

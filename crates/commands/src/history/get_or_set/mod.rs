@@ -153,6 +153,7 @@ pub struct Cost {
 impl Command for GetOrSet {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let read_state = move |node: &Snapshot| {

@@ -112,6 +112,8 @@ pub struct Dot {
 impl Command for Why {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+    completes_names_in!(name, AlbumAndTrash);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (album, story, carried) = self.read(node).await?;

@@ -153,6 +153,7 @@ impl AddClassic {
 
 impl Command for AddClassic {
     const ACCESS: Access = Access::Terminal;
+    needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // A wrong entry is named before a missing album or right.

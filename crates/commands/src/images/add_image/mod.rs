@@ -111,6 +111,7 @@ pub struct AddImage {
 impl Command for AddImage {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
+    needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let has_name = self.name.is_some();

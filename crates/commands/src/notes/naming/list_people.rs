@@ -71,6 +71,8 @@ pub struct Portrait {
 impl Command for People {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+    completes_names_in!(image);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         node.read_snapshot(move |node| self.list(node).map(Reply::People)).await?

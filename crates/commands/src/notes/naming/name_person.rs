@@ -48,6 +48,7 @@ fn parse_area(text: &str) -> Result<Area, &'static str> {
 impl Command for NamePerson {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         const EXAMPLE: &str = "/namePerson Grandma sunset.jpg";

@@ -42,6 +42,7 @@ const EXAMPLE: &str = "/splitPerson Anna sunset.jpg --to Hanna";
 impl Command for SplitPerson {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE);

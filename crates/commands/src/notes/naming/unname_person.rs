@@ -34,6 +34,7 @@ pub struct UnnamePerson {
 impl Command for UnnamePerson {
     const ACCESS: Access = Access::Visitor;
     selects_by!(select);
+    completes_names_in!(names);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let which = ImageChoice { names: self.names, select: self.select }

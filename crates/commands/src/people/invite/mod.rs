@@ -69,6 +69,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(number) = self.cancel {
             return Ok(DoorTask::Ask(CancelInvite { number }.into()));

@@ -70,6 +70,9 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.code.concat();
         let (code, host) = if Link::is_meant(&typed) || self.vault.is_some() {
@@ -159,6 +162,7 @@ pub struct NewAccount {
 
 impl Command for Begin {
     const ACCESS: Access = Access::Paired;
+    const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         if Link::is_meant(&self.code) {
@@ -181,6 +185,7 @@ impl Command for Begin {
 
 impl Command for Join {
     const ACCESS: Access = Access::Paired;
+    const MAY_MAKE_HOME: bool = true;
 
     fn changes(&self) -> bool {
         true

@@ -78,6 +78,7 @@ struct Sent {
 
 impl Command for Answers {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn only_looks(&self) -> bool {
         !self.changes()

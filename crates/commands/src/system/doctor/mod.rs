@@ -51,6 +51,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
   /doctor")]
 pub struct Doctor {}
 
+impl Doctor {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Doctor {
     const ACCESS: Access = Access::Terminal;
 

@@ -28,6 +28,7 @@ impl Command for Health {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let jobs = jobs::statuses(node).await?;

@@ -75,6 +75,10 @@ pub struct PeerFlows {
 /// Bytes and messages by their kind.
 type FlowByKind = BTreeMap<Kind, engine::Flow>;
 
+impl Net {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Net {
     const ACCESS: Access = Access::Terminal;
 

@@ -45,6 +45,8 @@ pub enum NoticesChoice {
 }
 
 impl Arguments {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let topic = context.settings.notify_url.value.as_ref();
         Ok(DoorTask::Ask(match self.what {

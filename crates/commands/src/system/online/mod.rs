@@ -32,6 +32,10 @@ const COMPARE_INTERVAL: Duration = Duration::from_millis(500);
 #[non_exhaustive]
 pub struct Online {}
 
+impl Online {
+    pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
+}
+
 impl Command for Online {
     const ACCESS: Access = Access::Terminal;
 

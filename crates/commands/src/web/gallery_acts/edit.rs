@@ -17,6 +17,7 @@ pub struct GalleryEdit {
 
 impl Command for GalleryEdit {
     const ACCESS: Access = Access::Visitor;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let GalleryEdit { album, images, recipe, kind } = self;

@@ -115,6 +115,7 @@ pub struct FailedImage {
 
 impl Command for GalleryAct {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn access(&self) -> Access {
         use GalleryChange::{Add, Filter, Rate, Remove, Restore, Undo};

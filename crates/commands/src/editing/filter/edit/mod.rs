@@ -109,6 +109,7 @@ impl Command for EditPhotos {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
+    completes_names_in!(which.names);
 
     async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
