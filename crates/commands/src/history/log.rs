@@ -75,6 +75,9 @@ impl ReplyKeys for LogKeys {}
 impl Command for Log {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    needs_one_album!(ReadsFacts);
+    completes_names_in!(image, AlbumAndTrash);
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {
         match reply {

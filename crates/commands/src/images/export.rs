@@ -192,6 +192,7 @@ impl Command for Export {
     const ACCESS: Access = Access::Terminal;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    needs_one_album!(ReadsFiles);
     takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -124,6 +124,8 @@ impl ReplyKeys for HoldersKeys {}
 impl Command for Holders {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
+    completes_names_in!(names);
 
     selects_by!(select);
 

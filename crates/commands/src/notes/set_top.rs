@@ -71,7 +71,9 @@ impl SetTopKeys {
 
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(select);
+    completes_names_in!(names);
     takes_flags!();
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -77,6 +77,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         self.select.require_storable()?;
 

@@ -213,6 +213,7 @@ impl ReplyKeys for PurgeKeys {}
 
 impl Command for Purge {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))

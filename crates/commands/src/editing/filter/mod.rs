@@ -224,6 +224,7 @@ pub struct FilterMany {
 
 impl Command for Filter {
     const ACCESS: Access = Access::Terminal;
+    completes_names_in!(name);
     takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -251,6 +252,7 @@ impl Command for Filter {
 
 impl Command for FilterAtLab {
     const ACCESS: Access = Access::Terminal;
+    completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;

@@ -21,6 +21,10 @@ impl Command for FilterNamed {
     const IS_AWAITED_AFTER_STOP: bool = true;
     takes_flags!();
 
+    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&self.filter.album, &mut self.names))
+    }
+
     fn changes(&self) -> bool {
         true
     }
