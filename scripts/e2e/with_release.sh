@@ -134,6 +134,22 @@ late_preview() {
   held "with a preview that was made later the digests are equal, and no sync waits for it"
 }
 
+# added_flags PROGRAM USER: gives the flags that travel in an envelope to that user's node, which runs the other program.
+added_flags() {
+  local folder
+  folder="$(mktemp -d "$WORLD/flags.XXXXXX")"
+
+  "$1" as "$2" get-images --rating 1 >"$WORLD/answer.json" || fail "--rating was refused: $(cat "$WORLD/answer.json")"
+  grep -q '"name":"green.bmp"' "$WORLD/answer.json" || fail "--rating does not select the photo with one star"
+  if grep -q '"name":"blue.bmp"' "$WORLD/answer.json"; then fail "--rating selects a photo without stars"; fi
+
+  "$1" does "$2" export "$folder/shown" --shown --rating 1
+  [ "$(find "$folder/shown" -type f -name '[!.]*' | wc -l)" -eq 1 ] || fail "export --shown --rating did not write just one photo"
+
+  "$1" does "$2" export "$folder/tree" --all-albums
+  [ -e "$folder/tree/.calotype-tree" ] || fail "export --all-albums wrote no tree"
+}
+
 # apart USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 apart() {
   local photo
@@ -157,10 +173,10 @@ apart() {
     grep -q 'too old for one of the flags' "$WORLD/answer.json" || fail "--rating was not refused: $(cat "$WORLD/answer.json")"
     held "the released node refuses a flag that it does not know"
   else
-    new as "$2" get-images --rating 1 >"$WORLD/answer.json" || fail "--rating was refused: $(cat "$WORLD/answer.json")"
-    grep -q '"name":"green.bmp"' "$WORLD/answer.json" || fail "--rating does not select the photo with one star"
-    if grep -q '"name":"blue.bmp"' "$WORLD/answer.json"; then fail "--rating selects a photo without stars"; fi
-    held "the released node obeys a flag that today's program passes on"
+    added_flags new "$2"
+    held "the released node obeys the added flags that today's program passes on"
+    added_flags old "$1"
+    held "today's node obeys the added flags that the released program passes on"
   fi
   old does "$2" rate-image green.bmp none
   meet new "$1" old "$2"
