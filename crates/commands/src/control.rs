@@ -22,7 +22,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio_util::sync::CancellationToken;
 
 use crate::command::Result;
-use crate::extension::TypedLine;
+use crate::extension::ParsedLine;
 use crate::registry::{Reply, Request};
 use crate::selection::at_place::AtPlace;
 
@@ -36,7 +36,7 @@ pub struct Control {
     /// The sockets of this process's own node, if it has one. They are made anew if their files have disappeared.
     own_sockets: Option<Sockets>,
     /// The command that is being carried out. Its added flags go along with each request that they concern.
-    typed_line: TypedLine,
+    parsed_line: ParsedLine,
     /// Whether replies may come with added keys.
     reads_keys: bool,
 }
@@ -52,7 +52,7 @@ impl Control {
         Control {
             home: home.to_owned(),
             own_sockets: None,
-            typed_line: TypedLine::default(),
+            parsed_line: ParsedLine::default(),
             reads_keys: false,
         }
     }
@@ -63,8 +63,8 @@ impl Control {
 
     /// The same connection, for a command that was typed as this line.
     #[doc(hidden)]
-    pub fn with_flags(&self, typed_line: &TypedLine) -> Self {
-        Control { typed_line: typed_line.clone(), ..self.clone() }
+    pub fn with_flags(&self, parsed_line: &ParsedLine) -> Self {
+        Control { parsed_line: parsed_line.clone(), ..self.clone() }
     }
 
     /// The same connection, for a caller that only prints the reply, or knows `Reply::Extended`.
@@ -96,7 +96,7 @@ impl Control {
         stop: &CancellationToken,
         mut progress: impl FnMut(&Progress),
     ) -> Result<T> {
-        let (flags, may_be_left_out) = request.take_typed_flags(&self.typed_line);
+        let (flags, may_be_left_out) = request.take_typed_flags(&self.parsed_line);
 
         if !flags.is_empty() || self.reads_keys {
             match Box::pin(self.exchange(request.clone().with_flags(flags), stop, &mut progress)).await {

@@ -27,7 +27,7 @@ pub use crate::command::{Access, Command, Result, Show};
 pub(crate) use crate::command::{AlbumInHints, completes_names_in, needs_one_album, selects_by};
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
-pub use crate::extension::{AddedKeys, ReplyKeys, TypedLine};
+pub use crate::extension::{AddedKeys, ParsedLine, ReplyKeys};
 pub(crate) use crate::extension::{TakesFlags, arguments_of, takes_flags};
 pub use crate::printing::done::reply_done;
 pub use crate::printing::page::{Page, page_with_next};

@@ -21,7 +21,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use commands::api::{Code, Failure, HouseholdAction, Result};
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::host::run_blocking;
 use commands::names::Spelling;
 use commands::service::{Service, ServiceAction};
@@ -76,7 +76,7 @@ struct Invocation {
     settings: Settings,
     flags: GlobalFlags,
     /// The command that was given in the shell, for its added flags.
-    typed_line: TypedLine,
+    parsed_line: ParsedLine,
     cwd: PathBuf,
     /// The folder that `~` stands for.
     user_home: Option<PathBuf>,
@@ -143,7 +143,7 @@ fn run(words: Vec<OsString>) -> u8 {
     let wants_json = words.iter().any(|word| word == "--json");
     let typed_words =
         || -> Vec<String> { words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect() };
-    let (cli, typed_line) = match commands::parse_shell_with_flags(&words) {
+    let (cli, parsed_line) = match commands::parse_shell_with_flags(&words) {
         Ok(parsed) => parsed,
         // What clap calls an error may be the answer to `--help` or `--version`.
         Err(error) if commands::usage::is_answer(&error) => {
@@ -163,7 +163,7 @@ fn run(words: Vec<OsString>) -> u8 {
             );
         }
     };
-    let (invocation, command) = match read_invocation(cli, typed_line) {
+    let (invocation, command) = match read_invocation(cli, parsed_line) {
         Ok(invocation_and_command) => invocation_and_command,
         Err(failure) => return report_failure(&Ui::new(wants_json, Spelling::Shell, Color::Auto), &failure),
     };
@@ -196,7 +196,7 @@ fn run(words: Vec<OsString>) -> u8 {
 }
 
 /// Reads the settings and starts logging. Also returns the command, if one was given.
-fn read_invocation(cli: Cli, typed_line: TypedLine) -> Result<(Invocation, Option<ShellCommand>)> {
+fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Option<ShellCommand>)> {
     let cwd = std::env::current_dir().map_err(|e| {
         let hint = "go to another folder first";
         Failure::new(Code::Usage, format!("the current folder cannot be used: {e}"), hint)
@@ -231,7 +231,7 @@ fn read_invocation(cli: Cli, typed_line: TypedLine) -> Result<(Invocation, Optio
     let invocation = Invocation {
         settings,
         flags: cli.flags,
-        typed_line,
+        parsed_line,
         cwd,
         user_home: platform::dirs::UserFolders::OWN.home(),
         keep_going: cli.keep_going,

@@ -57,7 +57,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             people = Box::pin(Gathering::for_task(&task, &invocation.settings)) => people,
             () = interrupt.pressed() => break (host, Gathering::default(), CANCELLED),
         };
-        let control = host.control.with_flags(&invocation.typed_line);
+        let control = host.control.with_flags(&invocation.parsed_line);
         let code = tokio::select! {
             // An answer that has arrived counts, even if the node has ended.
             biased;

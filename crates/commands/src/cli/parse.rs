@@ -11,7 +11,7 @@ use crate::arguments::dashed_words;
 use crate::arguments::flags::GlobalFlags;
 use crate::cli::names::{self, Spelling};
 use crate::cli::{Cli, PromptCommand, PromptLine, ShellCommand};
-use crate::extension::TypedLine;
+use crate::extension::ParsedLine;
 use crate::people::set_role::{accepting_owner, refusing_owner};
 use crate::registry::CommonCommand;
 
@@ -25,7 +25,7 @@ where
 }
 
 /// As [`parse_shell`], with the line from which the command reads its added flags.
-pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, TypedLine), clap::Error>
+pub fn parse_shell_with_flags<I, T>(words: I) -> Result<(Cli, ParsedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -44,7 +44,7 @@ where
         result => result,
     }?;
 
-    let line = TypedLine::new(&matches);
+    let line = ParsedLine::new(&matches);
     let parsed = match CommonCommand::from_form(&line)? {
         Some(command) => {
             // The words do not fit the struct of the command under whose name they were typed.
@@ -66,7 +66,7 @@ where
 }
 
 /// As [`parse_line`], with the line from which the command reads its added flags.
-pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, TypedLine), clap::Error>
+pub fn parse_line_with_flags<I, T>(words: I) -> Result<(PromptLine, ParsedLine), clap::Error>
 where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
@@ -80,7 +80,7 @@ where
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;
 
-    let line = TypedLine::new(&matches);
+    let line = ParsedLine::new(&matches);
     let parsed = match CommonCommand::from_form(&line)? {
         Some(command) => PromptLine {
             flags: GlobalFlags::from_arg_matches(&matches)?,

@@ -35,7 +35,7 @@ impl Arguments {
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
-        let (parsed, typed_line) = crate::cli::parse::parse_line_with_flags(&words)
+        let (parsed, parsed_line) = crate::cli::parse::parse_line_with_flags(&words)
             .map_err(|error| crate::cli::usage::failure(&error, names::Spelling::Slash))?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
         let flags = crate::arguments::flags::GlobalFlags {
@@ -59,7 +59,7 @@ impl Arguments {
             let message = format!("/{} cannot be repeated: it may change something", clean(&name));
             return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
         };
-        let (added_flags, _) = request.take_typed_flags(&typed_line);
+        let (added_flags, _) = request.take_typed_flags(&parsed_line);
         let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
         Ok(DoorTask::Repeat { every: every.max(INTERVAL_MIN), line: heading, request, json: flags.json })
     }

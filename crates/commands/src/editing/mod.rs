@@ -7,7 +7,7 @@ mod generated_background;
 pub(crate) mod lab;
 mod lab_hints;
 mod loose_file;
-mod nobody;
+pub(crate) mod nobody;
 pub(crate) mod recipe_names;
 pub(crate) mod stage;
 pub(crate) mod stage_made;

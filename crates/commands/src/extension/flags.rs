@@ -9,7 +9,7 @@ use node::run::Handle;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::TypedLine;
+use super::ParsedLine;
 use super::fields::Fields;
 use crate::command::{Command, Result};
 use crate::registry::{Reply, Request};
@@ -24,7 +24,7 @@ pub(crate) trait TakesFlags: Command + Clone + Sync + 'static {
     const MAY_BE_LEFT_OUT: bool = false;
 
     /// In the door: the flags that were typed for this request.
-    fn typed_flags(_line: &TypedLine) -> Option<Self::Flags> {
+    fn typed_flags(_line: &ParsedLine) -> Option<Self::Flags> {
         None
     }
 
@@ -65,7 +65,7 @@ type BoxedRun<'a> = Pin<Box<dyn Future<Output = Result<Reply>> + Send + 'a>>;
 /// `TakesFlags` without the type of the flags, so that the registry can treat all requests alike.
 pub trait FlagReceiver: Send {
     /// Adds the flags that were typed for this request to `flags`.
-    fn add_typed_flags(&self, line: &TypedLine, flags: &mut AddedFlags);
+    fn add_typed_flags(&self, line: &ParsedLine, flags: &mut AddedFlags);
 
     fn may_go_without_flags(&self) -> bool;
 
@@ -83,7 +83,7 @@ pub trait FlagReceiver: Send {
 }
 
 impl<T: TakesFlags> FlagReceiver for T {
-    fn add_typed_flags(&self, line: &TypedLine, flags: &mut AddedFlags) {
+    fn add_typed_flags(&self, line: &ParsedLine, flags: &mut AddedFlags) {
         if let Some(typed) = T::typed_flags(line) {
             flags.add(&typed);
         }

@@ -17,9 +17,9 @@
 mod fields;
 mod flags;
 mod keys;
-mod typed_line;
+mod parsed_line;
 
 pub use flags::{AddedFlags, ExtendedRequest, FlagReceiver};
 pub(crate) use flags::{TakesFlags, arguments_of, takes_flags};
 pub use keys::{AddedKeys, ExtendedReply, ReplyKeys};
-pub use typed_line::TypedLine;
+pub use parsed_line::ParsedLine;

@@ -205,7 +205,7 @@ impl Command for Export {
 impl TakesFlags for Export {
     type Flags = ExportFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<ExportFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<ExportFlags> {
         line.read("export")
     }
 
@@ -243,7 +243,7 @@ impl Command for ExportZip {
 impl TakesFlags for ExportZip {
     type Flags = ExportFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<ExportFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<ExportFlags> {
         line.read("export")
     }
 

@@ -25,7 +25,7 @@ impl ScopeFlags {
 impl TakesFlags for Storage {
     type Flags = ScopeFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<ScopeFlags> {
         line.read("storage")
     }
 
@@ -37,7 +37,7 @@ impl TakesFlags for Storage {
 impl TakesFlags for TrustVault {
     type Flags = ScopeFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<ScopeFlags> {
         line.read("storage")
     }
 
@@ -49,7 +49,7 @@ impl TakesFlags for TrustVault {
 impl TakesFlags for FreeSpace {
     type Flags = ScopeFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<ScopeFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<ScopeFlags> {
         line.read("free-space")
     }
 

@@ -53,7 +53,7 @@ macro_rules! commands {
 
         impl CommonCommand {
             /// The command that a line means, if that is typed as a form of another one.
-            pub(crate) fn from_form(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+            pub(crate) fn from_form(line: &ParsedLine) -> Result<Option<Self>, clap::Error> {
                 $($(if let Some(request) = $file::$Form::from_line(line)? {
                     return Ok(Some(Self::$Form(request)));
                 })?)*

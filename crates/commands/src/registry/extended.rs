@@ -6,7 +6,7 @@
 
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 
-use crate::extension::{AddedFlags, TypedLine};
+use crate::extension::{AddedFlags, ParsedLine};
 use crate::prelude::*;
 use crate::published::still_shown::StillShownKeys;
 use crate::selection::select::RatingFlag;
@@ -14,7 +14,7 @@ use crate::selection::select::RatingFlag;
 impl Request {
     /// The flags of a typed line that concern this request. One command may send several requests, as `browse` does for its list
     /// and for each key. Also returns whether an older node may be asked without these flags.
-    pub(crate) fn take_typed_flags(&mut self, line: &TypedLine) -> (AddedFlags, bool) {
+    pub(crate) fn take_typed_flags(&mut self, line: &ParsedLine) -> (AddedFlags, bool) {
         let mut flags = AddedFlags::default();
 
         if let Some((_, select)) = self.selection() {

@@ -72,7 +72,7 @@ use crate::command::{Command as _, Show};
 use crate::copying::{copy_image, move_image};
 use crate::dates::{set_date, timeline};
 use crate::editing::{apply, filter, filters, recipe_names, stage, stage_made, verify};
-use crate::extension::{FlagReceiver, TypedLine};
+use crate::extension::{FlagReceiver, ParsedLine};
 use crate::find::faces::{index_faces, list_faces, name_faces};
 use crate::find::{duplicates, index, keep_best, places, search, similar};
 use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};

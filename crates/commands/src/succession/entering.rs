@@ -24,7 +24,7 @@ impl TakesFlags for EnterAlbum {
     // An older node knows no successors, and so asks no question.
     const MAY_BE_LEFT_OUT: bool = true;
 
-    fn typed_flags(line: &TypedLine) -> Option<EnteringFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<EnteringFlags> {
         Some(EnteringFlags { follow: line.says_yes_to("enter-album") })
     }
 

@@ -52,7 +52,7 @@ pub struct FollowedAlbums {
 
 impl FollowAlbums {
     /// This command is typed as `enter-album --all-albums`.
-    pub(crate) fn from_line(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+    pub(crate) fn from_line(line: &ParsedLine) -> Result<Option<Self>, clap::Error> {
         let Some(typed) = line.read::<enter_album::Arguments>("enter-album") else { return Ok(None) };
         if line.read::<AllAlbumsFlag>("enter-album").unwrap_or_default().is_unset() {
             return Ok(None);

@@ -35,7 +35,7 @@ pub struct HandedOver {
 
 impl HandOver {
     /// This command is typed as `set-role NAME owner`.
-    pub(crate) fn from_line(line: &TypedLine) -> Result<Option<Self>, clap::Error> {
+    pub(crate) fn from_line(line: &ParsedLine) -> Result<Option<Self>, clap::Error> {
         let Some(flag) = line.read::<AllAlbumsFlag>("set-role") else { return Ok(None) };
 
         if line.word("role") == Some(OWNER) {

@@ -107,7 +107,7 @@ impl TakesFlags for RemoveVault {
     // An older node does not refuse in the first place.
     const MAY_BE_LEFT_OUT: bool = true;
 
-    fn typed_flags(line: &TypedLine) -> Option<RemovalFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<RemovalFlags> {
         line.says_yes_to("remove-vault").then_some(RemovalFlags { only_copies: Some(OnlyCopies::GiveUp) })
     }
 

@@ -90,7 +90,7 @@ impl Stubs {
         Arc::make_mut(&mut self.albums).remove(album)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.albums.is_empty()
     }
 

@@ -4,7 +4,7 @@
 use super::Prompt;
 use commands::api::{Code, Failure, Result};
 use commands::command_line::{self, TypedLine};
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::names::Spelling;
 use commands::ui::help::{self, HelpPages};
 use commands::ui::{Ui, offers};
@@ -21,7 +21,7 @@ pub enum LineMeaning {
     /// A chat line.
     Chat(String),
     /// A command to carry out, and how to print its answer: the line may have its own `--json`.
-    Task(DoorTask, Ui, TypedLine),
+    Task(DoorTask, Ui, ParsedLine),
 }
 
 impl Prompt<'_> {
@@ -42,7 +42,7 @@ impl Prompt<'_> {
     }
 
     fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
-        let (parsed, typed_line) = match commands::parse_line_with_flags(words) {
+        let (parsed, parsed_line) = match commands::parse_line_with_flags(words) {
             Ok(parsed) => parsed,
             // clap reports `--help` as an error.
             Err(error) if commands::usage::is_answer(&error) => {
@@ -74,16 +74,16 @@ impl Prompt<'_> {
             },
             PromptCommand::Help(arguments) => Ok(LineMeaning::Help(help::answer(&arguments.topic, &ui)?)),
             PromptCommand::Central(command) => {
-                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags))?, ui, typed_line))
+                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags))?, ui, parsed_line))
             }
             PromptCommand::Gallery(command) => {
-                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags)), ui, typed_line))
+                Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags)), ui, parsed_line))
             }
             PromptCommand::Common(command) => {
                 // At the prompt, long lists come in pages that fit the screen.
                 let context =
                     Context { lines: commands::ui::lines_per_page(), ..self.invocation.context(&flags) };
-                Ok(LineMeaning::Task(command.into_task(&context)?, ui, typed_line))
+                Ok(LineMeaning::Task(command.into_task(&context)?, ui, parsed_line))
             }
         }
     }

@@ -27,7 +27,7 @@ use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
 use commands::api::{Code, Failure, PromptFacts, Reply, Request, Result, Seen};
 use commands::control::suspended_failure;
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::host::Host;
 use commands::names::Spelling;
 use commands::ui::{Ui, render_reply, screen_columns};
@@ -99,9 +99,9 @@ struct Prompt<'a> {
     /// Whether the node has ended, no other could be started, and the person was told.
     is_node_lost: bool,
     /// The request for the next page of the last list, for `/more`, and the `--album` and the added flags of that list.
-    next_page: Option<(Request, Option<String>, TypedLine)>,
+    next_page: Option<(Request, Option<String>, ParsedLine)>,
     /// The line that is being carried out, for its added flags.
-    typed_line: TypedLine,
+    parsed_line: ParsedLine,
     /// The user and the album for which missed changes were shown last.
     user_and_album: Option<(String, String)>,
 }
@@ -135,7 +135,7 @@ impl<'a> Prompt<'a> {
             is_offline: false,
             is_node_lost: false,
             next_page: None,
-            typed_line: TypedLine::default(),
+            parsed_line: ParsedLine::default(),
             user_and_album: None,
         };
         prompt.greet().await;

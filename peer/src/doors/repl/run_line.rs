@@ -14,7 +14,7 @@ use crate::doors::service::offer;
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Say};
 use commands::command_line::{self, TypedLine};
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::ui::{Screen, Ui, offers};
 use tokio_util::sync::CancellationToken;
 
@@ -34,7 +34,7 @@ impl Prompt<'_> {
         let is_chat = matches!(meaning, LineMeaning::Chat(_));
         // A `DoorTask` is a parsed command. `ui` is the output as this line's flags (such as `--json`) set it; `self.ui` is the
         // prompt's own.
-        let (task, ui, typed_line) = match meaning {
+        let (task, ui, parsed_line) = match meaning {
             LineMeaning::Nothing => return AfterLine::Continue,
             LineMeaning::Quit => return AfterLine::End,
             LineMeaning::Help(text) => {
@@ -43,11 +43,11 @@ impl Prompt<'_> {
             }
             LineMeaning::Chat(text) => {
                 let say = Say::new(self.album.label(), &text);
-                (DoorTask::Ask(say.into()), self.ui, TypedLine::default())
+                (DoorTask::Ask(say.into()), self.ui, ParsedLine::default())
             }
-            LineMeaning::Task(task, ui, typed_line) => (task, ui, typed_line),
+            LineMeaning::Task(task, ui, parsed_line) => (task, ui, parsed_line),
         };
-        self.typed_line = typed_line;
+        self.parsed_line = parsed_line;
         let task = match self.with_password(task).await {
             Ok(task) => task,
             Err(NoPassword::Failure(failure)) => return report_and_stop(&ui, &failure),
@@ -194,7 +194,7 @@ impl Prompt<'_> {
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
         // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
-        let control = &self.host.control.with_flags(&self.typed_line);
+        let control = &self.host.control.with_flags(&self.parsed_line);
         match task {
             DoorTask::Ask(say) if is_chat && !ui.json => tokio::select! {
                 reply = control.ask_at_once(say) => Some(reply.map(drop).map_err(CommandError::from)),
@@ -224,7 +224,7 @@ impl Prompt<'_> {
 
     /// The album is taken from the reply, since another window may have changed the current one again.
     async fn enter_album(&mut self, request: Request, ui: &Ui) -> Result<(), CommandError> {
-        let control = self.host.control.with_flags(&self.typed_line);
+        let control = self.host.control.with_flags(&self.parsed_line);
         let reply =
             crate::doors::perform::confirm_and_enter(request, &control, ui, &CancellationToken::new())
                 .await?;
@@ -239,13 +239,13 @@ impl Prompt<'_> {
 
     /// Shows a page of a list, and remembers the request for the next one.
     async fn show_page(&mut self, list: Request, ui: &Ui) -> Result<(), CommandError> {
-        let control = self.host.control.with_flags(&self.typed_line).reading_keys();
+        let control = self.host.control.with_flags(&self.parsed_line).reading_keys();
         let page = ask_with_progress(list.clone(), &control, ui, &CancellationToken::new()).await?;
         ui.print_reply(&page)?;
 
         let next_request = list.next_page(&page.without_keys());
         self.next_page =
-            next_request.map(|request| (request, offers::Scope::of_line().album, self.typed_line.clone()));
+            next_request.map(|request| (request, offers::Scope::of_line().album, self.parsed_line.clone()));
         if self.next_page.is_some() {
             ui.print_remark("Next: /more");
         }

@@ -12,7 +12,7 @@ use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::{AddClassic, AddClassics, AddedImages, Failure, Reply, Request};
 use commands::control;
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::ui::{Ui, offers};
 use commands::{DoorTask, command_line};
 
@@ -88,7 +88,7 @@ impl Script<'_> {
         let first_line = self.line_number;
         for (index, entry) in entries.into_iter().enumerate() {
             self.line_number = first_line + index;
-            let code = self.run_with_node(DoorTask::Ask(entry.into()), &TypedLine::default(), ui).await;
+            let code = self.run_with_node(DoorTask::Ask(entry.into()), &ParsedLine::default(), ui).await;
             if code != 0 {
                 return code;
             }

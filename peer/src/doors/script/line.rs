@@ -5,7 +5,7 @@ use super::passwords::{self, Question};
 use crate::doors::Invocation;
 use commands::api::{AddClassic, Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::names::Spelling;
 use commands::ui::Ui;
 use commands::ui::help::{self, HelpPages};
@@ -19,7 +19,7 @@ pub enum LineMeaning {
     Quit,
     Help(String),
     /// A command to carry out, and how to print its answer: the line may have its own `--json`.
-    Task(DoorTask, Ui, TypedLine),
+    Task(DoorTask, Ui, ParsedLine),
     /// The same for a command whose password may stand in the next line.
     Question(Box<Question>, Ui),
 }
@@ -32,7 +32,7 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         TypedLine::Empty => return Ok(LineMeaning::Nothing),
         TypedLine::Chat(text) => {
             let say = Say::new(invocation.flags.album.clone(), text);
-            return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui, TypedLine::default()));
+            return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui, ParsedLine::default()));
         }
         // A command whose slash was forgotten is not sent as chat.
         TypedLine::BareCommand(bare) => return Err(bare.failure()),
@@ -46,10 +46,10 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         return Ok(LineMeaning::Task(
             DoorTask::Ask(entry.into()),
             Ui { json: invocation.flags.json, ..ui },
-            TypedLine::default(),
+            ParsedLine::default(),
         ));
     }
-    let (line, typed_line) = match commands::parse_line_with_flags(&words) {
+    let (line, parsed_line) = match commands::parse_line_with_flags(&words) {
         Ok(line) => line,
         // clap reports `--help` as an error.
         Err(error) if commands::usage::is_answer(&error) => {
@@ -69,17 +69,17 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         )),
         PromptCommand::Help(arguments) => help::answer(&arguments.topic, &ui).map(LineMeaning::Help),
         PromptCommand::Central(command) => {
-            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui, typed_line))
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags))?, ui, parsed_line))
         }
         PromptCommand::Gallery(command) => {
-            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui, typed_line))
+            Ok(LineMeaning::Task(command.into_task(&invocation.context(&flags)), ui, parsed_line))
         }
         PromptCommand::Common(command) => {
             let task = command.into_task(&invocation.context(&flags));
             if let Some(question) = Question::of(&task, &words, invocation, &flags) {
                 return Ok(LineMeaning::Question(Box::new(question), ui));
             }
-            Ok(LineMeaning::Task(passwords::complete(task?, &[])?, ui, typed_line))
+            Ok(LineMeaning::Task(passwords::complete(task?, &[])?, ui, parsed_line))
         }
     }
 }

@@ -24,7 +24,7 @@ use super::perform::run_until_interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
 use commands::api::{Request, Result};
 use commands::control::Control;
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::host::{Host, LOCK_WAIT};
 use commands::names::Spelling;
 use commands::ui::{Ui, offers};
@@ -132,8 +132,8 @@ impl<'a> Script<'a> {
                 let _ = ui.print_text(&text);
                 0
             }
-            Ok(LineMeaning::Task(task, line_ui, typed_line)) => {
-                self.run_task(task, &typed_line, &line_ui).await
+            Ok(LineMeaning::Task(task, line_ui, parsed_line)) => {
+                self.run_task(task, &parsed_line, &line_ui).await
             }
             Ok(LineMeaning::Question(question, line_ui)) => {
                 Box::pin(self.run_question(*question, &line_ui)).await
@@ -149,7 +149,7 @@ impl<'a> Script<'a> {
     }
 
     /// Carries out the command of a line, and prints its answer. Returns its exit code.
-    async fn run_task(&mut self, task: DoorTask, typed_line: &TypedLine, ui: &Ui) -> u8 {
+    async fn run_task(&mut self, task: DoorTask, parsed_line: &ParsedLine, ui: &Ui) -> u8 {
         offers::note_album_argument(&task, self.invocation.flags.album.as_deref());
 
         if let Some(sync) = sync_request(&task) {
@@ -168,7 +168,7 @@ impl<'a> Script<'a> {
             DoorTask::Ask(Request::AddClassic(entry)) if self.may_group_entries() => {
                 self.run_groups(entry, ui).await
             }
-            task => self.run_with_node(task, typed_line, ui).await,
+            task => self.run_with_node(task, parsed_line, ui).await,
         }
     }
 
@@ -186,7 +186,7 @@ impl<'a> Script<'a> {
         Ok(self.host.insert(host).control.clone())
     }
 
-    async fn run_with_node(&mut self, task: DoorTask, typed_line: &TypedLine, ui: &Ui) -> u8 {
+    async fn run_with_node(&mut self, task: DoorTask, parsed_line: &ParsedLine, ui: &Ui) -> u8 {
         let settings = &self.invocation.settings;
         if let Some(stand_in) = self.host.take_if(|host| !host.suits(&task, settings)) {
             stand_in.close().await;
@@ -212,7 +212,7 @@ impl<'a> Script<'a> {
                 };
             }
 
-            let control = host.control.with_flags(typed_line);
+            let control = host.control.with_flags(parsed_line);
             let result = tokio::select! {
                 // An answer that has arrived counts, even if the node has ended.
                 biased;

@@ -16,7 +16,7 @@ use crate::doors::{CANCELLED, Invocation, report_failure};
 use commands::api::wording::PASSWORD_FILE;
 use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
 use commands::command_line::TypedLine;
-use commands::extension::TypedLine;
+use commands::extension::ParsedLine;
 use commands::ui::Ui;
 use commands::{
     DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
@@ -244,7 +244,7 @@ impl Script<'_> {
 
     async fn run_answered(&mut self, task: Result<DoorTask>, answers: &[Secret], ui: &Ui) -> u8 {
         match task.and_then(|task| complete(task, answers)) {
-            Ok(task) => Box::pin(self.run_task(task, &TypedLine::default(), ui)).await,
+            Ok(task) => Box::pin(self.run_task(task, &ParsedLine::default(), ui)).await,
             Err(failure) => report_failure(ui, &failure),
         }
     }

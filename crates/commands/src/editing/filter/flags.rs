@@ -36,7 +36,7 @@ pub(crate) struct FilterFlags {
 }
 
 impl FilterFlags {
-    fn typed(line: &TypedLine) -> Option<Self> {
+    fn typed(line: &ParsedLine) -> Option<Self> {
         let edit = match line.read("filter")? {
             EditSwitches { show: true, .. } => Some(EditKind::Show),
             EditSwitches { separate: true, .. } => Some(EditKind::Separate),
@@ -49,7 +49,7 @@ impl FilterFlags {
 impl TakesFlags for Filter {
     type Flags = FilterFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<FilterFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<FilterFlags> {
         FilterFlags::typed(line)
     }
 
@@ -70,7 +70,7 @@ impl TakesFlags for Filter {
 impl TakesFlags for FilterNamed {
     type Flags = FilterFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<FilterFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<FilterFlags> {
         FilterFlags::typed(line)
     }
 
@@ -90,7 +90,7 @@ impl TakesFlags for FilterNamed {
 impl TakesFlags for FilterMany {
     type Flags = FilterFlags;
 
-    fn typed_flags(line: &TypedLine) -> Option<FilterFlags> {
+    fn typed_flags(line: &ParsedLine) -> Option<FilterFlags> {
         FilterFlags::typed(line)
     }
 

@@ -10,7 +10,7 @@ use crdt::id::BlobHash;
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::SelectFlags;
-use crate::extension::TypedLine;
+use crate::extension::ParsedLine;
 
 pub(super) const FLAG: &str = "rating";
 pub(super) const HELP: &str =
@@ -38,7 +38,7 @@ pub(crate) struct RatingFlag {
 
 impl RatingFlag {
     /// In the door: the rating for which this selection waits, if it waits for one. The selection can then be sent.
-    pub(crate) fn take_from(select: &mut SelectFlags, line: &TypedLine) -> Self {
+    pub(crate) fn take_from(select: &mut SelectFlags, line: &ParsedLine) -> Self {
         if select.ids.is_none() {
             return Self::default();
         }
@@ -103,7 +103,7 @@ mod tests {
             SelectFlags { ids: Some(parse_as_entries("..2").unwrap()), ..SelectFlags::default() };
         assert!(select.narrows());
 
-        assert!(RatingFlag::take_from(&mut select, &TypedLine::default()).rating.is_none());
+        assert!(RatingFlag::take_from(&mut select, &ParsedLine::default()).rating.is_none());
         assert!(serde_json::to_string(&select).is_err());
 
         let flag = RatingFlag::take_from(&mut select, &line);

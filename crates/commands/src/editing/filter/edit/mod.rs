@@ -17,7 +17,7 @@ use super::flags::EditKind;
 use super::making::{VersionMaker, filter_images};
 use super::named::images_to_filter;
 use super::report::FilterKeys;
-use super::{FailedVersion, Filter, FilterMany, FilterNamed, FilteredImage, FilteredImages};
+use super::{FailedVersion, FilteredImage, FilteredImages};
 use crate::editing::nobody::NobodyFound;
 use crate::editing::nobody::sources_without_person;
 use crate::editing::versions::read_recipe;

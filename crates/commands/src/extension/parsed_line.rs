@@ -4,18 +4,18 @@ use clap::{ArgMatches, FromArgMatches};
 
 /// The default is a line without a command, for requests that nobody has typed.
 #[derive(Debug, Clone, Default)]
-pub struct TypedLine {
+pub struct ParsedLine {
     /// The command's name as the shell spells it, whichever alias was typed.
     command: String,
     matches: ArgMatches,
 }
 
-impl TypedLine {
+impl ParsedLine {
     /// `line` has the matches of the whole line, of which the command is a subcommand.
     pub(crate) fn new(line: &ArgMatches) -> Self {
         match line.subcommand() {
-            Some((command, matches)) => TypedLine { command: command.to_owned(), matches: matches.clone() },
-            None => TypedLine::default(),
+            Some((command, matches)) => ParsedLine { command: command.to_owned(), matches: matches.clone() },
+            None => ParsedLine::default(),
         }
     }
 
