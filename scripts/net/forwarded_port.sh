@@ -20,7 +20,7 @@ say "Alice invites, and is told what to do"
 works alice config set listen 0.0.0.0:7441 >/dev/null
 alice_has_album
 code="$(works alice invite trip | text code)"
-doctor_says alice "forward TCP port 7441 to this machine"
+doctor_says alice "forward TCP port 7441 to this computer"
 forwards 7441
 bob_joins "$code"
 
@@ -32,7 +32,7 @@ stays alice
 stays bob
 until_true "they are linked" meets alice bob
 on bob peers | grep -q "\"address\":\"$NORTH:50123\"" || fail "$(on bob peers)"
-doctor_says alice "a member has connected directly to this machine"
+doctor_says alice "a member has connected directly to this computer"
 for name in alice bob; do
   ends "$name"
 done

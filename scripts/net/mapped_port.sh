@@ -61,7 +61,7 @@ alice_has_album
 works alice invite trip >"$WORLD/invite.json"
 ! grep -q internet_problem "$WORLD/invite.json" || fail "$(cat "$WORLD/invite.json")"
 has_mappings 1 || fail "the router has not exactly one mapping"
-doctor_says alice "to this machine by $protocol"
+doctor_says alice "to this computer by $protocol"
 bob_joins "$(text code <"$WORLD/invite.json")"
 
 say "Bob's calotype starts again, and finds hers"
@@ -80,11 +80,11 @@ if [ "${2:-}" = long ]; then
   wait "$(tracked_pid alice)" || true
   stays alice
   works alice invite trip >/dev/null
-  doctor_says alice "to this machine by $protocol"
+  doctor_says alice "to this computer by $protocol"
   has_mappings 1 || fail "mappings pile up"
   router_ends
   router_starts
-  doctor_says alice "to this machine by $protocol"
+  doctor_says alice "to this computer by $protocol"
   has_mappings 1 || fail "the mapping has not come back"
 
   say "the router names an address at which the internet does not see it"
@@ -103,7 +103,7 @@ if [ "${2:-}" = long ]; then
 
     router_ends
     router_starts
-    doctor_says alice "to this machine by UPnP"
+    doctor_says alice "to this computer by UPnP"
   fi
 
   say "the router no longer answers"
@@ -157,7 +157,7 @@ on bob status | grep -q '"peer_address":"127.0.0.1:' || fail "he listens for oth
 router_starts
 stays alice
 # The doctor has the router asked again at once. The first time takes two requests, and it may not wait for both.
-doctor_sees_mapping() { { on bob doctor || true; } | grep -qF "to this machine by $protocol"; }
+doctor_sees_mapping() { { on bob doctor || true; } | grep -qF "to this computer by $protocol"; }
 # Without the doctor the router would be asked again after five minutes, and the addresses in the DHT are renewed after ten. These two
 # waits end before that, so that they prove that neither timer was needed.
 BEFORE_TIMERS_SECONDS=240

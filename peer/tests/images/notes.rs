@@ -138,7 +138,7 @@ fn renaming_and_turning_leave_the_file_as_it_is() {
     alice.ok(&["rate-image", "a.bmp", "5"]);
     alice.ok(&["rename-image", "a.bmp", "St.Peter"]);
     assert!(fails(&alice, &["rename-image", "b.bmp", "St.Peter.bmp"], 1).contains("already"));
-    assert!(fails(&alice, &["rename-image", "b.bmp", "b.png"], 2).contains("leave the ending out"));
+    assert!(fails(&alice, &["rename-image", "b.bmp", "b.png"], 2).contains("leave out the file extension"));
     assert!(fails(&alice, &["info", "a.bmp"], 4).contains("is here as St.Peter.bmp"));
     alice.ok(&["set-date", "d.bmp", "--to", "1965"]);
     alice.ok(&["rename-image", "[b-d].bmp", "rome ###.bmp"]);

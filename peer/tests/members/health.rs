@@ -82,7 +82,7 @@ fn homes_on_one_computer_are_one_copy_and_freeing_between_them_warns() {
     let only_here = "1 photo of trip exists only here (homes on one computer count as one)";
     wait_for_verdict(&alice, only_here);
     let status = alice.ok(&["status"]);
-    assert!(status.contains("have not left this computer") && !status.contains("switch off"), "{status}");
+    assert!(status.contains("no copy on another computer") && !status.contains("switch off"), "{status}");
     assert!(alice.ok(&["sync"]).contains("no other computer has 1 image of yours"));
     let holders = alice.ok(&["holders", "--copies", "1"]);
     assert!(holders.contains("1 copy") && holders.contains("bob on this computer"), "{holders}");

@@ -241,7 +241,7 @@ fn a_member_who_stays_is_told_that_a_photo_may_never_be_fetched() {
     bob.ok(&["purge", "lake.bmp", "--yes"]);
 
     wait_for("the reason why her photo is not sent", || {
-        alice.ok(&["status"]).contains("never fetch what they have purged there").then_some(())
+        alice.ok(&["status"]).contains("never download what they have purged there").then_some(())
     });
     assert!(has_file(&world, "alice", 1));
 }
@@ -374,7 +374,7 @@ fn a_freed_photo_that_is_purged_in_the_successor_is_kept_for_who_stayed_and_not_
     let (holders, status) = (alice.run(&["holders"], "").out, alice.run(&["status"], "").out);
     assert!(holders.contains("bob went on in another album"), "{holders}");
     assert!(!status.contains("LOST"), "{status}");
-    assert!(status.contains("members who went on in another album may have one"), "{status}");
+    assert!(status.contains("members who switched to another album may have one"), "{status}");
 }
 
 #[test]

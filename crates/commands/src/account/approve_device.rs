@@ -23,7 +23,7 @@ use crate::prelude::*;
 /// How long a code for a machine works: enough to walk to the other room.
 const CODE_TTL: Duration = Duration::from_secs(10 * 60);
 
-/// Make a code that adds another machine to your account
+/// Create a code that adds another computer to your account
 ///
 /// Type the code on the other machine: calotype link CODE. It works once, for ten minutes, and only while this command
 /// waits; a wrong guess uses it up. Asks for your password, which the other machine gets too. With --json one object

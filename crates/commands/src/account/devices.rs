@@ -10,7 +10,7 @@ use crate::prelude::*;
 /// How long to wait for the central. After that the answer has what is known here.
 pub const LIST_WAIT: Duration = Duration::from_millis(500);
 
-/// List your devices: which is this one, which are online or revoked
+/// List your account's devices, and which are online or revoked
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype devices

@@ -12,7 +12,7 @@ use crate::account::{CENTRAL_WAIT, client_with_session};
 use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
-/// Choose whether name and password are enough to log in on a new machine
+/// Choose whether a password alone can log in on a new computer
 ///
 /// Off unless you turn it on. Then the central server keeps the key of your account, locked with your password, and
 /// /login NAME works on any new machine. Whoever runs the server, or steals its database, can try out as many passwords

@@ -31,7 +31,7 @@ use crate::prelude::*;
 /// How long the new machine waits for the other one's answers.
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
 
-/// Add this machine to your account, with a code from another one
+/// Add this computer to your account, using a code
 ///
 /// /approveDevice on a machine that has the account makes the code. This machine must have no account yet; it gets the
 /// same albums and the same password. If it does not find the central server by itself, write the address behind the

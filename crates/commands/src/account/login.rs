@@ -15,8 +15,9 @@ use crate::prelude::*;
 
 /// Log in to your account
 ///
-/// Works on a machine that has the account already. On a new one type /link with a code from the old one, or /recover
-/// with the 24 recovery words. In a home without an account it offers to make one.
+/// Works on a computer that already has the account. On a new computer, use /link with a code from your old computer, or
+/// /recover with your 24 recovery words. If the home (the data directory) has no account yet, the command offers to create
+/// one.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype login alice

@@ -19,7 +19,7 @@ use crate::arguments::context::RecoveryWordsSource;
 use crate::prelude::*;
 use crate::vaults::PlaceFlags;
 
-/// Bring your account back on this machine by its 24 recovery words
+/// Recover your account with its 24 recovery words
 ///
 /// For a lost or broken machine: you are the same member again, with the same albums. Asks for the words, then twice
 /// for a new password, which replaces the old one. /devices shows the lost machine, /revokeDevice shuts it out. With

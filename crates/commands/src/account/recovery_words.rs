@@ -7,7 +7,7 @@ use crate::account::recovery_words_text;
 use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
-/// Show the 24 words that bring this account back when all its devices are lost
+/// Show the 24 words with which you can recover your account
 ///
 /// Whoever has these words can act as you. Write them down on paper and keep them where nobody else looks. Asks for the
 /// password.

@@ -13,14 +13,15 @@ use crate::prelude::*;
 /// Shortest password that may be set, in characters.
 const PASSWORD_CHARS_MIN: usize = 1;
 
-/// Make an account and log in
+/// Create an account and log in
 ///
-/// Asks twice for a new password, which does not show while you type it; scripts give --password-file or
-/// --password-stdin. Then it prints 24 recovery words. They bring the account back when all your machines are lost:
-/// write them down.
+/// Asks twice for a new password, which is hidden while you type it. Scripts can use --password-file or --password-stdin
+/// instead. The command then prints 24 recovery words. Write them down: you need them to recover the account if all your
+/// computers are lost.
 ///
-/// In lines that are piped in, the next line is the password. If a command follows instead and the central server is the
-/// built-in one, a password is generated and kept in the home, until /changePassword replaces it.
+/// In a script that is piped in, the line after this command is the password. If that line is another command and you use
+/// the built-in central server, calotype generates a password. It keeps that password in your home (the data directory)
+/// until you replace it with /changePassword.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype register alice

@@ -16,7 +16,7 @@ use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
-/// Shut a lost or stolen machine out of your account for good
+/// Permanently revoke the access of a lost or stolen computer
 ///
 /// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
 /// is on its disk cannot be taken back. Asks whether you are sure, and for the password. Type it again for the same

@@ -6,7 +6,7 @@ use node::called::{self, NamesToShow, OwnName};
 
 use crate::prelude::*;
 
-/// Choose the name that the gallery shows for you; it may have spaces
+/// Set your display name for the gallery; it may contain spaces
 ///
 /// It counts in all your albums, also in later ones. Logging in and commands keep to the name of your account. A name that
 /// reads like another member's is shown with the account behind it. Without NAME it tells the present one.

@@ -5,13 +5,13 @@ use crate::prelude::*;
 
 /// Create an album and enter it
 ///
-/// You are its owner. /invite makes a code that lets others in.
+/// You become the album's owner. To share the album, create an invitation code with /invite.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype create-album trip
   /createAlbum Summer in Rome")]
 pub struct Arguments {
-    /// Its name
+    /// Name of the album
     #[arg(required = true)]
     pub name: Vec<String>,
 }

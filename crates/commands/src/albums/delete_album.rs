@@ -5,7 +5,7 @@ use crdt::note::{Field, YES};
 use super::about::{AlbumPart, change_album, set_note};
 use crate::prelude::*;
 
-/// End an album of yours, for all members
+/// End an album that you own, for all members
 ///
 /// Nobody can change it or be let in any more. Each member is told, and decides whether to keep a copy: no file is deleted
 /// until they type /quitAlbum, and that holds for you too. Until you do, /undo takes the deletion back.

@@ -6,7 +6,7 @@ use crdt::note::{self, Field};
 use super::about::{AlbumPart, change_album, set_note};
 use crate::prelude::*;
 
-/// Say what the album is about
+/// Set the album's description
 ///
 /// Only its owner can, in at most 2,000 bytes. /list and /getMetadata show the description.
 #[derive(Debug, Args)]

@@ -19,17 +19,19 @@ const TEST_WAIT_VARIABLE: &str = "CALOTYPE_TEST_GRANT_MS";
 /// Time between two questions to the central while waiting.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Enter an album: it becomes the current one, and its images are downloaded
+/// Make an album the current album, and download its images
 ///
-/// Commands act on the current album unless --album names another. A script that was let in a moment ago waits until
-/// the news arrives. If a member has continued one of your albums, NAME@MEMBER follows them: it shows who would own the album
-/// and who is left out, and asks. The former owner's name goes back.
+/// Commands act on the current album, unless you choose another album with --album. In a script, if you were added to the
+/// album only a moment ago, the command waits until your membership arrives.
+///
+/// If a member has taken over one of your albums, NAME@MEMBER switches to that member's new album. The command first shows
+/// who would own the album and who is left out, and asks you to confirm. To switch back, give the former owner as MEMBER.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype enter-album trip
   calotype enter-album trip@bob --yes
   /enterAlbum Summer in Rome")]
-#[command(arg = AllAlbumsFlag::argument("Follow all albums that a member has continued; with ALBUM, those of its owner"))]
+#[command(arg = AllAlbumsFlag::argument("Switch to all albums that were taken over; with ALBUM, only those of its owner"))]
 pub struct Arguments {
     /// Album, by name or id
     // `album` is the id of the flag `--album`.

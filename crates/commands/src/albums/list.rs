@@ -11,9 +11,10 @@ use crate::entrances::announcements::{Publication, links_text};
 use crate::prelude::*;
 use crate::selection::twins;
 
-/// List the albums you may enter
+/// List your albums
 ///
-/// A star marks the current album. Those that you have entered say how many images they have, and which links make them public.
+/// Lists all albums that you can enter. A star marks the current album. For each album that you have entered, the list also
+/// shows the number of images, and any links that make the album public.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype list

@@ -4,7 +4,7 @@ use super::about::{AlbumPart, change_album};
 use super::create_album::refuse_own_name;
 use crate::prelude::*;
 
-/// Give the album a new name, for all members
+/// Rename the album for all members
 ///
 /// Only its owner can. On the machines that have the album its former names keep working, as long as no other album has
 /// them.

@@ -5,7 +5,7 @@ use crdt::note::Field;
 use super::about::{AlbumPart, change_album, set_note};
 use crate::prelude::*;
 
-/// Choose the image that stands for the album
+/// Choose the album's cover image
 ///
 /// Only its owner can. /list and /getMetadata name the cover, as long as that image is in the album.
 #[derive(Debug, Args)]

@@ -17,7 +17,7 @@ use crate::prelude::*;
 /// Most lacking images that are named for one album and reason; `--json` has all.
 const NAMES_SHOWN: usize = 10;
 
-/// Copy your account, albums and images into a folder
+/// Back up your account, albums and images to a folder
 ///
 /// calotype may be running meanwhile. The folder must be new, empty, or an earlier backup of this home; then only new images
 /// are copied, and none is deleted. Images whose originals neither this machine nor the backup has are named (exit code 7).

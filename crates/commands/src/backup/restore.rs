@@ -11,7 +11,7 @@ use crate::common::covering;
 use crate::prelude::*;
 use crate::settings::{Settings, fits_any_machine};
 
-/// Fill an empty home from a backup
+/// Restore a backup into an empty home (data directory)
 ///
 /// The home then is the device that made the backup, and gets what has happened since from the other members. So do not use
 /// the old home any more. Every file is checked; damaged ones are left out and named (exit code 7). If it is cut short, run it

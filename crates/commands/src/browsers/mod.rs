@@ -3,7 +3,7 @@
 use crate::entrances::{THIS_MACHINE, change_record, time_text};
 use crate::prelude::*;
 
-/// List the browsers and phones that may open the gallery, or end a pairing
+/// List browsers and phones paired with the gallery, or unpair one
 ///
 /// A browser is paired by the link of /gallery, and stays so until you end it or it does not come for 400 days. The gallery
 /// listens in the local network only while a phone is paired there.

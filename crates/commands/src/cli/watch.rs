@@ -6,7 +6,7 @@ use crate::prelude::*;
 /// Shortest time between two runs of a repeated command.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 
-/// Show news as it happens, or a command again and again, until stopped
+/// Show events as they happen, or repeat a command, until stopped
 ///
 /// With a time and a command, such as /watch 2s /status, it repeats that command in place until you press q or Ctrl-C;
 /// only commands that change nothing can be repeated. With --json it prints one object a line: at, kind, album and what

@@ -4,7 +4,7 @@ use super::ImagesAndAlbum;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
-/// Put images into another album too
+/// Copy images to another album
 ///
 /// They keep their authors, names, captions, tags, dates and turns, and the stars of those who are members of both albums. The
 /// comments of others are quoted. The files take no further room on the disk. An original that is not on this machine is downloaded

@@ -14,7 +14,7 @@ use crate::selection::typed_dates::{first_moment, parse_date};
 /// Length of `YYYY-MM-DD`.
 const DAY_LENGTH: usize = 10;
 
-/// Mend when images were taken
+/// Correct the date on which photos were taken
 ///
 /// --to dates a scan; with a day alone, each image keeps its time of day, and so they keep their order. --shift mends a
 /// camera's clock. The files stay as they are; export --sidecars writes the dates beside them.

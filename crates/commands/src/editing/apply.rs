@@ -16,7 +16,7 @@ pub use versions::person_search::finds_nobody;
 /// Largest number of threads that `--threads` takes.
 pub const THREADS_MAX: u32 = 256;
 
-/// Filter an image file or a clip into another file, without album or network
+/// Filter an image file or animation without an album or a network
 ///
 /// OUT's ending chooses the kind: png holds everything, webp 8 bits without loss, jpg 8 bits at quality 92 without
 /// transparency (white shows through). OUT is replaced once all went well. `calotype filters` lists the filters.

@@ -12,7 +12,7 @@ use node::verify_version::{CheckResult, check_version, checkable_recipe, recipe_
 use crate::editing::versions::{blocking_decoder, open_clip, progress_reporter, read_image_bytes};
 use crate::prelude::*;
 
-/// Check that a filtered version is what it says
+/// Verify a filtered version by computing it again
 ///
 /// A version says which recipe made it of which image. This makes it again and compares both, so that nobody has to
 /// believe its author. Ends with 0 if they are the same, with 1 if they differ, and with 7 if this version of calotype

@@ -12,7 +12,7 @@ use crate::selection::entries::{day_text, heads, rating_text, remarks};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{SelectFlags, stack_remark};
 
-/// List the photos that are in the album more than once
+/// List duplicate photos
 ///
 /// It finds copies that were shrunk by a messenger, encoded again, turned or mirrored, and removes nothing: /keepBest does.
 /// Each pair is confirmed by the pixels of its originals. A photo's versions, RAW and film are no duplicates.

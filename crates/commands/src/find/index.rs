@@ -13,7 +13,7 @@ use crate::find::faces::index_faces::IndexFaces;
 use crate::prelude::*;
 use crate::progress::report_progress;
 
-/// Let /search and /similar see what is in the pictures
+/// Build the index for searching by what pictures show
 ///
 /// The first time it fetches a model (SigLIP, by Google; Apache-2.0) from Hugging Face, after saying how large it is and
 /// asking. Nothing else leaves this machine. Then it looks at the photos of all albums, or of --album, which takes about

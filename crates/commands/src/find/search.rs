@@ -7,17 +7,18 @@ use crate::prelude::*;
 use crate::selection::all_albums::{AllAlbumsFlag, Meant};
 use crate::selection::select::{SelectFlags, StackFlags};
 
-/// Find images by words, place, date and what they show
+/// Search for images by text, place, date or what they show
 ///
-/// Looks at names, captions, tags, people, comments, members, places, cameras and dates, in any letter case and accents. An
-/// image has to match all words. The best come first; at the prompt /more shows the next page.
+/// Searches names, captions, tags, people, comments, members, places, cameras and dates, ignoring case and accents. An
+/// image must match all the words. The best matches come first. At the prompt, /more shows the next page.
 ///
-/// "-dog" and "without dog" leave images out; "dog or cat" takes either. It also finds plurals and parts of compounds, and
-/// understands "summer 2019", "before 2000", "1980s", "2 years ago", "video", "selfie" and "5 stars", in English, German,
-/// Spanish, French, Portuguese and Chinese. It says how it read the words.
+/// "-dog" and "without dog" exclude images, and "dog or cat" matches either word. The search also finds plurals and parts
+/// of compound words. It understands "summer 2019", "before 2000", "1980s", "2 years ago", "video", "selfie" and "5 stars",
+/// in English, German, Spanish, French, Portuguese and Chinese. The output shows how your words were interpreted.
 ///
-/// After /index it also finds what is in the pictures, best by English words. These guesses follow the hits by words.
-/// A date, a place or a member among the words says where to look: "dog Rome 2019".
+/// After you have run /index, the search also finds images by what they show. This works best with English words. These
+/// results are guesses, and are listed after the text matches. Add a date, a place or a member to narrow the search, as in
+/// "dog Rome 2019".
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype search dog on a beach --json
@@ -37,10 +38,10 @@ pub struct Search {
     /// What to look for
     #[arg(required = true)]
     pub words: Vec<String>,
-    /// Show weaker guesses of what is in the pictures too
+    /// Also list less certain guesses about what the pictures show
     #[arg(long)]
     pub more: bool,
-    /// Do not look at what is in the pictures; never waits for the model
+    /// Search only the text, not what the pictures show; never waits for the model
     #[arg(long, conflicts_with = "more")]
     pub words_only: bool,
     #[command(flatten)]

@@ -6,7 +6,7 @@ use crate::prelude::*;
 use crate::selection::all_albums::Meant;
 use crate::selection::select::{SelectFlags, StackFlags};
 
-/// Find images that show something like this one
+/// Find images that are similar to a given image
 ///
 /// The most similar come first. The image's own versions, RAW and film are left out. It needs /index, here or on the
 /// machine of another member. For the same photo twice there is /duplicates.

@@ -21,7 +21,7 @@ pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
 /// How many comments and hearts they may give. Each stays in the album's history for ever.
 pub(crate) const GUEST_COMMENTS_MAX: u32 = 10_000;
 
-/// Make a link by which guests see this album in a browser
+/// Create a link at which guests can view the album in a browser
 ///
 /// Guests install nothing and need no account. They see the photos with their names, dates, captions, tags and mean
 /// stars, but no places, no members and none of their comments. The link works while a calotype runs on this machine: in the local network,
@@ -253,7 +253,9 @@ impl Show for GuestLinkEntry {
         }
         notes += match self.reach.as_str() {
             "lan" => "it works in this network; browsers will warn that they do not know the certificate\n",
-            "machine" => "it works on this machine only, as this home is in no network or keeps out of it\n",
+            "machine" => {
+                "it works on this computer only: there is no local network, or access to it is turned off\n"
+            }
             _ => "",
         };
         if self.lacks_ffmpeg {

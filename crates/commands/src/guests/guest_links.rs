@@ -6,7 +6,7 @@ use crate::entrances::{Guest, Television, URL_COLUMNS, folder_of, guest_keeper, 
 use crate::prelude::*;
 use crate::tv::TvEntry;
 
-/// List the guest links of this machine, or end one
+/// List this computer's guest links, or end one
 ///
 /// The links of all albums, or of the one that --album names. Guests of a link that is ended lose the album at once, but keep
 /// what they have downloaded. TVs are listed and ended in the same way.

@@ -6,7 +6,7 @@ use crate::prelude::*;
 
 const URL_BYTES_MAX: usize = 256;
 
-/// Let guest links lead through a reverse proxy, such as nginx
+/// Serve guest links through a reverse proxy, such as nginx
 ///
 /// New guest links then begin with URL. The proxy runs on this machine, and passes requests on to a port of 127.0.0.1 that
 /// serves only guests, with --phones the apps of phones, and with --browsers paired phones. The other people of a household

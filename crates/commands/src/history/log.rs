@@ -12,7 +12,7 @@ use crate::changes::summaries::{self, Summary};
 use crate::prelude::*;
 use crate::selection::select::{parse_count, users_named};
 
-/// Show what happened, the newest first
+/// Show the album's history, newest first
 ///
 /// One line for each command, even if it added 300 images: when, who, what, and the digits by which /undo takes it
 /// back. Times are by the clock of whoever did it. A ~ marks the time at which it arrived here, where no other is

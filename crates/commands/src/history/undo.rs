@@ -24,12 +24,15 @@ use crate::selection::image_choice::view_of_removed;
 /// Length of a whole id, in hexadecimal digits.
 const ID_DIGITS: usize = 64;
 
-/// Take back your last command in this album
+/// Undo your last command in this album
 ///
-/// That may be a whole import, a removal, a rating or a filtered version. What others did meanwhile stays. Type it
-/// again to go one command further back, or give the digits that /log shows to take back a certain one, also an undo.
-/// What a phone, a guest or a watched folder has added is taken back only by its digits.
-/// Changes of members are not undone: /removeUser ends what /addUser did, and the other way round.
+/// You can undo a whole import, a removal, a rating or a filtered version, for example. Changes that other members have
+/// made since then are kept. Repeat the command to undo the command before that. To undo a specific command, even an
+/// earlier undo, give the ID that /log shows for it.
+///
+/// To undo what a phone, a guest or a watched folder has added, you must give its ID.
+///
+/// Membership changes cannot be undone with this command. Use /removeUser to reverse /addUser, and the other way round.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype undo
@@ -38,7 +41,7 @@ const ID_DIGITS: usize = 64;
 pub struct Undo {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Command to take back, by the first digits that /log shows (default: your last one here)
+    /// First digits of the ID that /log shows for the command to undo (default: your last command here)
     pub command: Option<String>,
 }
 

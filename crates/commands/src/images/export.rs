@@ -17,32 +17,36 @@ use crate::prelude::*;
 use crate::selection::all_albums::AllAlbumsFlag;
 use crate::selection::select::{SelectFlags, StackFlags};
 
-/// Write all images into a folder, byte for byte
+/// Export exact copies of the album's images to a folder
 ///
-/// The folder is made if it does not exist. If you export into the same folder again, only what is new is written. A file
-/// that is there with other bytes stays as it is and is named (exit code 7). The file names work on every disk: if two names
-/// are equal, or differ only by capital letters, the second file has digits of its hash as well (DSC_0001~56ef31.jpg). --zip
-/// writes one archive instead.
+/// The folder is created if it does not exist. If you export to the same folder again, only new files are written. An
+/// existing file with different content is not overwritten: it is listed in the output, and the exit code is 7. The file
+/// names are valid on every file system. If two names are equal or differ only in case, the second name also gets digits of
+/// the file's hash (DSC_0001~56ef31.jpg). --zip writes one ZIP archive instead of a folder.
 ///
-/// --shown writes the finished photos instead, as for a print shop: one upright file of full size for each, with its edit,
-/// under the photo's name.
+/// --shown exports the photos as the album shows them, for example for a print shop. Each photo becomes one upright,
+/// full-size file with its edit applied, under the photo's name.
 ///
-/// --sidecars writes x.jpg.xmp beside each x.jpg, with caption, tags, people, comments, stars, date, place, turn and who added
-/// it. Other photo programs read these files, and so does add-image. Lightroom and Capture One look for x.xmp: add --lightroom.
-/// Lightroom reads no sidecar of a JPEG; the manual tells how exiftool puts them into the copies.
+/// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
+/// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
+/// Lightroom and Capture One expect the name x.xmp, so add --lightroom for them. Lightroom ignores the sidecars of JPEG
+/// files. The manual explains how to embed the sidecars in the exported files with exiftool.
 ///
-/// --follow keeps the folder current until you stop it: new images appear, renamed ones move, removed ones go. A file that
-/// somebody has changed or put there is never overwritten or deleted, and nothing in the folder changes the album.
+/// --follow keeps the folder up to date until you stop the command: new images are added, renamed images are moved, and
+/// removed images are deleted. A file that somebody has changed or added in the folder is never overwritten or deleted.
+/// Changes in the folder never affect the album.
 ///
-/// --all-albums gives each album of this computer a folder, by date and with sidecars, and an album.txt with its description,
-/// members, comments and chat. The same command again brings them up to date, as --follow would. The setting export_folder
-/// does that whenever calotype runs.
+/// --all-albums exports each album on this computer to its own folder, sorted by date and with sidecars. Each folder also
+/// gets a file album.txt with the album's description, members, comments and chat. Run the same command again to update the
+/// folders, as --follow would. With the setting export_folder, calotype does this automatically while it runs.
 ///
-/// --web writes a page that any browser shows, from a stick or a web space: smaller pictures with their captions, and films
-/// if ffmpeg is installed. No file of it tells where it was taken. Another export into the same folder brings it up to date.
+/// --web writes a web page that any browser can open, from a USB drive or a web server. The page has smaller copies of the
+/// pictures with their captions, and videos if ffmpeg is installed. Its files contain no location data. Export to the same
+/// folder again to update the page.
 ///
-/// Flags write only some of the images; get-images --help explains them. A chosen photo takes its RAW, its film and
-/// its versions along; with --json only if you add --stacks.
+/// To export only some images, use the selection flags, which get-images --help also describes. A selected photo is
+/// exported together with its RAW file, its Live Photo video and its versions. With --json, those files are included only
+/// if you add --stacks.
 #[derive(Debug, Args)]
 #[command(args = arguments_of::<ExportFlags>())]
 #[command(after_help = "Example:
@@ -56,16 +60,16 @@ use crate::selection::select::{SelectFlags, StackFlags};
   calotype export --web /media/stick/trip --taken 2024
   /export ~/trip-backup")]
 pub struct Arguments {
-    /// Folder to write into
+    /// Folder to export to
     #[arg(required_unless_present_any = ["zip", "web"], conflicts_with = "zip")]
     pub dir: Option<OsString>,
     /// Write a new ZIP archive instead
     #[arg(long, value_name = "FILE")]
     pub zip: Option<OsString>,
-    /// Write a page for browsers into this folder instead
+    /// Write a web page into this folder instead
     #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "lightroom", "by_date"])]
     pub web: Option<OsString>,
-    /// Keep the folder current, until stopped
+    /// Keep the folder up to date until you stop the command
     #[arg(long, conflicts_with_all = ["zip", "web"])]
     pub follow: bool,
     /// What is written, and where.
@@ -81,12 +85,12 @@ pub struct Arguments {
 // The flags for which the released structs have no field.
 #[derive(Default, Args, Serialize, Deserialize)]
 #[command(mut_arg(AllAlbumsFlag::ID, |flag| {
-    flag.help("Write each album into a folder of its own, with all that was typed")
+    flag.help("Export each album to its own folder, with its metadata, comments and chat")
         .conflicts_with_all(["zip", "web", "follow", "shown", "lightroom"])
 }))]
 #[serde(default)]
 pub(crate) struct ExportFlags {
-    /// Write one file for each photo: edited and turned as the album shows it
+    /// Write one file for each photo, edited and rotated as the album shows it
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     shown: bool,
@@ -97,14 +101,14 @@ pub(crate) struct ExportFlags {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct ExportLayout {
-    /// Write words, stars, dates, places and turns as XMP beside each file
+    /// Write captions, tags, comments, ratings, dates, locations and rotations to an XMP file next to each file
     #[arg(long)]
     pub sidecars: bool,
     /// Name the sidecars x.xmp, as Lightroom and Capture One do
     #[arg(long, requires = "sidecars")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lightroom: bool,
-    /// Sort the files into folders by when they were taken: 2024/07/
+    /// Sort the files into folders by the date they were taken, such as 2024/07/
     #[arg(long)]
     pub by_date: bool,
 }

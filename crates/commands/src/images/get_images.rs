@@ -5,14 +5,17 @@ use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
 use crate::selection::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
 use crate::selection::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
 
-/// List the images with their day and average rating
+/// List the images with their date and average rating
 ///
-/// Oldest first. If two images have the same name, the second one shows as NAME~1a2b3c. At the prompt you see a page at
-/// a time: /more shows the next one. On a terminal a photo with its RAW, its film and its versions is one line.
+/// The oldest images come first. If two images have the same name, the second is shown as NAME~1a2b3c. The prompt shows one
+/// page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW file, its Live Photo
+/// video and its versions.
 ///
-/// --sort puts the best rating and the largest size first, names and members from A, dates from the oldest; images
-/// without a rating or without a date come last, also with --reverse. --name has to match the whole name: * stands for
-/// any characters, ? for one, [ab] for one of these.
+/// --sort lists the best rating or the largest file first, names and members from A to Z, and dates from oldest to newest.
+/// Images without a rating or without a date come last, even with --reverse.
+///
+/// The pattern of --name must match the whole name. In a pattern, * stands for any characters, ? for one character, and
+/// [ab] for one of the characters in the brackets.
 #[allow(rustdoc::broken_intra_doc_links, reason = "the help is plain text")]
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:

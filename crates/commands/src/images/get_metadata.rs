@@ -11,7 +11,7 @@ use crate::selection::select::SelectFlags;
 /// Lines that one image takes on the screen at most.
 const LINES_PER_IMAGE: usize = 6;
 
-/// Show the members, and all that is known about each image
+/// Show the members, and all metadata of each image
 ///
 /// Size, kind, who added it and when, when, where and with which camera it was taken, rating, caption, tags, comments, and
 /// what a version was made of. /help getImages explains the flags that select images.

@@ -19,7 +19,7 @@ use crate::selection::entries::{rating_text, remarks, word_lines};
 /// How much of the beginning and of the end of a file is searched for EXIF, in bytes. WebP and some PNG have it last.
 const SEARCHED_BYTES: u64 = 1 << 20;
 
-/// Show one image: camera, date, place, words, stars, versions
+/// Show an image's camera, date, place, captions, stars, versions
 ///
 /// It tells where date and place came from: the file, a sidecar, an export of Google or iCloud, or a member.
 ///

@@ -6,8 +6,9 @@ use crate::selection::select::SelectFlags;
 
 /// Rate images with 0 to 5 stars
 ///
-/// Each member has one rating per image, the latest counts; none (or --clear) takes yours back. Choose several images
-/// by names, patterns such as 'IMG*', and the flags of get-images; one /undo takes all of these ratings back.
+/// Each member has one rating per image, and a new rating replaces the old one. To remove your rating, give none as the
+/// stars, or use --clear. You can select several images by name, with patterns such as 'IMG*', or with the flags of
+/// get-images. One /undo reverts all the ratings of the command.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype rate-image [OPTIONS] <NAME>... <STARS>")]
 #[command(after_help = "Example:
@@ -20,7 +21,7 @@ pub struct Arguments {
     #[arg(id = "words", value_names = ["NAME", "STARS"], num_args = 1.., required_unless_present = "clear")]
     #[arg(allow_negative_numbers = true)]
     pub words: Vec<String>,
-    /// Take your ratings back
+    /// Remove your ratings
     #[arg(long)]
     pub clear: bool,
     /// Which images.

@@ -12,13 +12,14 @@ use crate::selection::image_choice::{ImageChoice, means_one_image, removed_image
 use crate::selection::select::{SelectFlags, StackFlags};
 use crate::selection::twins;
 
-/// Remove images from the album, for all members
+/// Move images to the trash, for all members
 ///
-/// Choose them by names, patterns such as 'IMG*', and the flags of get-images: all of them go or none, and one /undo
-/// brings them back. An image that another member adds at the same moment stays.
+/// Select the images by name, with patterns such as 'IMG*', or with the flags of get-images. Either all selected images are
+/// removed or none, and one /undo restores them. An image stays in the album if another member adds it concurrently.
 ///
-/// A photo takes its RAW, its film and its versions along, as far as you may remove them. None of these takes the photo.
-/// With --json only the chosen files go, unless you add --stacks.
+/// Removing a photo also removes its RAW file, its Live Photo video and its versions, if you have permission to remove
+/// them. Removing one of those files does not remove the photo. With --json, only the selected files are removed, unless
+/// you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype remove-image sunset.jpg

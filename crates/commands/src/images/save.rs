@@ -16,7 +16,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image};
 use crate::selection::select::{SelectFlags, StackFlags};
 
-/// Save images to a file or into a folder, byte for byte
+/// Save exact copies of images to a file or folder
 ///
 /// Choose several images by names, patterns such as 'IMG*', and the flags of get-images: they go into a folder. A
 /// folder that does not exist is made; for a single image end its path with a slash.

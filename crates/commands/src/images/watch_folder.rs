@@ -15,7 +15,7 @@ use crate::prelude::*;
 /// again.
 const ADDED_FILES_SPACE: &str = "taken";
 
-/// Add the pictures that appear in a folder, until stopped
+/// Automatically add new photos from a folder, until stopped
 ///
 /// Pictures that are there already come first. A file is added when it has not changed for some seconds, so that it is
 /// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.

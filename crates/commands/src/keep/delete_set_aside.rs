@@ -8,7 +8,7 @@ use crate::prelude::*;
 /// Most names of a folder that people are shown. `--json` has all.
 const NAMES_SHOWN: usize = 10;
 
-/// Delete the files that are set aside
+/// Delete the files that were set aside as possible last copies
 ///
 /// These are originals of which nobody proved a copy at a quit, your own photos that somebody else has purged, and answers that no
 /// album took; /storage shows them. They may be the last copies, so they stay until you delete them. Without --yes this names them,

@@ -9,7 +9,7 @@ use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// Delete originals here that other machines have
+/// Free disk space: delete originals that are stored elsewhere
 ///
 /// The images stay in the album, with their previews; an original is fetched again when you need it. Each is deleted only after
 /// another machine has read its own copy and proved it, so that machine must be online. /storage copies 2 asks for two. Without

@@ -9,7 +9,7 @@ use crate::selection::entries::{ListPart, heads};
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// List which machines have each image
+/// List which computers have a copy of each image
 ///
 /// A machine that is online tells when it gets or loses a file. For one that is off you see when it last confirmed its copies.
 /// Machines that were revoked, or whose users have left the album, do not count. Nor does what has been silent for 180 days.

@@ -4,7 +4,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// Always keep these originals on this machine
+/// Always keep these originals on this computer
 ///
 /// They are downloaded if they are not here, and are never freed: not in an album that keeps previews, not at the limit, not by
 /// /freeSpace. /unpin ends that.

@@ -14,7 +14,7 @@ const COPIES_MAX: u8 = 9;
 /// Most members of an album that the page lists. `--json` has all.
 const MEMBERS_SHOWN: usize = 6;
 
-/// Show what takes the room here, or set how much is kept
+/// Show what uses disk space, or set how much is kept
 ///
 /// "limit 20GB" (or none) is for all albums together: beyond it only previews are kept, and old originals that other machines have
 /// make room. "keep previews" keeps no originals of this album here, except pinned ones; "keep all" is the default. "copies 2" has

@@ -5,7 +5,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// Let pinned originals be freed again
+/// Allow pinned originals to be deleted to free disk space
 ///
 /// They are then kept like the other images of their album.
 #[derive(Debug, Args)]

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
 
-/// Give images a caption
+/// Set the caption of images
 ///
 /// An image has one caption, of at most 2,000 bytes, and every contributor may change it. If two members write one apart,
 /// the same one counts on all machines, and /info shows the other. NAME may be a pattern such as 'IMG*'.

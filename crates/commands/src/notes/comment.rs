@@ -6,7 +6,7 @@ use super::writing::{checked_words, images_and_text, write_notes};
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
-/// Say something about an image
+/// Add a comment to an image
 ///
 /// Every member may, viewers too. A comment has at most 2,000 bytes and stays with its image; /comments NAME shows them.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -157,8 +157,12 @@ fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a 
     let ending = ending_of(typed);
     let is_ending = views.iter().any(|view| is_same_ending(ending, ending_of(&view.image.name)));
     if !is_ending && IMAGE_ENDINGS.contains(&ending.trim_start_matches('.').to_ascii_lowercase().as_str()) {
-        let message = format!("a new name does not make a {ending} of it");
-        return Err(Failure::new(Code::Usage, message, "leave the ending out: each image keeps its own"));
+        let message = format!("renaming does not convert the file to {ending}");
+        return Err(Failure::new(
+            Code::Usage,
+            message,
+            "leave out the file extension: each image keeps its own",
+        ));
     }
     Ok(typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 }))
 }

@@ -13,7 +13,7 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 /// How many places of one name the reply lists.
 const NAMED_MAX: usize = 4;
 
-/// Say where images were taken
+/// Set the location at which photos were taken
 ///
 /// Of several places with one name the largest is taken; add the state or the country for another. No network is asked.
 /// All members see the place, and no guest does. The files stay as they are; export --sidecars writes it beside them.

@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{RatingFlag, SelectFlags};
 
-/// Show a version in the place of its original, or the original again
+/// Show a version in place of its original, or the original again
 ///
 /// All members and guests then see it in the gallery. No file changes, and stars, comments and the caption stay with the
 /// photo. If the version is removed, members see the original; guests and links only once it is chosen.

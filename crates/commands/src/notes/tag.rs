@@ -9,7 +9,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
 
-/// Put a tag on images
+/// Add a tag to images
 ///
 /// A tag has at most 200 bytes; one with spaces needs quotes. Capital and small letters are the same. /tags lists the
 /// tags, --tag TAG selects by one, /untag takes one off.

@@ -8,7 +8,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
 
-/// Turn images, without changing their files
+/// Rotate images without changing their files
 ///
 /// 90 or right turns clockwise, -90 or left the other way, from where the image stands now. No second image is made:
 /// all members see it turned, and export --sidecars writes the turn beside the file. 0 keeps the present turn, if

@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::{NoStacksFlag, SelectFlags};
 
-/// Take a tag off images
+/// Remove a tag from images
 ///
 /// If another member puts the tag on meanwhile, it stays.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

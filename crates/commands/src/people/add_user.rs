@@ -6,7 +6,7 @@ use crate::prelude::*;
 /// How long to wait for the central, the server that keeps the accounts, to say which account has a name.
 const LOOKUP_WAIT: Duration = Duration::from_secs(5);
 
-/// Let somebody who has an account into the album
+/// Add somebody who already has an account to the album
 ///
 /// They are told, and enter with /enterAlbum. For somebody without an account /invite makes a code. /members shows who
 /// has which role, /setRole changes it.

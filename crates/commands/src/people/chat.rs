@@ -5,7 +5,7 @@ use crate::people::remove_chat::{OwnLines, RemoveChat};
 use crate::prelude::*;
 use crate::selection::select::parse_count;
 
-/// Show the newest chat lines, or remove one of yours
+/// Show the latest chat messages, or remove one of yours
 ///
 /// The oldest stands first. Times are by the clock of whoever wrote the line. An answer never stands above what it
 /// answers, even if a clock is wrong. At the prompt you see as many lines as fit.

@@ -10,7 +10,7 @@ use crate::prelude::*;
 /// Width to which names of members and albums are cut, in columns.
 const NAME_COLUMNS: usize = 24;
 
-/// List the codes that you made and what became of them
+/// List your invitation codes and their status
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype invites

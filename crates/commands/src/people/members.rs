@@ -6,7 +6,7 @@ use crate::prelude::*;
 /// Width of a date such as `2026-11-21`. A time that cannot be read is shown as it is, and may be longer.
 const DATE_COLUMNS: usize = 10;
 
-/// List the members: roles, who let them in and when, who is online
+/// List members: their role, who added them and when, who is online
 ///
 /// Also tells how many images each of them has added.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]

@@ -4,7 +4,7 @@ use crate::keep::last_copies::CutOff;
 use crate::people::membership::change_role;
 use crate::prelude::*;
 
-/// Remove somebody from the album
+/// Remove a member from the album
 ///
 /// What they added so far stays, if it has arrived here; what they add from now on does not count. They keep their own
 /// copies. Images that only they have are named; on a terminal you can fetch these first.

@@ -5,7 +5,7 @@ use engine::limits::CHAT_BYTES_MAX;
 use crate::people::chat::ChatLine;
 use crate::prelude::*;
 
-/// Send a chat line to all members
+/// Send a chat message to all members
 ///
 /// At the prompt and in a script any line without a slash does the same, unless it looks like a command.
 /// Words that begin with a hyphen come after --. /chat --remove takes a line back.

@@ -11,7 +11,7 @@ use crate::selection::all_albums::AllAlbumsFlag;
 /// The role that makes the command a hand-over (`succession/hand_over.rs`).
 pub(crate) const OWNER: &str = "owner";
 
-/// Give a member another role
+/// Change a member's role
 ///
 /// What they did so far stays. After a step down, changes that had not arrived here yet and go beyond the new role are
 /// put on hold. The role owner hands the album over, and asks for your password. It takes effect when that member types

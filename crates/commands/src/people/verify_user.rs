@@ -16,7 +16,7 @@ const LOOKUP_WAIT: Duration = Duration::from_secs(1);
 /// Safety words on one line of the page.
 const WORDS_PER_LINE: usize = 6;
 
-/// Compare safety words with somebody, to be sure that it is really them
+/// Confirm somebody's identity by comparing safety words
 ///
 /// Both of you type it, each with the other's name, and read the words to each other, on the phone or in person. If
 /// they are the same, nobody poses as one of you: say so with --yes, and /members shows it.

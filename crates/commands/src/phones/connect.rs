@@ -18,7 +18,7 @@ const DEFAULT_ALBUM: &str = "camera";
 /// Number of remembered albums of phones.
 const PHONE_ALBUMS_MAX: usize = 64;
 
-/// Let a phone send its photos by itself, or show the albums as folders
+/// Upload a phone's photos automatically, or show albums as folders
 ///
 /// `phone` shows a QR code for the free Nextcloud app, and an address, a name and a password for any other WebDAV app. What
 /// the phone sends goes into the private album of the last phone, at first "camera", or into the one that --album names.
@@ -339,7 +339,8 @@ impl Show for NewConnection {
                     None => "a wider window shows a code for the Nextcloud app\n",
                 };
                 if self.connection.reach == "machine" {
-                    notes += "no phone can reach it, as this home is in no network or keeps out of it\n";
+                    notes +=
+                        "no phone can reach it: there is no local network, or access to it is turned off\n";
                 }
                 code.unwrap_or_default() + &self.account_text(paint)
             }

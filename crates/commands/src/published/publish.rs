@@ -28,7 +28,7 @@ use crate::vaults::PlaceFlags;
 const LINKS_MAX: usize = 32;
 const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
 
-/// Put this album on a web space, encrypted, and get a link to it
+/// Publish an encrypted copy of the album on the web, with a link
 ///
 /// The link opens anywhere, also while all computers are off. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a
 /// folder that is served or uploaded by something else. The web space sees only ciphertext: the key is in the link. Without

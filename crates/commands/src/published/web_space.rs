@@ -17,7 +17,7 @@ use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 use crate::vaults::PlaceFlags;
 
-/// Show, test or change the web space that publish uses
+/// Show, test or change the web space to which albums are published
 ///
 /// With PLACE, a small file is written there, fetched from --url and deleted; then the web space is remembered. Its secret stays on
 /// this machine, and is never shown. docs/how-to/web-space.md has the steps for each provider.

@@ -3,7 +3,7 @@
 use super::purge_images::Purge;
 use crate::prelude::*;
 
-/// Delete the images in the trash for good
+/// Permanently delete the images in the trash
 ///
 /// As /purge, for all that /trash lists: curators and the owner delete all of it, others what they first added. An image
 /// stays while the album has a version of it. Asks whether you are sure.

@@ -28,7 +28,7 @@ const CONFIRM_INTERVAL: Duration = Duration::from_millis(100);
 /// Most names in the line about images that go from the album.
 const IN_ALBUM_SHOWN: usize = 20;
 
-/// Delete images for good, for all members
+/// Permanently delete images for all members
 ///
 /// They may be in the album or in the trash; their versions and previews go too. This machine deletes the files at once.
 /// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can

@@ -21,7 +21,7 @@ const LISTED: usize = 20;
 /// Most devices that the text shows for one purge.
 const DEVICES_SHOWN: usize = 12;
 
-/// List what was purged, and which devices have deleted it
+/// List permanent deletions, and which devices have confirmed them
 ///
 /// The newest first. A device confirms while it is connected with this one; what it said is remembered. Nobody can check
 /// that it tells the truth.

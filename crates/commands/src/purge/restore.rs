@@ -15,7 +15,7 @@ use crate::purge::call_back;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
 
-/// Bring removed images back into the album, for all members
+/// Restore images from the trash, for all members
 ///
 /// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
 /// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of

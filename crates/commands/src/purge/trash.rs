@@ -9,7 +9,7 @@ use crate::prelude::*;
 use crate::purge::expiry::ExpireTrash;
 use crate::selection::select::parse_count;
 
-/// List the removed images, which /restore brings back
+/// List the images in the trash, which you can restore
 ///
 /// The last removed first. Nothing leaves the trash by itself, unless the album's owner lets it expire. /emptyTrash and
 /// /purge delete for good.

@@ -14,7 +14,7 @@ use crate::system::sync::Sync;
 /// How long members who are online get to fetch the newest images, and to say what they have, in milliseconds.
 const SYNC_MS: u64 = 3_000;
 
-/// End your membership of an album, and free its room
+/// End your membership, and delete the album from this computer
 ///
 /// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
 /// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside

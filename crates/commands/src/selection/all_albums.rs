@@ -22,7 +22,7 @@ const NAME: &str = "All photos";
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct AllAlbumsFlag {
-    /// Look in all albums on this machine; a file that several have counts once
+    /// Include all albums on this computer; a file that is in several albums counts once
     #[arg(long)]
     all_albums: bool,
 }

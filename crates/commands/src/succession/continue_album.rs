@@ -18,7 +18,7 @@ use crate::vaults::reading_first::read_vaults;
 /// How long the members who are online get to follow a hand-over, before a node that runs for this command alone may end.
 const FOLLOW_WAIT: Duration = Duration::from_secs(3);
 
-/// Go on with an album as its owner, after a hand-over or when its owner is gone
+/// Take over an album after a handover, or if its owner is gone
 ///
 /// Any member may. You get an album with the same members, photos, authors, stars and words; the former owner is a curator in it.
 /// If the owner has named you with /setRole, the members' computers follow by themselves. Otherwise each member says yes once,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// Watch three members on this machine work apart, crash and come together again
+/// Run a demo in which three members edit offline, crash and sync
 ///
 /// Starts alice, bob and carol as processes of their own, with their own central, in a temporary folder; your homes
 /// are not touched. Each step says what was done, what was seen and what that proves. Ends with 0 only if all held.

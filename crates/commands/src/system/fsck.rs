@@ -7,7 +7,7 @@ use node::missing::MissingOriginal;
 use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
 
-/// Check all stored files, and set aside what is damaged
+/// Check all stored files for damage, and set damaged files aside
 ///
 /// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
 /// only if it is not, a damaged database is made anew from what is good in it. Ends with 0 if nothing was damaged, else with 1.

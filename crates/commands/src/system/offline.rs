@@ -6,7 +6,7 @@ const MARKS_SPACE: &str = "node";
 const MARKS_KEY: &[u8] = b"offline-since";
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Stop all syncing, until /online
+/// Stop all syncing until you go online again
 ///
 /// This peer then exchanges nothing with members, vaults or published links, also after a restart. You can go on editing, and
 /// so watch how changes that were made apart are merged. The central server, the gallery and your phones stay connected.

@@ -14,7 +14,7 @@ const COMPARE_WAIT: Duration = Duration::from_millis(300);
 /// Time between two checks whether they have done it.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// List the other members' devices, and whether this one is connected with them
+/// List the other members' devices, and which are connected
 ///
 /// For devices that are linked, which means connected with this one: address, how long an answer takes, whether both
 /// have the same albums or how many changes are still to be received and sent, and the amount of data. For the others:

@@ -32,7 +32,7 @@ const REFUSED_KINDS_SHOWN: usize = 4;
 /// Most lost images of an album that are named.
 const LOST_NAMED: usize = 5;
 
-/// Show how things stand: account, album, downloads, connections
+/// Show the state of your photos, account, downloads, connections
 ///
 /// It begins by saying whether the photos of all albums are safe, and what to type if they are not. It names each vault,
 /// link, phone and folder that needs attention. The first home of a household tells this of all its people.
@@ -473,7 +473,7 @@ impl NodeState {
         let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
         if let Some(text) = to_send.as_mut().filter(|_| may_stay_unsent) {
             text.push_str(
-                ", but members who went on in another album never fetch what they have purged there",
+                ", but members who switched to another album never download what they have purged there",
             );
         }
 
@@ -504,11 +504,11 @@ impl NodeState {
         let unlocated = match self.unlocated_images {
             0 => String::new(),
             n if keys.gone_on.iter().any(|gone| gone.has_unlocated_images) => format!(
-                "no copy known of {}; members who went on in another album may have one; see /holders --copies 0",
+                "no copy known of {}; members who switched to another album may have one; see /holders --copies 0",
                 images(n)
             ),
             n => format!(
-                "no copy known of {}, but not all machines have answered; see /holders --copies 0",
+                "no copy known of {}, but not all computers have answered; see /holders --copies 0",
                 images(n)
             ),
         };
@@ -646,10 +646,10 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
         None => "all your images have reached other members; you may switch off",
         Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
         Some(StillLacking::OtherComputer) => {
-            "some images have not left this computer: the members who have them use it too"
+            "some photos have no copy on another computer: the members who have them share this computer"
         }
         Some(StillLacking::CopyThatCounts) => {
-            "nothing, but the copies of members who went on in another album do not count"
+            "nothing, but the copies of members who switched to another album do not count"
         }
         Some(StillLacking::Storage) => {
             "your images have reached other members, but a vault or a link still lacks something"

@@ -35,7 +35,7 @@ const LINK_WAIT: Duration = Duration::from_secs(1);
 /// How long a command whose node ends with it works on the album's published links.
 const PUBLISH_WAIT: Duration = Duration::from_secs(60);
 
-/// Wait until all members who are online have the same album and all its images
+/// Wait until online members have the same album and all its images
 ///
 /// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
 /// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online. In an album of

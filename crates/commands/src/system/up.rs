@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::arguments::flags::NodeFlags;
 
-/// Keep your albums up to date and in reach all the time, without a prompt
+/// Run without a prompt, to keep your albums synced and available
 ///
 /// For a machine that is always on; `service install` has the system start it. It runs until Ctrl-C or SIGTERM, then ends with 0. A restart needs
 /// no password. The ready file is written when it has started: a JSON object with control, peer_address, pid, user and

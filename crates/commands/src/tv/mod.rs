@@ -121,7 +121,8 @@ impl Show for TvAddress {
         let mut notes =
             format!("open this in the TV's browser before {}; it shows six digits\n", time_text(&self.until));
         if self.reach == "machine" {
-            notes += "it works on this machine only, as this home is in no network or keeps out of it\n";
+            notes +=
+                "it works on this computer only: there is no local network, or access to it is turned off\n";
         }
         if !self.served {
             notes += &unserved_note("the address");

@@ -12,7 +12,7 @@ use super::add_library::AddLibrary;
 use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
-/// Keep albums encrypted in a folder, a bucket or a share
+/// Keep encrypted copies of albums in a folder, S3 or WebDAV
 ///
 /// Your 24 recovery words bring albums back from a vault when all machines are lost. The storage sees only ciphertext. PLACE is a
 /// folder (on a stick, a NAS, or one that another program syncs), s3://BUCKET/FOLDER, or the address of a WebDAV share. Type the

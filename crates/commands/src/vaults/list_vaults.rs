@@ -10,7 +10,7 @@ use crate::vaults::continued::FormerVault;
 /// Most lost photos that an error names.
 const LOST_NAMED: usize = 5;
 
-/// Show the album's vaults: what each lacks, and who has read it
+/// List the album's vaults, what each lacks, and who has read it
 ///
 /// --check downloads all of each vault, and repairs what is missing or damaged. It fails as long as a photo is lost. --tidy deletes
 /// what a purge or a merge has replaced, so let a program that syncs the folder finish first. It also deletes leftovers of broken

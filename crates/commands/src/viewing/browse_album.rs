@@ -16,13 +16,16 @@ use crate::selection::select::{NoStacksFlag, SelectFlags, Sort, placed_entries};
 /// Most images on each side of the middle of a page.
 const REACH_MAX: usize = 500;
 
-/// Look through the photos; single keys rate, remove or filter
+/// Browse, rate, remove and filter photos in the terminal
 ///
-/// Fills the terminal with a grid by day, the newest first. Arrows or hjkl move, Enter shows one picture, 0 to 5 rate it
-/// and go on, x removes, u undoes, Space selects several and a all, z zooms to 100 %, / searches, f tries filters, i shows
-/// details, ? lists all keys, and q goes back. What other members add, rate and say appears at once.
+/// Fills the terminal with a grid of photos, grouped by day, with the newest first. Move with the arrow keys or hjkl, and
+/// press Enter to view one photo. The keys 0 to 5 rate the photo and move to the next one.
 ///
-/// Without names, patterns or flags it shows the whole album.
+/// Press x to remove, u to undo, Space to select several photos, and a to select all. Press z to zoom to 100 %, / to
+/// search, f to try filters, i for details, ? for a list of all keys, and q to go back.
+///
+/// Other members' new photos, ratings and messages appear immediately. Without names, patterns or flags, the command shows
+/// the whole album.
 #[derive(Debug, Default, Args)]
 #[command(after_help = "Example:
   calotype browse

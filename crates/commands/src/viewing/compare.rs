@@ -16,7 +16,7 @@ const HISTOGRAM_LINES: usize = 16;
 /// Width of an image's name above the drawing, in columns.
 const NAME_COLUMNS: usize = 32;
 
-/// Tell and show how much two images differ
+/// Measure and show the differences between two images
 ///
 /// Draws both side by side, with the difference beside them, as bright as it can be. Without B a version is compared
 /// with the image that it was made of. If one image is larger and has the same proportions, it is made as small as the

@@ -7,7 +7,7 @@ use crate::editing::nobody::NobodyFound;
 use crate::prelude::*;
 use crate::viewing::show::Picture;
 
-/// Show what a filter makes of an image, without adding anything
+/// Preview a filter on an image without changing the album
 ///
 /// The result is drawn in the terminal, as /show does. Usually the whole image is filtered and then made smaller. If all
 /// steps only change colours smoothly (grayscale, sepia, invert, brightness, contrast, gamma, levels), the image's small

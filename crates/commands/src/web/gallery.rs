@@ -19,27 +19,30 @@ pub use crate::viewing::picture_of::PictureOf;
 /// The longest time for which `--for` lets a phone in: a week.
 const PHONE_PAGE_LIFETIME_MAX: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
-/// Open your albums in a browser, or pair a phone
+/// Open your albums in a web browser, or pair a phone
 ///
-/// Prints a link that pairs one browser, and opens it. That browser then finds the page at the same address whenever a
-/// calotype runs here: the prompt, calotype up, or calotype gallery, which runs until you press Ctrl-C. /browsers lists
-/// the pairings and ends them. With --json the link is the url of one object.
+/// Prints a link and opens it. The link pairs one browser, which gives that browser access to the gallery. The browser can
+/// then open the gallery at the same address whenever calotype is running on this computer: at the prompt, as calotype up,
+/// or as calotype gallery, which runs until you press Ctrl-C.
+///
+/// /browsers lists the paired browsers, and can unpair them. With --json, the command prints one object, which has the link
+/// under the key url.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype gallery
   calotype gallery --album trip --port 8080
   /gallery --phone")]
 pub struct Gallery {
-    /// Port to listen on from now on (default: the last one, or a free one)
+    /// Port to listen on from now on (default: the previous port, or a free port)
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub port: u16,
-    /// For a phone in the same network: show a QR code, and serve the page there over TLS
+    /// Pair a phone: show a QR code, and serve the gallery to the local network over TLS
     #[arg(long)]
     pub phone: bool,
     /// How long the phone stays paired
     #[arg(long = "for", value_name = "TIME", default_value = "ever", requires = "phone", value_parser = parse_lifetime)]
     pub lasts: Duration,
-    /// Put this machine's address into the code, for a phone that does not find its .local name
+    /// Put this computer's IP address into the QR code, for a phone that cannot resolve .local names
     #[arg(long, requires = "phone")]
     pub by_address: bool,
 }

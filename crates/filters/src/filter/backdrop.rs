@@ -58,8 +58,9 @@ impl Filter for Backdrop {
             });
         }
         let step = Step::parse(&text)?;
-        Backdrop::new(step)
-            .ok_or_else(|| parameters.not_a_number("filter", "one that leaves pixels in their places", &text))
+        let wanted = "allowed: backdrop cannot be combined with hide, background, another backdrop, \
+            or a filter that moves pixels";
+        Backdrop::new(step).ok_or_else(|| parameters.not_a_number("filter", wanted, &text))
     }
 
     fn parameters_text(&self) -> String {
@@ -193,7 +194,8 @@ mod tests {
         assert_eq!(wrong("backdrop:blur:x"), "blur: sigma \"x\" is not a number like 2 or 0.5");
         assert_eq!(
             wrong("backdrop:crop:1,2,3,4"),
-            "backdrop: filter \"crop:1,2,3,4\" is not one that leaves pixels in their places"
+            "backdrop: filter \"crop:1,2,3,4\" is not allowed: backdrop cannot be combined with hide, \
+             background, another backdrop, or a filter that moves pixels"
         );
         assert!(Step::parse("backdrop:backdrop:sepia").is_err());
     }

@@ -89,7 +89,7 @@ fn a_member_who_gets_ffmpeg_makes_the_preview_for_all_and_a_purge_takes_it() {
         world.home(user).up_with(&session, &[("PATH", world.path(folder).to_str().unwrap())])
     });
     alice.ok(&["create-album", "trip"]);
-    assert!(alice.run(&["doctor"], "").out.contains("ffmpeg is not installed; only films"));
+    assert!(alice.run(&["doctor"], "").out.contains("ffmpeg is not installed; only videos"));
     alice.ok(&["add-user", "bob"]);
     bob.ok(&["enter-album", "trip"]);
     let added = alice.run(&["add-image", "a.mp4"], "");

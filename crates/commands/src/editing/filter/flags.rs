@@ -9,10 +9,10 @@ use crate::selection::image_choice::ImageChoice;
 // The flags as they are typed.
 #[derive(Args)]
 pub(super) struct EditSwitches {
-    /// Add the steps to the edit that each photo shows, and show the result
+    /// Append the recipe to each photo's current edit, and show the result in the album
     #[arg(long, conflicts_with_all = ["lab", "together"])]
     show: bool,
-    /// Add the result as a photo of its own
+    /// Add the result as a separate photo
     #[arg(long, conflicts_with_all = ["show", "lab", "together"])]
     separate: bool,
 }

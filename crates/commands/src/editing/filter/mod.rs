@@ -48,27 +48,30 @@ pub use self::named::FilterNamed;
 pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
 pub use crate::editing::together::Share;
 
-/// Make filtered versions of images; the originals stay as they are
+/// Add filtered versions of images; the originals do not change
 ///
-/// A recipe is FILTER[:parameters], several joined by +. /filters lists the filters; /preview shows what comes out
-/// before anything is added. `blur 3` means blur:3, and `blur` alone gets the value that /filters shows.
+/// A recipe is one filter, written as FILTER[:parameters], or several filters joined with +. /filters lists the filters,
+/// and /preview shows the result without adding anything. `blur 3` means blur:3, and `blur` alone uses the value that
+/// /filters shows.
 ///
-/// Name one image or several, or give patterns such as 'IMG*'. With --all a version is made of every image that matches
-/// the flags. Patterns and --all mean originals, unless --filter says otherwise.
-/// Images that have this version already are skipped. If an image cannot be filtered, it is named, and the others are still
-/// made (exit code 7). Ctrl-C keeps the versions that are ready. One /undo takes everything back.
+/// Give the names of one or more images, or patterns such as 'IMG*'. With --all, the recipe is applied to every image that
+/// matches the selection flags. Patterns and --all select only originals, unless you use --filter. Images that already have
+/// this version are skipped.
 ///
-/// --show edits the photos: it adds the steps to those that each photo shows, runs all on the original, and has the album
-/// show the result. So crops stay. --separate makes a photo of its own, as for each print on a scan. The step like:NAME
-/// stands for the look of another photo.
+/// If an image cannot be filtered, it is listed in the output, the other images are still filtered, and the exit code is 7.
+/// If you press Ctrl-C, the finished versions are kept. One /undo reverts the whole command.
 ///
-/// With --lab a job service does the work (docs/lab.md). One version is made here too; if it differs, nothing that the
-/// service made is added. The recipe may also be NAME:TEXT, for an algorithm that one of its workers offers. Nobody can
-/// verify such a version. With background:NAME:TEXT the algorithm generates a picture, which is added to the album and
-/// put behind the person.
+/// --show edits the photos. It appends the recipe to each photo's current edit, applies all the steps to the original, and
+/// makes the album show the result. An earlier crop is therefore kept. --separate adds the result as a separate photo, for
+/// example to cut each print out of a scan. The step like:NAME copies the look of another photo.
 ///
-/// With --together, members who are online and share work (share_work in their settings) make some of the versions, or
-/// parts of one large image. Some of their pixels are made here too and compared.
+/// With --lab, a job service does the work (see docs/lab.md). As a check, this computer also computes one of the versions.
+/// If the two results differ, nothing from the service is added. The recipe can also be NAME:TEXT, which runs an algorithm
+/// that one of the service's workers offers. Nobody can verify such a version. With background:NAME:TEXT, the algorithm
+/// generates a picture, which is added to the album and placed behind the person.
+///
+/// With --together, members who are online and have turned on the setting share_work compute some of the versions, or parts
+/// of one large image. As a check, this computer also computes some of their pixels and compares them.
 #[derive(Debug, Args)]
 #[command(args = arguments_of::<EditSwitches>())]
 #[command(override_usage = "calotype filter [OPTIONS] [NAME]... <RECIPE>")]
@@ -86,20 +89,20 @@ pub use crate::editing::together::Share;
   /filter moon.jpg 'IMG_00*' auto
   /filter --all resize:1024 --by bob --name 'IMG*'")]
 pub struct Arguments {
-    /// Names of images, or patterns; none with --all. Then what to do with them
+    /// Names of images or patterns (omit them with --all), followed by the recipe
     // One argument: clap cannot tell the last of several words where a flag stands between them.
     #[arg(id = "words", value_names = ["NAME", "RECIPE"], num_args = 1.., required = true)]
     pub words: Vec<String>,
     /// Name of the new version
     #[arg(long = "as", value_name = "NAME2", conflicts_with = "all")]
     pub new_name: Option<String>,
-    /// Make one of every image that matches the flags below
+    /// Filter every image that matches the selection flags below
     #[arg(long)]
     pub all: bool,
-    /// Have the job service at this address make them
+    /// Compute the versions on the job service at this address
     #[arg(long, value_name = "URL")]
     pub lab: Option<String>,
-    /// Have members who share work help
+    /// Share the work with online members who have turned on share_work
     #[arg(long, conflicts_with = "lab")]
     pub together: bool,
     /// Which of them.

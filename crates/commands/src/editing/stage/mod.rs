@@ -29,7 +29,7 @@ const TURN_WAIT: Duration = Duration::from_secs(3);
 /// Time between two checks whether the right was given.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Choose a style for an image together, live
+/// Vote live with other members on a style for an image
 ///
 /// All members who are online see the same image and vote on a style for it. One member at a time proposes recipes, written
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,

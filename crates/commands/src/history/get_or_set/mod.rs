@@ -23,7 +23,7 @@ const DEVICE_DIGITS: usize = 4;
 /// Hex digits of a device's key.
 const KEY_DIGITS: usize = 64;
 
-/// Show the album's elements, dots and clock, for developers
+/// Show the album's CRDT (elements, dots, clock), for developers
 ///
 /// An album is an observed-remove set whose adds win (OR-Set; Shapiro et al. 2011). Every add has a dot of its own: who
 /// (a user's device) and a number. A removal names the dots that its author had seen, so what is added beside it stays.

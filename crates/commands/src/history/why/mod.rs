@@ -20,7 +20,7 @@ use crate::changes::removers::Removers;
 use crate::history::get_or_set::{Actor, list_actors};
 use crate::prelude::*;
 
-/// Tell why an image is here, or why it is gone
+/// Explain why an image is in the album, or why it is gone
 ///
 /// Who added it and on which device, who rated, captioned or tagged it, what was made of it, who removed it. If
 /// somebody added an image while another member removed it, it stays; of two captions written apart, one counts. This

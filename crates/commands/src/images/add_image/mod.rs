@@ -35,22 +35,25 @@ use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
 use crate::rights::will_contribute;
 
-/// Add photos and videos to the album: files, folders, patterns
+/// Add photos and videos from files, folders or patterns
 ///
-/// Folders are searched for photos and videos; those of a kind that calotype does not take are named. A picture that
-/// the album has already is not added twice, and one that was removed only if you name its file. Naming a single file
-/// always counts as an add: the picture stays even if another member has removed it meanwhile.
+/// Folders are searched for photos and videos. Files in an unsupported format are listed in the output. A picture that is
+/// already in the album is not added twice, and a picture that was removed is added again only if you name its file. Naming
+/// a single file always counts as a new addition, so the picture stays even if another member has concurrently removed it.
 ///
-/// Captions, keywords and stars come along, from the photo and from files beside it (x.jpg.xmp, x.xmp, or the JSON of
-/// Google's export), and so do dates and places. They never replace what a member wrote. A ZIP file is read like a folder;
-/// name all parts of Google's or iCloud's export in one command. What was hidden or deleted there is named, and not added.
+/// Captions, keywords, ratings, dates and locations are imported from the photo and from its sidecar files (x.jpg.xmp,
+/// x.xmp, or the JSON files of a Google export). They never replace what a member has entered. A ZIP file is read like a
+/// folder. Give all parts of a Google or iCloud export in one command. Photos that were hidden or deleted in those services
+/// are listed in the output, but not added.
 ///
-/// --strip-gps removes the place where a photo was taken before anything is stored. The picture itself stays as it is,
-/// but the file in the album then differs from yours. If something in a file cannot be read and may still tell the
-/// place, the file is named. Places in sidecars are left out too. The setting strip_gps = true does it always.
+/// --strip-gps removes the GPS location from each photo before anything is stored, and ignores the locations in sidecar
+/// files. The picture itself does not change, but the file in the album then differs from your file. If part of a file
+/// cannot be read and might still contain the location, the file is listed in the output. To always remove locations, use
+/// the setting strip_gps = true.
 ///
-/// Exactly three words, NAME HASH SIZE, add an entry without a file: a name, the file's BLAKE3 hash in 64 hex digits
-/// and its size in bytes. Another member may bring the file later. To try things out, any word will do for the hash.
+/// With exactly three arguments, NAME HASH SIZE, the command adds an entry without a file. HASH is the file's BLAKE3 hash
+/// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
+/// any word as the hash.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
@@ -60,13 +63,13 @@ pub struct Arguments {
     /// Files, folders, patterns such as *.jpg; or NAME HASH SIZE
     #[arg(required = true, value_name = "PATH")]
     pub paths: Vec<OsString>,
-    /// Name in the album, for a single file; it is then added even if the album has it under another name
+    /// Add a single file under this name, even if the album already has it under another name
     #[arg(long = "as", value_name = "NAME")]
     pub name: Option<String>,
-    /// Remove the place where the photos were taken
+    /// Remove the GPS location from the photos
     #[arg(long)]
     pub strip_gps: bool,
-    /// Tag each photo with the names of its folders, from the one that you name down
+    /// Tag each photo with the names of its folders, starting at the folder that you give
     #[arg(long)]
     pub tag_folders: bool,
 }

@@ -6,7 +6,7 @@ use crdt::note::{Field, Note};
 use crate::notes::writing::write_notes;
 use crate::prelude::*;
 
-/// Forbid members' machines to group the faces in this album
+/// Forbid members' computers to group this album's photos by face
 ///
 /// Only its owner can. A changed program could ignore it. Names stay, and members can still name people by hand.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

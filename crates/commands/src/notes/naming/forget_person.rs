@@ -6,7 +6,7 @@ use crate::notes::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
-/// Take a person's name off all photos
+/// Remove a person's name from all photos
 ///
 /// Boxes and tags of that name go too, and neither suggestions nor files name the person again. The photos stay. So
 /// does the name in the album's history, which members can read, and inside files that came with it.

@@ -6,7 +6,7 @@ use crate::notes::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
-/// Keep a person out of /people, searches and suggestions
+/// Hide a person from lists, searches and suggestions
 ///
 /// That counts for all members. The photos stay, and --person still selects them. /people --hidden lists who is hidden.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use crate::notes::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
-/// Make one person of several
+/// Merge several people into one person
 ///
 /// The last name stays; the others still find the person. /splitPerson parts them again.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

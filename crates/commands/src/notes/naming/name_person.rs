@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::select::SelectFlags;
 
-/// Say who is in photos
+/// Record that a person is in photos
 ///
 /// All members see the name; guests only if their link was made with --names. A name has at most 200 bytes; one with
 /// spaces needs quotes. Capital and small letters are the same. /people lists all, --person PERSON selects by one.

@@ -8,7 +8,7 @@ use crate::notes::writing::write_notes;
 use crate::prelude::*;
 use crate::selection::person::person_named;
 
-/// Give a person another name
+/// Rename a person
 ///
 /// Their photos' tags of that name change too. Files that come with the former name still mean this person.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

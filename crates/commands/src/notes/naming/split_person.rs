@@ -13,7 +13,7 @@ use crate::selection::image_choice::ImageChoice;
 use crate::selection::person::person_named;
 use crate::selection::select::SelectFlags;
 
-/// Part people who were merged, or who share a name
+/// Separate people who were merged, or who share a name
 ///
 /// Each gets back their name and their photos. Give a merged name to part only that one. With images and --to, these
 /// photos go to another person, with their boxes.

@@ -11,7 +11,7 @@ use crate::selection::image_choice::ImageChoice;
 use crate::selection::person::person_named;
 use crate::selection::select::SelectFlags;
 
-/// Say that somebody is not in photos
+/// Record that a person is not in photos
 ///
 /// The name and its tag come off, and neither a suggestion nor adding the file again brings it back. /namePerson does.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -21,7 +21,7 @@ use crate::prelude::*;
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
 const DROPPED_SPACE: &str = "held-dropped";
 
-/// List changes that are on hold, as their authors had no right to make them
+/// List changes on hold because their author lacked permission
 ///
 /// This happens if somebody goes on adding while they are being removed, or given a lower role. Such changes are kept
 /// and not shown. A curator or the owner may accept them: then they count for everybody. Of a revoked device of the owner,

@@ -26,19 +26,21 @@ const CODE_TTL_MS: u64 = ::central::limits::MAILBOX_TTL_MS_MAX;
 /// The most people that one code may be for.
 const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
 
-/// Make a code that lets one person into the album, or several
+/// Create an invitation code for one person or several people
 ///
-/// Tell the code to the person you mean, who types: calotype join CODE. It works once, for a day; a wrong guess uses it
-/// up. It also works while you are offline, if the owner or another curator is online; a code for a curator waits for
-/// the owner. From your first code on, computers in your network can connect to this one; -v shows the addresses and ports.
+/// Give the code to the person you want to invite, who then types: calotype join CODE. The code works once and expires
+/// after a day. One wrong guess also uses it up. The code works while you are offline, as long as the owner or another
+/// curator is online. A code for the role curator needs the owner to be online. Once you have created your first code,
+/// other computers in your network can connect to this computer. Add -v to see the addresses and ports.
 ///
-/// With --uses 12 the same code lets twelve people in; each wrong guess takes one place. While the central server is
-/// off, only this machine answers a new code.
+/// With --uses 12, twelve people can join with the same code, and each wrong guess counts as one use. If you create a code
+/// while the central server is down, only this computer can answer it.
 ///
-/// A member who has lost their machine, and has recovered their account on a new one, gets their albums back by a code made
-/// with --back. Any member can make that one; it lets nobody else in.
+/// --back is for a member who has lost their computer and recovered their account on a new one. It creates a code that
+/// gives the member their albums back. Any member can create such a code, and nobody else can join with it.
 ///
-/// If the album has a vault, --link makes a link instead. It works for 14 days, also while all members are off.
+/// If the album has a vault, --link creates an invitation link instead of a code. The link is valid for 14 days, and works
+/// even while all members are offline.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype invite trip
@@ -48,22 +50,22 @@ const PEOPLE_MAX: u32 = ::central::limits::MAILBOX_USES_MAX;
   calotype invite --back alice
   /invite --cancel 7")]
 pub struct Arguments {
-    /// Album to let somebody into (default: the current one)
+    /// Album to invite somebody to (default: the current album)
     #[arg(value_name = "ALBUM")]
     pub into: Vec<String>,
-    /// What they may do
+    /// Role of the new members
     #[arg(long, value_name = "ROLE", default_value = "contributor", value_parser = ["viewer", "contributor", "curator"])]
     pub role: String,
-    /// How many people it is for
+    /// How many people can join
     #[arg(long, value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(PEOPLE_MAX)))]
     pub uses: u32,
-    /// End the code of this number instead
+    /// Cancel the code that has this number
     #[arg(long, value_name = "NUMBER", conflicts_with_all = ["into", "role", "uses"])]
     pub cancel: Option<u32>,
-    /// Give this member their albums back on a new machine instead
+    /// Create a code that gives this member their albums back on a new computer
     #[arg(long, value_name = "NAME", conflicts_with_all = ["into", "role", "uses", "cancel"])]
     pub back: Option<String>,
-    /// Make a link that goes through the album's vault
+    /// Create an invitation link that works through the album's vault
     #[arg(long, conflicts_with_all = ["cancel", "back"])]
     pub link: bool,
 }

@@ -41,30 +41,30 @@ use crate::vaults::typed_address;
 /// Time between two checks whether the device that has answered is linked.
 const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Enter an album with the code that somebody told you
+/// Join an album with an invitation code or link
 ///
-/// If you have no account yet, it is made first. The code also makes sure that you come into the album of the person
-/// who told it to you, and nobody else's. If your machine does not find the central server by itself, write the address
-/// behind the code: CODE@HOST.
+/// If you have no account yet, the command creates one first. The code also guarantees that you join the album of the
+/// person who gave it to you, and not somebody else's album. If your computer does not find the central server
+/// automatically, add the server's address to the code: CODE@HOST.
 ///
-/// A link (it begins with calotype:) works while all members are off. You see the album at once; photos that you add go in when a curator has
-/// been online.
+/// An invitation link, which begins with "calotype:", works even while all members are offline. You can see the album
+/// immediately. Photos that you add become part of the album once a curator has been online.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype join 7-carpet-monkey-lamp
   calotype join 7-carpet-monkey-lamp@server:7440 --user bob
   /join 7 carpet monkey lamp")]
 pub struct Arguments {
-    /// The code: a number and three words; four letters of a word will do. Or a link
+    /// An invitation link, or a code: a number and three words (the first four letters of each word are enough)
     #[arg(required = true, value_name = "CODE[@HOST[:PORT]]")]
     pub code: Vec<String>,
-    /// Name of the account to make (asked for otherwise)
+    /// Name of the account to create (default: ask for it)
     #[arg(long, value_name = "NAME")]
     pub user: Option<String>,
     /// How long to look for the code, and to wait for an answer
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = when::parse_duration)]
     pub timeout: Duration,
-    /// Where a link's vault is, if it is a folder or has no public https address
+    /// Location of the link's vault, if it is a folder or has no public https address
     #[arg(long, value_name = "PLACE")]
     pub vault: Option<String>,
 }

@@ -15,7 +15,7 @@ use crate::selection::page_image::PageImage;
 /// How many of a sender's waiting photos the reply names.
 const NAMED_MAX: usize = 200;
 
-/// List, let out or remove what visitors have sent
+/// List, approve or remove visitors' uploads and comments
 ///
 /// Photos that come by a link with --add get the tag answer/waiting, and no link shows them while they have it. --let-out takes it
 /// off all photos of a sender, and /untag off single ones. SENDER is an id from the list, or a name that only one sender has.

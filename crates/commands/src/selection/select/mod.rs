@@ -28,51 +28,51 @@ use crate::selection::typed_dates::{TakenChoice, parse_taken};
 #[command(next_help_heading = "Which images")]
 #[serde(default)]
 pub struct SelectFlags {
-    /// Order them; without it the oldest come first, in a search the best
+    /// Sort the images (default: oldest first; in a search, best match first)
     #[arg(long, value_name = "BY")]
     pub sort: Option<Sort>,
-    /// Turn the order round
+    /// Reverse the order
     #[arg(long, short)]
     pub reverse: bool,
-    /// Only those with an average rating of at least this, 0 to 5
+    /// Only images with at least this average rating, from 0 to 5
     #[arg(long, value_name = "STARS", value_parser = rating_flag::parse_min_rating, allow_negative_numbers = true)]
     pub min_rating: Option<f64>,
-    /// Only those that this member added
+    /// Only images that this member added
     #[arg(long, value_name = "MEMBER")]
     pub by: Option<String>,
-    /// Only names that match, as in 'IMG*'; a capital letter in it makes capitals matter
+    /// Only names that match a pattern such as 'IMG*'; case-sensitive if it has a capital letter
     #[arg(long, value_name = "PATTERN", value_parser = parse_name_pattern)]
     pub name: Option<String>,
-    /// Only those added since then: 2026-01-31, today, yesterday, 3d
+    /// Only images added since this time: 2026-01-31, today, yesterday, 3d
     #[arg(long, value_name = "WHEN", value_parser = when::parse_since)]
     pub since: Option<u64>,
-    /// Only those taken then: 2024, 2024-07-14, 2024-07..2024-08, ..1999; none: those without a date
+    /// Only images taken in this period: 2024, 2024-07-14, 2024-07..2024-08, ..1999; none: images without a date
     #[arg(long, value_name = "DATES", value_parser = parse_taken)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taken: Option<TakenChoice>,
-    /// Only those with this tag; given several times, with all of them
+    /// Only images with this tag; repeat the flag to require several tags
     #[arg(long = "tag", value_name = "TAG", value_parser = parse_tag)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// Only those with this person; given several times, with all of them
+    /// Only images with this person; repeat the flag to require several people
     #[arg(long = "person", value_name = "PERSON", value_parser = parse_person)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub people: Vec<String>,
-    /// Only those taken there: a town, a country, or 'Rome, Italy'
+    /// Only images taken at this place: a town, a country, or 'Rome, Italy'
     #[arg(long, value_name = "PLACE", value_parser = parse_place)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<PlaceChoice>,
     /// Only versions made with this filter; any: all versions; none: only originals
     #[arg(long, value_name = "FILTER", value_parser = parse_version_filter)]
     pub filter: Option<FilterChoice>,
-    /// Only those that are on at most N machines, this one included
+    /// Only images that are on at most N computers, including this one
     #[arg(long, value_name = "N", value_parser = parse_offset, allow_negative_numbers = true)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copies: Option<usize>,
     /// At most N images
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
-    /// Leave out the first N
+    /// Skip the first N images
     #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
     #[arg(allow_negative_numbers = true)]
     pub offset: usize,
@@ -104,7 +104,7 @@ pub struct SelectFlags {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Sort {
-    /// A to Z, capitals like small letters
+    /// A to Z, ignoring case
     Name,
     /// When it was added, the oldest first
     Date,

@@ -14,7 +14,7 @@ use crate::extension::TypedLine;
 
 pub(super) const FLAG: &str = "rating";
 pub(super) const HELP: &str =
-    "Only those with this average rating: 3, ..2, 4.., 2..3.5; none: those that nobody has rated";
+    "Only images with this average rating: 3, ..2, 4.., 2..3.5; none: unrated images";
 
 const STARS_MAX: f64 = 5.0;
 

@@ -14,10 +14,10 @@ use crate::selection::image_choice::ImageChoice;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args)]
 #[command(next_help_heading = "Stacks")]
 pub struct StackFlags {
-    /// Take a photo with its RAW, film and versions as one image, also with --json
+    /// Treat a photo, its RAW file, its Live Photo video and its versions as one image, even with --json
     #[arg(long)]
     stacks: bool,
-    /// Take each file by itself
+    /// Treat each file as a separate image
     #[arg(long, conflicts_with = "stacks")]
     no_stacks: bool,
 }
@@ -43,7 +43,7 @@ impl StackFlags {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(next_help_heading = "Stacks")]
 pub struct NoStacksFlag {
-    /// Take each file by itself, without the RAW, film or versions that belong with it
+    /// Treat each file separately, without the photo's RAW file, Live Photo video or versions
     #[arg(long)]
     no_stacks: bool,
 }

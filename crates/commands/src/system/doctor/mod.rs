@@ -38,7 +38,7 @@ const NAMES_WAIT: Duration = Duration::from_millis(500);
 /// Time between two looks at the node while waiting.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Find out why this machine and the other members do not reach each other
+/// Diagnose connection problems and other problems
 ///
 /// Checks your account, the disk, the network, the central server and the clock, and tries to connect to each member
 /// once. Also names lost photos, and vaults, links, phones and folders that need attention, for a whole household.
@@ -214,7 +214,7 @@ impl Show for Diagnosis {
             let (what, why, next) = (clean(&finding.what), clean(&finding.why), clean(&finding.next));
             out.push_str(&format!("{} {what}\n     why: {why}\n     do:  {next}\n", paint.bad("!!")));
         }
-        let notes = if self.healthy { "nothing is in the way of reaching the other members\n" } else { "" };
+        let notes = if self.healthy { "no connection problems found\n" } else { "" };
         Page { out, notes: notes.to_owned(), next: None }
     }
 

@@ -80,8 +80,8 @@ pub(super) fn copy_command(album: &Album) -> String {
 pub(crate) fn new_device(node: &Snapshot, device: &PublicKey, since_ms: u64) -> SafetyCaution {
     let id = human::short_id(&device.hex());
     let fix = format!(
-        "if it is not yours, somebody has your recovery words or your password: /revokeDevice {id} shuts it out, \
-         but only a new account ends the words"
+        "if it is not yours, somebody has your recovery words or your password: /revokeDevice {id} revokes its access, \
+         but the recovery words stay valid; only a new account replaces them"
     );
 
     SafetyCaution {
@@ -107,7 +107,7 @@ fn silent_place(node: &Snapshot, album: &Album, place: Place) -> Option<SafetyCa
         Place::Home(home) => Some(silent_computer(node, &home)),
         Place::Vault(place) => {
             let vault = node.handle.vaults.of(album.id()).into_iter().find(|vault| vault.id == place.id)?;
-            let fix = format!("bring it within reach; /sync{} reads it", album_flag(album.name()));
+            let fix = format!("make the vault reachable; /sync{} reads it", album_flag(album.name()));
             let date = Some(rfc3339(place.contact.heard_ms));
 
             Some(SafetyCaution { kind: Kind::SilentVault, name: vault.name(), date, fix })

@@ -143,13 +143,13 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             format!("/connections shows more; /connections --end {id} ends it")
         }
         JobKind::Export if job.id == node::jobs::EXPORT_FOLDER_JOB => {
-            "calotype tries again by itself".to_owned()
+            "calotype tries again automatically".to_owned()
         }
-        JobKind::Export => "/export --follow goes on by itself".to_owned(),
+        JobKind::Export => "/export --follow continues automatically".to_owned(),
         JobKind::Watch => "/watchFolder tries again when it is started anew".to_owned(),
         JobKind::Index if job.album.is_some() => format!("/index --faces{in_album} tries again"),
         JobKind::Index => "/index tries again".to_owned(),
-        JobKind::Home => "it is started again by itself; `calotype household` shows more".to_owned(),
+        JobKind::Home => "it is restarted automatically; `calotype household` shows more".to_owned(),
     };
 
     match health.error.as_ref().filter(|error| !error.hint.is_empty()) {

@@ -15,7 +15,7 @@ pub use self::replies::{HouseholdList, HouseholdPerson, PersonsCode, RemovedPers
 pub use self::take_over_home::{TakeOverHome, TakenOver};
 use crate::prelude::*;
 
-/// Give each person at home an account of their own on this computer
+/// Give each person in a household an account on this computer
 ///
 /// Each gets a home inside yours, which runs whenever yours does. Their phone backs up into an album that no other phone sees.
 /// Whoever administers this computer can read every home.

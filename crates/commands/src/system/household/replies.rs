@@ -144,7 +144,7 @@ impl Show for PersonsCode {
         }
 
         let mut notes = match &self.phone {
-            None => "no phone can open the link, as this computer is in no network or keeps out of it\n"
+            None => "no phone can open the link: there is no local network, or access to it is turned off\n"
                 .to_owned(),
             Some(phone) => {
                 let code = terminal::qr::qr(phone.lasting_url.as_ref().unwrap_or(&self.url), paint, columns);

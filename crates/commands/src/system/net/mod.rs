@@ -11,7 +11,7 @@ use node::traffic_counters::{CounterValues, Published};
 
 use crate::prelude::*;
 
-/// Show what was sent and received, by kind and by peer
+/// Show network traffic, by kind and by peer
 ///
 /// edits are changes, sent as they are made (how: --replication); hints say that something is new; compare asks where
 /// two copies of an album differ; pull brings the changes that one of them lacks; have asks who has which image; blobs

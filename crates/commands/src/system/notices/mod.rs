@@ -18,7 +18,7 @@ use crate::prelude::*;
 /// The part of the database that says by an album's id whether its notices are on.
 const SPACE: &str = "notices";
 
-/// Choose whether you are told of new photos and comments
+/// Turn notifications about new photos and comments on or off
 ///
 /// While calotype runs, your desktop shows a notice when others have added photos or commented on yours. With notify_url in
 /// the settings it goes to your phone too, by ntfy. Each album is switched by itself, for this machine. Without an argument

@@ -22,7 +22,7 @@ const SYNC_WAIT: Duration = Duration::from_secs(20);
 /// A member that has got the missing change from a third one does not say so by itself, so it is asked again this often.
 const COMPARE_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Sync again after /offline; show what came and went
+/// Resume syncing, and show the changes received and sent
 ///
 /// It waits up to 20 seconds for the members who are online, and for the vaults. Whoever you have blocked stays blocked.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -18,13 +18,13 @@ pub(super) struct Group {
 static GROUPS: [Group; 12] = [
     Group {
         name: "album",
-        summary: "Make, enter, rename and leave albums",
+        summary: "Create, enter, rename and leave albums",
         other_names: &["albums"],
         begins_at: &["list"],
     },
     Group {
         name: "images",
-        summary: "Add, look at, rate, filter and save photos",
+        summary: "Add, view, rate, filter and save photos",
         other_names: &["photos"],
         begins_at: &["get-images", "gallery"],
     },
@@ -48,20 +48,20 @@ static GROUPS: [Group; 12] = [
     },
     Group {
         name: "persons",
-        summary: "Say who is in the photos",
+        summary: "Name the people in your photos",
         other_names: &["who"],
         begins_at: &["people"],
     },
     Group {
         name: "find",
-        summary: "Search by words, places and faces; find duplicates",
+        summary: "Search by text, places and faces; find duplicates",
         other_names: &[],
         begins_at: &["search"],
     },
     Group { name: "history", summary: "Undo, the log and the trash", other_names: &[], begins_at: &["undo"] },
     Group {
         name: "disk",
-        summary: "Room on this computer, and encrypted copies in vaults",
+        summary: "Disk space on this computer, and encrypted copies in vaults",
         other_names: &[],
         begins_at: &["storage"],
     },

@@ -8,23 +8,23 @@ use crate::cli::names::Spelling;
 
 /// The commands of a first evening, in the order in which people need them. Each text fits on one line of 80 columns.
 const EVERYDAY_COMMANDS: [(&str, &str); 17] = [
-    ("register", "Make an account"),
+    ("register", "Create an account"),
     ("login", "Log in to your account"),
-    ("create-album", "Make an album and enter it"),
+    ("create-album", "Create an album and enter it"),
     ("list", "List your albums"),
-    ("enter-album", "Go to another album"),
+    ("enter-album", "Switch to another album"),
     ("add-image", "Add photos and videos: files, folders, patterns"),
     ("get-images", "List the photos"),
-    ("browse", "Look through the photos in the terminal, and rate them"),
+    ("browse", "Browse and rate photos in the terminal"),
     ("gallery", "Open your albums in a web browser"),
-    ("search", "Find photos by words, place and date"),
+    ("search", "Search for photos by text, place or date"),
     ("rate-image", "Give photos 0 to 5 stars"),
     ("filter", "Make an edited version, such as sepia or crop"),
     ("remove-image", "Move photos to the trash"),
-    ("undo", "Take back your last command"),
+    ("undo", "Undo your last command"),
     ("export", "Save the photos into a folder"),
-    ("invite", "Share the album: make a code for somebody"),
-    ("join", "Enter an album with a code from somebody else"),
+    ("invite", "Share the album: create an invitation code"),
+    ("join", "Join an album with an invitation code"),
 ];
 
 impl HelpPages {

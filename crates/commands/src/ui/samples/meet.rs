@@ -38,7 +38,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             finding(
                 Some("bob"),
                 "bob: nothing comes back from 192.0.2.9:40124",
-                "the machine is off or in another network, or a firewall drops what is sent there (never linked)",
+                "the computer is off or in another network, or a firewall drops the connection (never linked)",
                 "are both in one network? Open TCP port 40124 where bob is",
             ),
             finding(Some(HOSTILE_TEXT), HOSTILE_TEXT, HOSTILE_TEXT, HOSTILE_TEXT),

@@ -57,7 +57,7 @@ pub(super) fn explain_failed_dial(
     match error {
         DialError::Refused | DialError::Silent | DialError::Another(_) if only_theirs_is_loopback => explain(
             "loopback",
-            format!("{name} can be reached from their own machine only"),
+            format!("{name} can be reached from their own computer only"),
             format!("calotype there listens on {address}"),
             format!("ask {name} to start it with --listen 0.0.0.0:0"),
         ),
@@ -70,13 +70,13 @@ pub(super) fn explain_failed_dial(
         DialError::Refused => explain(
             "refused",
             format!("{name}: {address} refuses connections"),
-            "the machine is there, but nothing listens on that port, or a firewall rejects it".into(),
+            "the computer answers, but nothing listens on that port, or a firewall rejects it".into(),
             ask_to_start(),
         ),
         DialError::Silent => explain(
             "silent",
             format!("{name}: nothing comes back from {address}"),
-            "the machine is off or in another network, or a firewall drops what is sent there".into(),
+            "the computer is off or in another network, or a firewall drops the connection".into(),
             format!(
                 "are both in one network? Open TCP port {} where {name} is{}",
                 address.port(),
@@ -87,25 +87,25 @@ pub(super) fn explain_failed_dial(
             "no-way",
             format!("{name}: {address} cannot be reached from this network"),
             format!("the system says: {why}"),
-            "is this machine connected to the network?".into(),
+            "is this computer connected to the network?".into(),
         ),
         DialError::Another(why) => explain(
             "another",
             format!("{name}: somebody else answers at {address}"),
-            format!("the address belongs to another machine or program by now ({why})"),
+            format!("the address now belongs to another computer or program ({why})"),
             ask_to_start(),
         ),
         DialError::Stuck => explain(
             "stuck",
-            format!("{name}: {address} accepts the connection and then says nothing"),
-            "calotype hangs there, or something in between (a proxy, a firewall) holds the data back".into(),
+            format!("{name}: {address} accepts the connection but sends nothing"),
+            "calotype hangs there, or something in between (a proxy, a firewall) blocks the data".into(),
             format!("ask {name} to start calotype again"),
         ),
         // `Unwelcome`: the other side refuses this device.
         DialError::Unwelcome(reason) if reason.is_empty() => explain(
             "unwelcome",
             format!("{name} closes every connection from this device"),
-            "that happens if they blocked you, or if this device sent too much that was wrong".into(),
+            "that happens if they blocked you, or if this device sent too much invalid data".into(),
             format!("ask {name} {} with your name, or wait an hour", Elsewhere::TO_TYPE.offer("/unblock")),
         ),
         DialError::Unwelcome(reason) => explain(
@@ -117,20 +117,20 @@ pub(super) fn explain_failed_dial(
         // `Unwanted`: this node refuses the other side.
         DialError::Unwanted("banned_link") => explain(
             "banned",
-            format!("{name} was cut off three times and has to wait an hour"),
-            format!("their device sent what no honest program sends: {}", list_refusals(&member.refusals)),
+            format!("{name} was disconnected three times and has to wait an hour"),
+            format!("their device sent data that calotype never sends: {}", list_refusals(&member.refusals)),
             format!("wait; if it goes on, /block {name}, or tell {name}"),
         ),
         DialError::Unwanted("links_full") => explain(
             "full",
-            format!("no room for a connection with {name}"),
-            "this machine is connected with a hundred others already".into(),
-            "it connects when another one ends".into(),
+            format!("too many connections to add one with {name}"),
+            "this computer is already connected to a hundred others".into(),
+            "wait: calotype connects automatically when another connection ends".into(),
         ),
         DialError::Unwanted(kind) => explain(
             "unwanted",
-            format!("this machine does not connect with {name}: {kind}"),
-            "that device is not known as a member's here".into(),
+            format!("this computer does not connect with {name}: {kind}"),
+            "this computer does not know that device as a member's device".into(),
             "/members lists who is a member; an album that is not downloaded yet may change that".into(),
         ),
     }

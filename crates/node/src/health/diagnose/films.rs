@@ -25,12 +25,12 @@ pub(super) fn check_films(check: &FilmCheck, report: &mut Diagnosis) {
             "install ffmpeg, and leave calotype running; all members then get the previews",
         ),
         (true, true) => {
-            report.pass("films", "ffmpeg is not installed; only films, AVIF and JPEG XL need it".into())
+            report.pass("films", "ffmpeg is not installed; only videos, AVIF and JPEG XL need it".into())
         }
         (false, false) => report.pass("films", format!("ffmpeg is installed; so far {bare}")),
         (false, true) => {}
     }
     if let Some(failure) = &check.missing_encoder {
-        report.pass("films", format!("films are not converted: {}", failure.message));
+        report.pass("films", format!("videos are not converted: {}", failure.message));
     }
 }

@@ -21,7 +21,7 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
         report.find("version", "member", Some(name)).explain(
             format!("messages from {name} are not understood here"),
             format!("the two versions of calotype differ ({count} times {kind})"),
-            "install the same version on both machines",
+            "install the same version on both computers",
         );
     }
     let last_linked = match member.last_linked_ms {
@@ -32,7 +32,7 @@ pub(super) fn check_member(member: &Member, facts: &Facts, report: &mut Diagnosi
         Contact::Linked => report.pass("member", format!("{name} is linked")),
         Contact::Blocked => report.find("member", "blocked", Some(name)).explain(
             format!("you have blocked {name}"),
-            "this machine does not connect with blocked members",
+            "this computer does not connect with blocked members",
             format!("/unblock {name}"),
         ),
         Contact::NoDevice => report.find("member", "unknown", Some(name)).explain(
@@ -87,7 +87,7 @@ pub(super) fn explain_missing_album(missing: &MissingAlbum, facts: &Facts, repor
             ),
             None => (
                 "no device of a member is known that could bring it".to_owned(),
-                "ask who invited you to start calotype".to_owned(),
+                "ask the person who invited you to start calotype".to_owned(),
             ),
         },
     };

@@ -35,7 +35,7 @@ pub(super) fn check_routes(routes: &Routes, report: &mut Diagnosis) {
     }
     let Some(PublicAddress { ip, keeps_ports }) = routes.ipv4 else {
         let what =
-            "others with IPv6 can connect directly to this machine; IPv4 does not reach the internet here";
+            "others with IPv6 can connect directly to this computer; IPv4 does not reach the internet here";
         return report.pass("internet", what.to_owned());
     };
 
@@ -53,10 +53,10 @@ pub(super) fn check_routes(routes: &Routes, report: &mut Diagnosis) {
     if keeps_ports || useful_grant.is_some() {
         report.pass(
             "internet",
-            format!("others can connect directly to this machine across the internet, at {ip}"),
+            format!("others can connect directly to this computer across the internet, at {ip}"),
         );
     } else if routes.was_called_over_ipv4 {
-        report.pass("internet", format!("a member has connected directly to this machine, at {ip}"));
+        report.pass("internet", format!("a member has connected directly to this computer, at {ip}"));
     } else if let Some(port) = forwarded_port {
         let what = format!(
             "others are told to connect to {ip}:{port}, as forwarded_port says; nobody is connected there now"
@@ -80,7 +80,7 @@ pub(super) fn check_routes(routes: &Routes, report: &mut Diagnosis) {
 fn explain_second_router(evidence: &str, ip: Ipv4Addr, report: &mut Diagnosis) {
     report.find("internet", "second-router", Some(&ip.to_string())).explain(
         "a second router is in the way, and gives each connection another port",
-        format!("your router {evidence}, but the internet sees this machine at {ip}"),
+        format!("your router {evidence}, but the internet sees this computer at {ip}"),
         "let the other person invite you, or use a central server with --relay that both can reach: calotype --central HOST:PORT",
     );
 }
@@ -91,7 +91,7 @@ fn describe_mapping(grant: Grant, is_held: bool) -> String {
         return format!("the router maps a port by {protocol} when one is needed; none is now");
     }
     let permanence = if grant.lease.is_none() { ", until calotype gives it back" } else { "" };
-    format!("the router has mapped TCP port {outer_port} to this machine by {protocol}{permanence}")
+    format!("the router has mapped TCP port {outer_port} to this computer by {protocol}{permanence}")
 }
 
 fn explain_changing_ports(routes: &Routes, ip: Ipv4Addr, report: &mut Diagnosis) {
@@ -112,7 +112,7 @@ fn explain_changing_ports(routes: &Routes, ip: Ipv4Addr, report: &mut Diagnosis)
                 .to_owned()
         }
         (Some(port), _) => format!(
-            "in the router's settings, forward TCP port {port} to this machine; then: calotype config set forwarded_port {port}"
+            "in the router's settings, forward TCP port {port} to this computer; then: calotype config set forwarded_port {port}"
         ),
     };
     let what = format!("the router at {ip} gives each connection another port");

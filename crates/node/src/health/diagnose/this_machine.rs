@@ -57,12 +57,12 @@ pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
             true => report.find("disk", "full", None).explain(
                 format!("the disk has {} left", terminal::bytes(free_bytes)),
                 match wanted_bytes {
-                    0 => "images from other members need room".into(),
+                    0 => "images from other members need disk space".into(),
                     _ => format!("{} of images are still to be downloaded", terminal::bytes(wanted_bytes)),
                 },
-                "free some space; nothing that is here gets lost",
+                "free some disk space; nothing that is already stored here will be lost",
             ),
-            false => report.pass("disk", "there is room on the disk".into()),
+            false => report.pass("disk", "there is enough disk space".into()),
         }
     }
     if let Some(file_system) = &facts.network_disk {
@@ -74,9 +74,9 @@ pub(super) fn check_machine(facts: &Facts, report: &mut Diagnosis) {
     }
     if facts.is_home_open {
         report.find("home", "open", None).explain(
-            "other users of this machine can read your keys and albums",
-            "the home's folder lets them in; a disk with FAT or exFAT cannot keep them out",
-            "start calotype again, which closes the folder; if this stays, move the home to another disk",
+            "other users of this computer can read your keys and albums",
+            "the permissions of the home's folder allow it; a disk with FAT or exFAT cannot restrict access",
+            "restart calotype, which corrects the permissions; if the problem remains, move the home to another disk",
         );
     }
     match facts.open_files_max {
@@ -101,26 +101,26 @@ pub(super) fn check_own_addresses(facts: &Facts, report: &mut Diagnosis) {
     };
     match listen_address.ip().is_loopback() && facts.members.iter().any(is_on_other_machine) {
         true => report.find("listen", "loopback", Some(&listen_address.to_string())).explain(
-            "other machines cannot connect to this one",
-            format!("calotype listens on {listen_address} here, an address for this machine alone"),
+            "other computers cannot connect to this one",
+            format!("calotype listens on {listen_address} here, which only this computer can reach"),
             "/invite changes that, unless lan = false; or start calotype with --listen 0.0.0.0:0",
         ),
         false => report.pass("listen", format!("listening on {listen_address}")),
     }
     for (address, dialled) in &facts.own_addresses {
         let Err(error) = dialled else {
-            report.pass("port", format!("{address} leads here"));
+            report.pass("port", format!("{address} reaches this computer"));
             continue;
         };
         let (what, why) = match error {
             DialError::Refused => ("is refused", "nothing listens there, or a firewall rejects it"),
             DialError::Another(_) => ("leads to another program", "it did not prove this device's key"),
-            _ => ("does not answer", "a firewall of this machine drops what is sent there"),
+            _ => ("does not answer", "this computer's firewall drops connections to it"),
         };
         report.find("port", "own", Some(&address.to_string())).explain(
-            format!("this machine's own address {address} {what}"),
+            format!("this computer's own address {address} {what}"),
             format!("{why} ({error}); it is the address that other members are given"),
-            format!("open TCP port {} in this machine's firewall", address.port()),
+            format!("open TCP port {} in this computer's firewall", address.port()),
         );
     }
 }
@@ -151,7 +151,7 @@ pub(super) fn check_lan_permission(facts: &Facts, report: &mut Diagnosis) {
         && (has_no_route || !local_errors.is_empty())
     {
         report.find("permission", "local-network", None).explain(
-            "macOS may keep calotype out of the local network",
+            "macOS may be blocking calotype's access to the local network",
             "nothing there answers; a program that is not allowed gets \"No route to host\", as a service does until you allow it",
             "switch on calotype, or your terminal, in System Settings > Privacy & Security > Local Network; then start calotype again",
         );
@@ -175,23 +175,21 @@ pub(super) fn check_guests(facts: &Facts, report: &mut Diagnosis) {
             return;
         }
         return report.find("listen", "no-network", Some(&code.to_string())).explain(
-            format!("this machine is not in a network, and the code {code} waits for a guest"),
-            "a guest on another machine needs a network that leads here",
-            "connect this machine to a network; the code stays good for its day",
+            format!("this computer is not connected to a network, and the code {code} waits for a guest"),
+            "guests must be able to reach this computer over the network",
+            "connect this computer to a network; the code stays valid until it expires",
         );
     }
     let ports = access.ports.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ");
     match access.firewall {
         Some(firewall) => report.find("port", "firewall", Some(firewall.name())).explain(
+            format!("the firewall {} is on, and no other computer has connected yet", firewall.name()),
             format!(
-                "the firewall {} is on, and nobody from another machine has connected yet",
-                firewall.name()
+                "it may block the people who have the code {code}: they connect to the TCP ports {ports}"
             ),
-            format!("it may keep out whoever has the code {code}: they connect to the TCP ports {ports}"),
             firewall.command_to_open(&access.ports),
         ),
-        None => {
-            report.pass("port", format!("machines in the local network can connect to the TCP ports {ports}"))
-        }
+        None => report
+            .pass("port", format!("computers in the local network can connect to the TCP ports {ports}")),
     }
 }
