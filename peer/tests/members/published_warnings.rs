@@ -61,6 +61,9 @@ fn each_link_warns_of_the_edits_that_change_its_own_selection() {
     alice.ok(&words("tag best photo1.bmp"));
     assert_warning(&alice, "undo", &by_tag);
 
+    // The link no longer selects this photo, but has not been able to delete it.
+    assert_warning(&alice, "remove-image photo1.bmp", &by_tag);
+
     // The link selects this photo for a moment, but it is never uploaded.
     alice.ok(&words("tag best photo4.bmp"));
     assert_no_warning(&alice, "untag best photo4.bmp");

@@ -104,19 +104,22 @@ impl AlbumBefore {
             }
 
             // Only a link's own computer knows its selection, so for the others the whole album stands in.
-            if !links_elsewhere.is_empty() {
-                let lost = lost_photos(&shown_of_album(node, &before), &shown_of_album(node, now));
-                if !lost.is_empty() {
-                    behind = links_elsewhere;
-                }
+            let lost_by_album = lost_photos(&shown_of_album(node, &before), &shown_of_album(node, now));
+            if !lost_by_album.is_empty() {
+                behind = links_elsewhere;
             }
 
             for (StuckLink { warning, files, link, flags_before }, flags_now) in with_flags_now {
-                // A selection that cannot be read must not cost the other links their warnings.
-                let Ok(shown_before) = shown_by_link(node, &before, &link, flags_before) else { continue };
-                let Ok(shown_now) = shown_by_link(node, now, &link, flags_now) else { continue };
+                // A stuck link also shows what its selection lost earlier, such as a photo that was untagged and is now removed.
+                let mut lost = lost_by_album.clone();
 
-                let lost = lost_photos(&shown_before, &shown_now);
+                // A selection that cannot be read must not cost the other links their warnings.
+                if let Ok(shown_before) = shown_by_link(node, &before, &link, flags_before)
+                    && let Ok(shown_now) = shown_by_link(node, now, &link, flags_now)
+                {
+                    lost.extend(lost_photos(&shown_before, &shown_now));
+                }
+
                 if !lost.is_empty() {
                     stuck_with_losses.push((warning, files, lost));
                 }
