@@ -84,6 +84,9 @@ fn what_was_typed_is_never_taken_for_a_command() {
     assert!(captioned.code == 0 && !captioned.err.contains("calotype storage"), "{captioned:?}");
     assert!(alice.ok(&["info", "a.bmp"]).contains("see /storage"));
 
+    let searched = alice.run(&["search", "/export"], "");
+    assert!(searched.err.contains("nothing has: /export"), "{searched:?}");
+
     alice.ok(&["create-album", "/storage"]);
     let refused = alice.run(&["create-album", "/storage"], "");
     assert!(refused.err.contains("hint: calotype enter-album '/storage', or "), "{refused:?}");

@@ -14,17 +14,19 @@ use crate::cli::names::{command_at_start, commands_at_word_starts};
 /// Unicode reserves this code point for use within a program. Like a slash, it is one column wide.
 const MASK: &str = "\u{fdd0}";
 
-/// The JSON keys of replies that hold names, paths and people's words, or the message of a failure. Other keys, such as `hint` and
-/// `fix`, may hold advice from the node, whose commands have to be respelled.
-const VALUE_KEYS: &[&str] = &[
-    "album", "albums", "caption", "description", "dir", "files", "folder", "home", "image", "key", "label",
-    "message", "name", "names", "path", "paths", "people", "person", "place", "recipe", "tag", "tags",
-    "text", "to", "user", "value", "vault", "was",
+/// The JSON keys under which the node gives advice, whose commands have to be respelled. Text under any other key is taken for
+/// a value, and stays as it is. So put new advice under `hint` or `fix`.
+const ADVICE_KEYS: &[&str] = &[
+    "hint", "fix", // Released replies also have advice under these.
+    "bad_settings", "central_away", "checked", "closed", "command", "content_failure", "done", "error",
+    "example", "failed", "heir_warning", "inexact", "links_left_behind", "meaning", "missing_hint",
+    "not_followed", "phones", "problem", "problems", "reach", "reason", "upstream", "vault_error", "waiting",
+    "warnings", "what", "why",
 ];
 
 /// A copy of a reply in which no value looks like a command; `None` if none does in the reply itself.
 pub(super) fn mask_values<T: Serialize + DeserializeOwned>(reply: &T) -> Option<T> {
-    mask(reply, &|key| VALUE_KEYS.contains(&key))
+    mask(reply, &|key| !ADVICE_KEYS.contains(&key))
 }
 
 /// As [`mask_values`], for data that holds no advice under any key.
