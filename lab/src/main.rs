@@ -31,6 +31,7 @@ mod storage;
 mod studio;
 mod tags;
 mod tasks;
+mod time_limit;
 mod user;
 mod worker;
 mod worker_connection;

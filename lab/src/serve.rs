@@ -72,7 +72,7 @@ pub struct Serve {
     /// Folder with your own models for taking songs apart (docs/sound.md), for the workers on this machine
     #[arg(long, value_name = "FOLDER")]
     models: Option<PathBuf>,
-    /// How long to keep trying a job at which all workers fail
+    /// How long to keep trying a job at which all workers fail (0: its three rounds follow each other without a pause)
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "1m")]
     retry_time: Duration,
     /// File to write when the service is ready, with its address and process id as JSON

@@ -1,4 +1,4 @@
-//! Runs an algorithm's program so that nothing of it outlives its job, even if the worker is killed.
+//! Runs an outside program so that nothing of it outlives its job, even if the worker is killed.
 //!
 //! A small process, the *guard*, stands between the worker and each program, and reads a pipe from the worker. That pipe closes when
 //! the job ends, and however the worker ends. The guard then kills the program and deletes its files. On Linux it also adopts the

@@ -11,6 +11,7 @@ mod container;
 pub mod guard;
 pub mod local;
 mod machine;
+mod program;
 mod running_jobs;
 
 use std::path::PathBuf;
@@ -33,6 +34,7 @@ use crate::error::{Result, internal};
 use crate::kinds::JobContext;
 use crate::rpc::{BEAT_INTERVAL, Message};
 use crate::studio::Studio;
+use crate::time_limit::TimeLimit;
 use algorithms::{Algorithm, Algorithms};
 use machine::LoadMeter;
 use running_jobs::RunningJobs;
@@ -76,12 +78,12 @@ pub struct Worker {
     /// the user's text; without them these are its last three arguments. No shell runs it. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", value_parser = Algorithm::parse)]
     algorithm: Vec<Algorithm>,
-    /// How long such a program may take for a picture
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "10m")]
-    algorithm_timeout: Duration,
-    /// Crash on purpose after this time, to see how other workers take over its jobs
-    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
-    crash_after: Option<Duration>,
+    /// How long such a program may take for a picture (0: no limit)
+    #[arg(long, value_name = "TIME", value_parser = TimeLimit::parse, default_value = "10m")]
+    algorithm_timeout: TimeLimit,
+    /// Crash on purpose after this time, to see how other workers take over its jobs (0: never)
+    #[arg(long, value_name = "TIME", value_parser = TimeLimit::parse)]
+    crash_after: Option<TimeLimit>,
     /// End when standard input closes. `serve` starts its workers like this
     #[arg(long, hide = true)]
     until_stdin_ends: bool,
@@ -93,7 +95,7 @@ impl Worker {
     pub async fn run(self) -> Result<()> {
         if let Some(after) = self.crash_after {
             tokio::spawn(async move {
-                tokio::time::sleep(after).await;
+                after.expired().await;
                 std::process::abort();
             });
         }

@@ -11,6 +11,7 @@ use crate::readers::{are_installed, output_of};
 use crate::service::{Service, bytes, decoded, json, order, png, raster, until, worked_on, workers_are};
 
 const SWIRL: &str = "--algorithm=Swirl=convert {input} -swirl {text} {output}";
+const COPY: &str = r#"--algorithm=copy=sh -c 'command -p cp "$1" "$2"' sh"#;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn imagemagick_is_listed_gets_its_jobs_and_its_results_are_not_verifiable() {
@@ -142,4 +143,15 @@ async fn the_text_is_one_argument_and_a_program_has_only_so_much_time() {
         (state.is_empty() || state.contains(") Z")).then_some(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_time_of_zero_ends_neither_the_program_nor_the_worker() {
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+    let _worker = service.worker("patient", &[COPY, "--algorithm-timeout", "0", "--crash-after", "0s"]);
+
+    let id = order(&ann, json!({ "filter": "algorithm:copy" })).await;
+    let file = worked_on(&ann, &id, &png(&raster(9, 9, 1))).await;
+    assert_eq!((file.result_name.as_deref(), file.error), (Some("frame-copy.png"), None));
 }
