@@ -6,7 +6,7 @@ use messages::Code;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::filter::{result_file, still_note};
+use super::filter::{join_notes, result_file, still_note};
 use super::{
     JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
 };
@@ -53,6 +53,12 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     if let Some(why) = &made.decoded.damaged {
         return Err(no_picture(why.clone()));
     }
+
+    let has_written_clip = made.decoded.probe.frames_ignored;
+    let clip_note = has_written_clip
+        .then(|| format!("{} wrote several frames or pages; only the first was kept", call.name));
+    let note = join_notes([note, clip_note]);
+
     let encode = blocking(move || {
         let raster = &made.decoded.raster;
         let media = result_media(media, raster);

@@ -121,7 +121,12 @@ pub(super) fn damage_note(why: &str) -> String {
 pub(super) fn still_note(source: &Decoded) -> Option<String> {
     let only_first = "the source has several frames or pages; only the first was filtered";
     let only_first = source.probe.frames_ignored.then(|| only_first.to_owned());
-    source.damaged.as_deref().map(damage_note).or(only_first)
+    join_notes([source.damaged.as_deref().map(damage_note), only_first])
+}
+
+/// Makes one note of those that there are, so that none of them hides another.
+pub(super) fn join_notes(notes: [Option<String>; 2]) -> Option<String> {
+    notes.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"))
 }
 
 /// Applies the recipe and encodes the result.
@@ -135,10 +140,7 @@ fn make_file(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
     drop(raster);
 
     let nobody_note = finds_nobody(recipe, &source.raster).then(|| NOBODY_NOTE.to_owned());
-    let note = still_note(source)
-        .into_iter()
-        .chain(nobody_note)
-        .reduce(|first, second| format!("{first}; {second}"));
+    let note = join_notes([still_note(source), nobody_note]);
     Ok(result_file(encoded.bytes, media, size, note))
 }
 

@@ -2,10 +2,12 @@
 
 use std::process::Command;
 
+use codec::Media;
 use messages::Code;
 use serde_json::json;
 
 use crate::album::Album;
+use crate::clips::clip;
 use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::service::{Service, bytes, decoded, json, order, png, raster, until, worked_on, workers_are};
@@ -154,4 +156,29 @@ async fn a_time_of_zero_ends_neither_the_program_nor_the_worker() {
     let id = order(&ann, json!({ "filter": "algorithm:copy" })).await;
     let file = worked_on(&ann, &id, &png(&raster(9, 9, 1))).await;
     assert_eq!((file.result_name.as_deref(), file.error), (Some("frame-copy.png"), None));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_clip_that_becomes_a_still_has_a_note() {
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+
+    let gif = service.path().join("dance.gif");
+    std::fs::write(&gif, clip(Media::Gif, 4)).unwrap();
+    let animate = format!(r#"--algorithm=animate=sh -c 'command -p cp {} "$2"' sh"#, gif.display());
+    let _worker = service.worker("studio", &[COPY, &animate]);
+
+    let note_for = async |algorithm: &str, source: &[u8]| {
+        let id = order(&ann, json!({ "filter": format!("algorithm:{algorithm}") })).await;
+        let file = worked_on(&ann, &id, source).await;
+        assert!(file.result_id.is_some(), "{file:?}");
+        file.error.unwrap_or_default()
+    };
+
+    let about_source = "the source has several frames or pages; only the first was filtered";
+    let about_result = "animate wrote several frames or pages; only the first was kept";
+    assert_eq!(note_for("copy", &clip(Media::Gif, 1)).await, "");
+    assert_eq!(note_for("copy", &clip(Media::Webp, 4)).await, about_source);
+    assert_eq!(note_for("animate", &png(&raster(9, 9, 1))).await, about_result);
+    assert_eq!(note_for("animate", &clip(Media::Gif, 4)).await, format!("{about_source}; {about_result}"));
 }
