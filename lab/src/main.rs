@@ -20,6 +20,7 @@ mod objects;
 mod records;
 mod rpc;
 mod separate;
+mod separator_choice;
 mod serve;
 #[cfg(test)]
 #[path = "../../scripts/lib/skip.rs"]

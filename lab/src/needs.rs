@@ -5,6 +5,7 @@
 //! | any word | by `--tags`; capitals do not matter |
 //! | `gpu` | also by reporting a graphics processor |
 //! | `algorithm:NAME` | by `--algorithm` |
+//! | `separator:NAME` | by `--separator` |
 //! | [`FRAMES`], [`FFMPEG`] | by itself |
 
 use jobs::queue::Needs;
@@ -21,12 +22,22 @@ pub const FRAMES: &str = "can:frames";
 pub const FFMPEG: &str = "can:ffmpeg";
 const GPU: &str = "gpu";
 pub const ALGORITHM: &str = "algorithm:";
+pub const SEPARATOR: &str = "separator:";
 /// Most tags of a worker or a workload, and most algorithms of a worker.
 pub const TAGS_MAX: usize = 32;
 const TAG_BYTES_MAX: usize = 64;
 
 pub fn algorithm_tag(name: &str) -> String {
     format!("{ALGORITHM}{name}")
+}
+
+pub fn separator_tag(name: &str) -> String {
+    format!("{SEPARATOR}{name}")
+}
+
+/// Whether jobs with this tag are done by an outside program.
+pub fn is_for_program(tag: &str) -> bool {
+    tag.starts_with(ALGORITHM) || tag.starts_with(SEPARATOR)
 }
 
 /// The tag of the workers that know a recipe, if not all do. The recipe is in its usual spelling.
@@ -88,7 +99,10 @@ pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) ->
         (FRAMES, _) => "this version of calotype-lab".to_owned(),
         (FFMPEG, _) => "ffmpeg".to_owned(),
         (_, Some(name)) => format!("the algorithm {name}"),
-        _ => format!("the tag {tag}"),
+        _ => match tag.strip_prefix(SEPARATOR) {
+            Some(name) => format!("the separator {name}"),
+            None => format!("the tag {tag}"),
+        },
     };
     let is_worth_naming = |tag: &&String| *tag != FRAMES || offers.iter().any(|offer| !offer.contains(tag));
     let mut wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();

@@ -4,7 +4,7 @@
 //! made as what remains, so that the four add up to the song. Neighbouring blocks overlap, and there each is faded in or out
 //! already: [`Joiner`](crate::Joiner) only has to add them. A *frame* is the left and the right sample of one moment.
 
-use crate::grid::fade_factor;
+use crate::grid::{fade_factor, input_range, output_range};
 use crate::{Error, Frame, Result, STEMS};
 
 /// The four stems of a block. Where a neighbouring block covers the same frames, they are faded.
@@ -31,6 +31,27 @@ impl Stems {
             }
         }
         Stems(stems)
+    }
+
+    /// Makes the stems of a block that another program has taken apart. `frames` is the length of the song, and `input` the frames
+    /// of it that [`input_range`] names. `first_three` are the vocals, the drums and the bass, each as long as `input`.
+    #[doc(hidden)]
+    pub fn from_separated(
+        block: u64,
+        frames: u64,
+        input: &[[f32; 2]],
+        first_three: [&[[f32; 2]]; 3],
+    ) -> Result<Stems> {
+        let needed = input_range(block, frames);
+        let length = (needed.end - needed.start) as usize;
+        if input.len() != length || first_three.iter().any(|stem| stem.len() != length) {
+            return Err(Error::Mismatch(format!("these parts do not have the length of block {block}")));
+        }
+
+        let output = output_range(block, frames);
+        let kept = (output.start - needed.start) as usize..(output.end - needed.start) as usize;
+        let first_three = first_three.map(|stem| &stem[kept.clone()]);
+        Ok(Stems::new(block, frames, &input[kept], first_three))
     }
 
     /// The frames of each stem, in the order of [`STEMS`].

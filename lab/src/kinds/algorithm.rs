@@ -45,8 +45,9 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     let source = &picture.decoded;
     let (media, metadata, note) = (source.probe.media, source.metadata.clone(), still_note(source));
     let png = blocking(move || codec::encode_file(Media::Png, &picture.decoded.raster, &Metadata::default()));
-    let written =
-        context.algorithms.run(&call, &png.await?.map_err(|error| explained(&error))?.bytes).await?;
+    let png = png.await?.map_err(|error| explained(&error))?.bytes;
+    let written = context.algorithms.run(&call, &png, context.program_time_limit).await?;
+    drop(png);
     let no_picture =
         |why: String| error::new(Code::Damaged, format!("{} wrote no whole picture: {why}", call.name), "");
     let made = context.decoder.decode(&written).await.map_err(|error| no_picture(error.to_string()))?;

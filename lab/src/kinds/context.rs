@@ -11,7 +11,9 @@ use messages::Code;
 
 use crate::error::{Result, explained, internal};
 use crate::studio::Studio;
+use crate::time_limit::TimeLimit;
 use crate::worker::algorithms::Algorithms;
+use crate::worker::separator::Separator;
 
 /// The pauses before a request is sent again. Behind a proxy it may reach a service that has just ended, which is not the job's
 /// fault.
@@ -25,6 +27,10 @@ pub struct JobContext {
     /// Reads songs and takes them apart, in child processes.
     pub studio: Studio,
     pub algorithms: Arc<Algorithms>,
+    /// The outside program for songs, if the worker has one.
+    pub separator: Option<Arc<Separator>>,
+    /// How long the program of an algorithm or of the separator may run.
+    pub program_time_limit: TimeLimit,
     pub client: Client,
     /// The path of the service's stored bytes. Those with the hash `HASH` are at `PATH/HASH`.
     pub bytes_path: String,

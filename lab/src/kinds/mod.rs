@@ -26,6 +26,7 @@ use serde_json::Value;
 
 use crate::error::{Result, internal};
 use crate::needs::tag_for_recipe;
+use crate::separator_choice::SeparatorChoice;
 
 pub use context::JobContext;
 
@@ -89,6 +90,8 @@ pub struct SongTask {
     pub id: String,
     /// The hashes of the pieces in which the song's file is stored.
     pub pieces: Vec<String>,
+    /// What takes its blocks apart. It is known only when the song has been cut.
+    pub separator: Option<SeparatorChoice>,
 }
 
 /// What follows when a stage is done.
@@ -139,7 +142,7 @@ pub fn find_job_function(name: &str) -> Option<JobFunction> {
     picture_jobs.chain(song_jobs).find_map(|(kind, run_job)| (kind == name).then_some(run_job))
 }
 
-/// Whether one worker may succeed at a job of this kind that another cannot do at all. Each has its own programs for algorithms,
+/// Whether one worker may succeed at a job of this kind that another cannot do at all. Each has its own outside programs,
 /// and only some have ffmpeg for songs.
 pub fn depends_on_worker(kind: &str) -> bool {
     [algorithm::KIND.name, separate::KIND.name].contains(&kind)

@@ -1,8 +1,8 @@
 //! The kind of work that takes a song apart into four *stems*: vocals, drums, bass and the rest.
 //!
 //! In stage 0 one job reads the file and cuts its sound into *blocks* of some twelve seconds (`cut_song.rs`). In stage 1
-//! each block is a job, which runs neural networks (*models*) on it. The service calls [`plan`] for the jobs of each stage,
-//! and workers call [`run_job`].
+//! each block is a job, which runs neural networks (*models*) or an outside program on it. The service calls [`plan`] for the
+//! jobs of each stage, and workers call [`run_job`].
 //!
 //! No last job joins the blocks: where two of them overlap they are faded already, so they are only added up when somebody
 //! listens (`listening`).
@@ -17,6 +17,7 @@ use sound::{block_count, input_range};
 use super::cut_song::cut_song;
 use super::{JobContext, JobPosition, Kind, NextStage, SongTask, from_json, new_job, to_json};
 use crate::error::{Result, internal};
+use crate::separator_choice::SeparatorChoice;
 use crate::studio::ModelChoice;
 
 pub const KIND: Kind<SongTask, ()> = Kind {
@@ -46,9 +47,12 @@ enum JobInput {
         block: u64,
         frames: u64,
         sound: String,
-        /// As in [`CutSong`].
+        /// Set if the worker is to use the models of its user's own.
         #[serde(rename = "models")]
         models_tag: Option<String>,
+        /// The name of the outside program that the worker is to use in place of any models.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        program: Option<String>,
     },
 }
 
@@ -59,10 +63,9 @@ pub struct CutSong {
     pub frames: u64,
     /// The hash of each block's sound.
     pub blocks: Vec<String>,
-    /// Set if the worker that cut the song has models of its user's own. All blocks must be taken apart with the same models, so
-    /// only workers with this tag get them.
+    /// Set if the worker that cut the song has models of its user's own. All workers with the same models have this tag.
     #[serde(rename = "models")]
-    pub(super) models_tag: Option<String>,
+    pub models_tag: Option<String>,
     /// A remark for the user: that parts of the file could not be read.
     pub note: Option<String>,
 }
@@ -112,10 +115,23 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
             Ok(NextStage::Jobs(vec![new_job(&task.id, KIND.name, only_job, needs, &input)]))
         }
         (1, [output]) => {
-            let CutSong { frames, blocks, models_tag, .. } = parse_cut_song(output)?;
+            let CutSong { frames, blocks, .. } = parse_cut_song(output)?;
+            let separator = task.separator.as_ref().ok_or_else(|| internal("the song has no separator"))?;
+            let (models_tag, program) = match separator {
+                SeparatorChoice::BuiltIn => (None, None),
+                SeparatorChoice::OwnModels { tag } => (Some(tag), None),
+                SeparatorChoice::Program { name } => (None, Some(name)),
+            };
+
             let jobs = (0..).zip(blocks).map(|(block, sound)| {
-                let input = JobInput::Separate { block, frames, sound, models_tag: models_tag.clone() };
-                let needs = Needs { memory: BLOCK_MEMORY, tags: models_tag.iter().cloned().collect() };
+                let input = JobInput::Separate {
+                    block,
+                    frames,
+                    sound,
+                    models_tag: models_tag.cloned(),
+                    program: program.cloned(),
+                };
+                let needs = Needs { memory: BLOCK_MEMORY, tags: separator.tag().into_iter().collect() };
                 let position = JobPosition { stage, index: block as usize };
                 new_job(&task.id, KIND.name, position, needs, &input)
             });
@@ -129,12 +145,20 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     match from_json(&input)? {
         JobInput::Cut { pieces } => cut_song(&pieces, &context).await.map(to_json),
-        JobInput::Separate { block, frames, sound, models_tag } => {
+        JobInput::Separate { block, frames, sound, models_tag, program } => {
             let started = Instant::now();
-            let models = if models_tag.is_some() { ModelChoice::Own } else { ModelChoice::BuiltIn };
             let sound = context.load(&sound).await?;
-            let stems_bytes = context.studio.separate(models, block, frames, &sound).await?;
-            drop(sound);
+            let stems_bytes = if let Some(name) = program {
+                let separator = context.separator.as_ref().filter(|separator| separator.name() == name);
+                let separator =
+                    separator.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
+                separator.separate(&context.studio, context.program_time_limit, block, frames, sound).await?
+            } else {
+                let models = if models_tag.is_some() { ModelChoice::Own } else { ModelChoice::BuiltIn };
+                let stems_bytes = context.studio.separate(models, block, frames, &sound).await?;
+                drop(sound);
+                stems_bytes
+            };
             let stems = context.store(&stems_bytes).await?;
             Ok(to_json(BlockResult { block, stems, seconds: started.elapsed().as_secs_f64().ceil() as u64 }))
         }
@@ -147,7 +171,7 @@ mod tests {
 
     #[test]
     fn a_song_is_done_only_after_its_blocks() {
-        let task = SongTask { id: "song".into(), pieces: Vec::new() };
+        let task = SongTask { id: "song".into(), pieces: Vec::new(), separator: None };
         assert!(plan(&task, 1, &[]).is_err());
         assert!(matches!(plan(&task, 2, &[]), Ok(NextStage::Done(()))));
     }

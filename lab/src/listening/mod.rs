@@ -144,7 +144,7 @@ fn mix(voices: &[Voice], stems: &[Vec<Frame>; 4]) -> Vec<u8> {
 
 /// The header of a WAV file with 16-bit stereo (Microsoft's and IBM's "Multimedia Programming Interface", 1991). Its size field
 /// ends at 4 GiB. For a longer song it says that much, and players go on reading.
-fn wav_header(frames: u64) -> [u8; WAV_HEADER_BYTES] {
+pub fn wav_header(frames: u64) -> [u8; WAV_HEADER_BYTES] {
     let data_size = u32::try_from(frames * FRAME_BYTES as u64).unwrap_or(u32::MAX);
     // The first size is that of the file without its first 8 bytes. The 16 bytes of the part `fmt ` are: format 1
     // (PCM), 2 channels, frames a second, bytes a second, bytes of a frame, and bits of a sample.

@@ -10,6 +10,7 @@ use jobs::{Row, Sql};
 use messages::Code;
 use sound::STEMS;
 
+use super::work::missing_worker;
 use crate::error::{self, Error, Result};
 
 /// Most songs in a list.
@@ -33,6 +34,10 @@ pub struct SongInfo {
     pub blocks_done: i64,
     /// Why the work failed, or a remark about the song.
     pub note: Option<String>,
+    /// The name of what takes it apart. `None` until that is decided, and for a song of a version that did not record it.
+    pub separator: Option<String>,
+    /// The worker that it needs, if no such worker is connected.
+    pub waiting_for: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -72,24 +77,25 @@ impl SongInfo {
 }
 
 /// The columns that [`song_from_row`] reads. The last two count all blocks, and those that are done.
-const SELECT_SONG: &str = "SELECT id, name, band, wanted, run, state, frames, note,
+const SELECT_SONG: &str = "SELECT id, name, band, wanted, run, state, frames, note, separator,
     (SELECT count(*) FROM block WHERE block.song = song.id),
     (SELECT count(*) FROM block WHERE block.song = song.id AND seconds IS NOT NULL) FROM song";
 
 pub fn song_info(sql: &mut dyn Sql, account: &str, id: i64) -> Result<SongInfo> {
     let select = format!("{SELECT_SONG} WHERE id = $1 AND account = $2");
     let rows = sql.query(&select, &[id.into(), account.into()])?;
-    rows.first().map_or_else(|| Err(song_not_found()), song_from_row)
+    rows.first().map_or_else(|| Err(song_not_found()), |row| song_from_row(sql, row))
 }
 
 /// An account's songs, newest first.
 pub fn list_songs(sql: &mut dyn Sql, account: &str) -> Result<Vec<SongInfo>> {
     let select = format!("{SELECT_SONG} WHERE account = $1 ORDER BY id DESC LIMIT $2");
-    sql.query(&select, &[account.into(), LISTED_MAX.into()])?.iter().map(song_from_row).collect()
+    let rows = sql.query(&select, &[account.into(), LISTED_MAX.into()])?;
+    rows.iter().map(|row| song_from_row(sql, row)).collect()
 }
 
-fn song_from_row(row: &Row) -> Result<SongInfo> {
-    Ok(SongInfo {
+fn song_from_row(sql: &mut dyn Sql, row: &Row) -> Result<SongInfo> {
+    let song = SongInfo {
         id: row.int(0)?,
         name: row.text(1)?,
         band: row.text(2)?,
@@ -105,9 +111,12 @@ fn song_from_row(row: &Row) -> Result<SongInfo> {
         },
         frames: row.int(6)? as u64,
         note: Some(row.text(7)?).filter(|note| !note.is_empty()),
-        blocks: row.int(8)?,
-        blocks_done: row.int(9)?,
-    })
+        separator: Some(row.text(8)?).filter(|name| !name.is_empty()),
+        blocks: row.int(9)?,
+        blocks_done: row.int(10)?,
+        waiting_for: None,
+    };
+    Ok(SongInfo { waiting_for: missing_worker(sql, &song)?, ..song })
 }
 
 /// The error for a song that does not exist, or belongs to another account.

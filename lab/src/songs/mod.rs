@@ -22,9 +22,11 @@ pub use work::{accept_output, cancel_all_work, cancel_work, record_failure, song
 ///
 /// `place` is the position of a piece or a block in its song, counted from 0. `block.seconds` is how long the work on the
 /// block took, and NULL until it is done. `number` has the last number that was given to a song and to a block.
+/// `song.separator` is the name of what takes the song apart, and NULL until that is decided.
 ///
 /// The stored bytes are deleted by [`Lab::sweep`](crate::state::Lab::sweep), once no table that it knows has their hash.
-const MIGRATIONS: &[&str] = &["
+const MIGRATIONS: &[&str] = &[
+    "
     CREATE TABLE song (
         id BIGINT PRIMARY KEY, request TEXT NOT NULL UNIQUE, account TEXT NOT NULL, name TEXT NOT NULL, band TEXT NOT NULL,
         size BIGINT NOT NULL, wanted TEXT NOT NULL, run BIGINT NOT NULL, state TEXT NOT NULL, frames BIGINT NOT NULL,
@@ -40,7 +42,9 @@ const MIGRATIONS: &[&str] = &["
     );
     CREATE INDEX block_song ON block (song, place);
     CREATE TABLE number (name TEXT PRIMARY KEY, last BIGINT NOT NULL)
-"];
+",
+    "ALTER TABLE song ADD COLUMN separator TEXT",
+];
 
 // The values of `piece.kind`.
 /// A stretch of the song's file.

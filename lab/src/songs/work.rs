@@ -2,7 +2,7 @@
 //! Each function runs in the caller's transaction, together with the changes to the job queue.
 //!
 //! 1. [`start_work`] queues one job, which reads the song's file and cuts its sound into *blocks* of some twelve seconds.
-//! 2. [`accept_output`] records these blocks, and queues a job for each.
+//! 2. [`accept_output`] records these blocks, decides what takes them apart, and queues a job for each.
 //! 3. [`accept_output`] records the stems of each block. After the last one the song is done.
 //!
 //! All these jobs are one *task* of the queue. A song that has failed or was cancelled can be started again; each such
@@ -13,10 +13,13 @@
 
 use jobs::queue::{self, Lease, Stage};
 use jobs::{Sql, Value};
+use messages::Code;
 
-use super::{BLOCK_STEMS, SONG_FILE, Status, add_piece, piece_hashes, reserve_numbers, song_info};
-use crate::error::{Result, internal};
+use super::{BLOCK_STEMS, SONG_FILE, SongInfo, Status, add_piece, piece_hashes, reserve_numbers, song_info};
+use crate::error::{self, Result, internal};
 use crate::kinds::{NextStage, SongTask, separate};
+use crate::separator_choice::SeparatorChoice;
+use crate::{needs, worker_list};
 
 /// For [`piece_hashes`], to get the pieces from the first one on.
 const FIRST_PIECE: i64 = 0;
@@ -30,21 +33,56 @@ const RANK: i64 = 1;
 const TASK_PREFIX: &str = "song-";
 
 /// Queues the work on a song. `wanted` has the numbers of the stems that the user wants to hear. If the work is done or has
-/// begun already, only these change.
-pub fn start_work(sql: &mut dyn Sql, account: &str, id: i64, wanted: &[i64]) -> Result<()> {
+/// begun already, only these change. `separator` is the one that the user has asked for, if any.
+pub fn start_work(
+    sql: &mut dyn Sql,
+    account: &str,
+    id: i64,
+    wanted: &[i64],
+    separator: Option<&SeparatorChoice>,
+) -> Result<()> {
     let song = song_info(sql, account, id)?;
     let wanted: Vec<String> = wanted.iter().map(ToString::to_string).collect();
     let set_wanted = "UPDATE song SET wanted = $2 WHERE id = $1";
     sql.execute(set_wanted, &[id.into(), Value::Text(wanted.join(","))])?;
     if matches!(song.status, Status::Running | Status::Done) {
-        return Ok(());
+        return separator.map_or(Ok(()), |separator| require_same_separator(&song, separator));
     }
+    if let Some(separator) = separator {
+        separator.require_offered(&worker_list::list(sql)?)?;
+    }
+
     let run = song.run + 1;
     delete_blocks(sql, id)?;
-    let set_running = "UPDATE song SET run = $2, state = 'running', note = NULL WHERE id = $1";
-    sql.execute(set_running, &[id.into(), run.into()])?;
-    let task = SongTask { id: task_id(id, run), pieces: piece_hashes(sql, id, SONG_FILE, FIRST_PIECE)? };
+    let set_running =
+        "UPDATE song SET run = $2, state = 'running', note = NULL, separator = $3 WHERE id = $1";
+    let separator_name = separator.map_or(Value::Null, |separator| separator.name().into());
+    sql.execute(set_running, &[id.into(), run.into(), separator_name])?;
+
+    let pieces = piece_hashes(sql, id, SONG_FILE, FIRST_PIECE)?;
+    let task = SongTask { id: task_id(id, run), pieces, separator: None };
     add_stage(sql, account, &task, CUT_STAGE, &[])
+}
+
+/// Starting again with another separator would delete stems that the user may have been told are ready.
+fn require_same_separator(song: &SongInfo, separator: &SeparatorChoice) -> Result<()> {
+    if song.separator.as_deref() == Some(separator.name()) {
+        return Ok(());
+    }
+
+    let why = "the separator of a song cannot be changed once the work on it has begun";
+    Err(error::new(Code::Exists, why, "upload the song again, and name the separator when you start it"))
+}
+
+/// Describes the worker that a running song waits for, if no connected worker can do its next job.
+pub(super) fn missing_worker(sql: &mut dyn Sql, song: &SongInfo) -> Result<Option<String>> {
+    if song.status != Status::Running {
+        return Ok(None);
+    }
+
+    let wanted = queue::waiting_needs(sql, &task_id(song.id, song.run))?;
+    let workers = worker_list::list(sql)?;
+    Ok(wanted.iter().find_map(|wanted| needs::missing_worker(wanted, &workers)))
 }
 
 /// Takes the output of a job. Returns whether the work on the song has ended, as it also has if the song was removed.
@@ -53,14 +91,20 @@ pub fn start_work(sql: &mut dyn Sql, account: &str, id: i64, wanted: &[i64]) -> 
 /// what comes late.
 pub fn accept_output(sql: &mut dyn Sql, id: i64, lease: &Lease, output: &serde_json::Value) -> Result<bool> {
     let stage_is_done = queue::finish_job(sql, lease, &output.to_string())?.is_some();
-    let select = "SELECT account FROM song WHERE id = $1";
+    let select = "SELECT account, separator FROM song WHERE id = $1";
     let rows = sql.query(select, &[id.into()])?;
     let Some(row) = rows.first() else { return Ok(true) };
     let account = row.text(0)?;
     if lease.stage == CUT_STAGE {
-        record_blocks(sql, id, output)?;
+        let cut_song = separate::parse_cut_song(output)?;
+        let separator = match row.text(1)?.as_str() {
+            "" => SeparatorChoice::by_default(&worker_list::list(sql)?, cut_song.models_tag.clone()),
+            asked_for => SeparatorChoice::from_name(asked_for),
+        };
+        record_blocks(sql, id, &cut_song, &separator)?;
+
         // The file's pieces are needed only in the first stage.
-        let task = SongTask { id: lease.task.clone(), pieces: Vec::new() };
+        let task = SongTask { id: lease.task.clone(), pieces: Vec::new(), separator: Some(separator) };
         add_stage(sql, &account, &task, BLOCKS_STAGE, std::slice::from_ref(output))?;
         return Ok(false);
     }
@@ -72,12 +116,16 @@ pub fn accept_output(sql: &mut dyn Sql, id: i64, lease: &Lease, output: &serde_j
     Ok(stage_is_done)
 }
 
-/// Records the output of the job that has cut a song: its length and its blocks.
-fn record_blocks(sql: &mut dyn Sql, id: i64, output: &serde_json::Value) -> Result<()> {
-    let cut_song = separate::parse_cut_song(output)?;
+/// Records the output of the job that has cut a song: its length and its blocks, and what will take these apart.
+fn record_blocks(
+    sql: &mut dyn Sql,
+    id: i64,
+    cut_song: &separate::CutSong,
+    separator: &SeparatorChoice,
+) -> Result<()> {
     let note = cut_song.note.as_deref().map_or(Value::Null, Value::from);
-    let set_length = "UPDATE song SET frames = $2, note = $3 WHERE id = $1";
-    sql.execute(set_length, &[id.into(), Value::Int(cut_song.frames as i64), note])?;
+    let set_length = "UPDATE song SET frames = $2, note = $3, separator = $4 WHERE id = $1";
+    sql.execute(set_length, &[id.into(), Value::Int(cut_song.frames as i64), note, separator.name().into()])?;
     // The HTTP interface lists blocks as jobs, each with a number of its own.
     let first_id = reserve_numbers(sql, "job", cut_song.blocks.len() as i64)?;
     for (position, size) in (0..).zip(cut_song.block_sizes()) {

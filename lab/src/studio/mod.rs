@@ -24,6 +24,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use self::pipe::{SAMPLES, receive_message};
 pub use self::process::run_child;
 use crate::error::{self, Error, Result, internal};
+use crate::separator_choice::MODELS_PREFIX;
 
 /// The first argument of a child process. It has a control character, so nobody types it by accident.
 const CHILD_ARGUMENT: &str = "\u{1}studio";
@@ -89,7 +90,7 @@ impl Studio {
                 "choose a folder with models",
             )
         })?;
-        let tag = format!("models-{}", fingerprint(&folder)?);
+        let tag = format!("{MODELS_PREFIX}{}", fingerprint(&folder)?);
         let studio = Studio { own_models: Some(Arc::new(OwnModels { folder, tag })), ..Studio::default() };
         let process = studio.start_separator(ModelChoice::Own).await?;
         studio.keep_idle(process);

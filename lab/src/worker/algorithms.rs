@@ -72,18 +72,17 @@ fn shell_script(words: &[String]) -> Option<&String> {
 /// All algorithms of a worker.
 pub struct Algorithms {
     all: Vec<Algorithm>,
-    time_limit: TimeLimit,
 }
 
 impl Algorithms {
-    pub fn new(all: Vec<Algorithm>, time_limit: TimeLimit) -> Result<Algorithms> {
+    pub fn new(all: Vec<Algorithm>) -> Result<Algorithms> {
         let is_first =
             |(index, one): (usize, &Algorithm)| all[..index].iter().all(|other| other.name() != one.name());
         if all.len() > TAGS_MAX || !all.iter().enumerate().all(is_first) {
             let why = format!("a worker offers at most {TAGS_MAX} algorithms, each with a name of its own");
             return Err(error::new(Code::Usage, why, ""));
         }
-        Ok(Algorithms { all, time_limit })
+        Ok(Algorithms { all })
     }
 
     pub fn names(&self) -> Vec<String> {
@@ -91,7 +90,7 @@ impl Algorithms {
     }
 
     /// Gives a PNG file to an algorithm, and returns the file that it has written. If this is dropped, the program is killed.
-    pub async fn run(&self, call: &AlgorithmCall, png: &[u8]) -> Result<Vec<u8>> {
+    pub async fn run(&self, call: &AlgorithmCall, png: &[u8], time_limit: TimeLimit) -> Result<Vec<u8>> {
         let name = &call.name;
         let algorithm = self.all.iter().find(|algorithm| algorithm.name() == name);
         let algorithm = algorithm.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
@@ -102,7 +101,7 @@ impl Algorithms {
         tokio::fs::write(&input, png).await?;
 
         let values = [(INPUT, input.as_os_str()), (OUTPUT, output.as_os_str()), (TEXT, call.text.as_ref())];
-        let finished = algorithm.program.run(folder.path(), &values, self.time_limit).await?;
+        let finished = algorithm.program.run(folder.path(), &values, time_limit).await?;
 
         match tokio::fs::metadata(&output).await {
             Ok(file) if file.len() > store::BLOB_BYTES_MAX => {

@@ -81,6 +81,7 @@ impl Worker {
         // A worker with neural networks of its own for songs has a tag for them, so that it gets the jobs that need them.
         let tags = self.tags.iter().map(|tag| tag.trim()).chain(context.studio.models_tag());
         let ffmpeg = video::is_installed().then_some(needs::FFMPEG);
+        let separator = context.separator.as_ref().map(|separator| needs::separator_tag(separator.name()));
         Hello {
             name: self.worker_name.clone().unwrap_or_else(machine::host_name),
             tags: tags.filter(|tag| !tag.is_empty()).map(str::to_owned).collect(),
@@ -89,7 +90,12 @@ impl Worker {
             load,
             machine_name: machine::host_name(),
             algorithms: context.algorithms.names(),
-            abilities: [needs::FRAMES].into_iter().chain(ffmpeg).map(str::to_owned).collect(),
+            abilities: [needs::FRAMES]
+                .into_iter()
+                .chain(ffmpeg)
+                .map(str::to_owned)
+                .chain(separator)
+                .collect(),
         }
     }
 

@@ -13,6 +13,7 @@ pub mod local;
 mod machine;
 mod program;
 mod running_jobs;
+pub mod separator;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -38,6 +39,7 @@ use crate::time_limit::TimeLimit;
 use algorithms::{Algorithm, Algorithms};
 use machine::LoadMeter;
 use running_jobs::RunningJobs;
+use separator::Separator;
 
 /// The environment variable in which `serve` gives its own workers their token.
 const TOKEN_VARIABLE: &str = "CALOTYPE_LAB_WORKER_TOKEN";
@@ -53,7 +55,8 @@ const BYE_TIMEOUT: Duration = Duration::from_secs(2);
 #[command(after_help = "Example:
   calotype-lab worker --controller 192.168.1.5:8480 --token-file token
   calotype-lab worker --controller https://lab.example.org --token-file token --tags gpu,big
-  calotype-lab worker --algorithm 'swirl=convert {input} -swirl {text} {output}'")]
+  calotype-lab worker --algorithm 'swirl=convert {input} -swirl {text} {output}'
+  calotype-lab worker --jobs 1 --separator 'demucs=demucs --float32 --clip-mode none -o {output} {input}'")]
 pub struct Worker {
     /// Address of the service: HOST:PORT, or a URL with http or https
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8480")]
@@ -78,7 +81,11 @@ pub struct Worker {
     /// the user's text; without them these are its last three arguments. No shell runs it. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", value_parser = Algorithm::parse)]
     algorithm: Vec<Algorithm>,
-    /// How long such a program may take for a picture (0: no limit)
+    /// Take songs apart with a program of your own, such as Demucs (docs/sound.md). In COMMAND, {input} is a WAV file with some twelve
+    /// seconds of a song, and {output} the folder for vocals.wav, drums.wav, bass.wav and other.wav. No shell runs it
+    #[arg(long, value_name = "NAME=COMMAND", value_parser = Separator::parse)]
+    separator: Option<Separator>,
+    /// How long the program of an algorithm may take for a picture, and that of a separator for its part of a song (0: no limit)
     #[arg(long, value_name = "TIME", value_parser = TimeLimit::parse, default_value = "10m")]
     algorithm_timeout: TimeLimit,
     /// Crash on purpose after this time, to see how other workers take over its jobs (0: never)
@@ -103,7 +110,9 @@ impl Worker {
         let context = JobContext {
             decoder: Decoder::own(),
             studio: Studio::new(self.models.as_deref()).await?,
-            algorithms: Arc::new(Algorithms::new(self.algorithm.clone(), self.algorithm_timeout)?),
+            algorithms: Arc::new(Algorithms::new(self.algorithm.clone())?),
+            separator: self.separator.clone().map(Arc::new),
+            program_time_limit: self.algorithm_timeout,
             client: Client::new(&self.controller)?,
             // Each connection sets the first, and each job the second.
             bytes_path: String::new(),

@@ -218,9 +218,9 @@ fn take_jobs(sql: &mut dyn Sql, capacity: &FreeCapacity) -> Result<TakenJobs> {
     }
     if capacity.is_idle && taken.leases.is_empty() && leave_to.is_empty() {
         // With nothing else to do, the worker also runs a job that is slow on another machine. The first result counts.
-        // An algorithm is slow everywhere, and each run may cost its owner money.
+        // An outside program is slow everywhere, and each run may cost its owner money.
         let mut worker = capacity.worker.clone();
-        worker.tags.retain(|tag| !tag.starts_with(needs::ALGORITHM));
+        worker.tags.retain(|tag| !needs::is_for_program(tag));
         taken.leases.extend(copy_slow_job(sql, &worker)?);
     }
     Ok(taken)
@@ -234,12 +234,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slow_job_is_copied_unless_an_algorithm_does_it() {
+    fn a_slow_job_is_copied_unless_an_outside_program_does_it() {
         let folder = tempfile::tempdir().unwrap();
         let db = jobs::Sqlite::open(&folder.path().join("db"), Arc::new(|| 0), Arc::new(|_| ())).unwrap();
         let db: &dyn jobs::Db = &db;
         queue::prepare(db).unwrap();
-        let tags = vec![needs::algorithm_tag("dream"), "gpu".to_owned()];
+        let tags = vec![needs::algorithm_tag("dream"), needs::separator_tag("demucs"), "gpu".to_owned()];
         let worker = |name: &str| queue::Worker {
             name: name.into(),
             memory: 9,
@@ -249,7 +249,7 @@ mod tests {
         let busy = Usage::new(Default::default(), 0).busy();
         let idle =
             FreeCapacity { worker: worker("idle"), jobs_max: 1, is_idle: true, is_resting: false, busy };
-        for (tag, copies) in tags.iter().zip([0, 1]) {
+        for (tag, copies) in tags.iter().zip([0, 0, 1]) {
             let taken = db.run(|sql| {
                 let needs = queue::Needs { memory: 0, tags: vec![tag.clone()] };
                 let job = queue::Job { id: tag.clone(), kind: String::new(), input: String::new(), needs };

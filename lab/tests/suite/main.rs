@@ -32,6 +32,7 @@ mod readers;
 mod released;
 mod scheduling;
 mod separate;
+mod separators;
 #[path = "../../../crates/jobs/tests/server/mod.rs"]
 mod server;
 mod service;

@@ -25,6 +25,7 @@ pub use self::song_upload::upload;
 use super::AccountOrLocal;
 use super::upload::read_body;
 use crate::error::{self, Result};
+use crate::separator_choice::SeparatorChoice;
 use crate::songs::{self, JobInfo, SongInfo, Status};
 use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS};
 
@@ -93,12 +94,19 @@ impl<'de> Deserialize<'de> for SongNumber {
     }
 }
 
+#[derive(Deserialize)]
+pub struct StartQuery {
+    /// The name of what is to take the song apart. Without it the service chooses.
+    separator: Option<String>,
+}
+
 /// `POST /music/ID`: has a song taken apart. The body lists the tracks that the user wants to hear; without a list these
 /// are all.
 pub async fn start(
     State(lab): State<Lab>,
     AccountOrLocal(account): AccountOrLocal,
     Path(SongNumber(id)): Path<SongNumber>,
+    Query(query): Query<StartQuery>,
     request: Request,
 ) -> Result<Response> {
     let headers = request.headers().clone();
@@ -128,8 +136,9 @@ pub async fn start(
     };
     wanted_stems.sort_unstable();
     wanted_stems.dedup();
+    let separator = query.separator.map(|name| SeparatorChoice::from_name(&name.to_ascii_lowercase()));
     let song = lab.run(move |sql| {
-        songs::start_work(sql, &account, id, &wanted_stems)?;
+        songs::start_work(sql, &account, id, &wanted_stems, separator.as_ref())?;
         songs::song_info(sql, &account, id)
     });
     let song = song.await?;
@@ -172,6 +181,8 @@ fn progress(song: &SongInfo, headers: &HeaderMap) -> Value {
         "blocks_done": song.blocks_done,
         "seconds": song.frames as f64 / f64::from(sound::RATE),
         "error": song.note,
+        "separator": song.separator,
+        "waiting_for": song.waiting_for,
     })
 }
 
