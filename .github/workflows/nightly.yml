@@ -46,6 +46,7 @@ jobs:
             old-browser) install_for_python PyQt5==5.15.11 PyQtWebEngine==5.15.7 ;;
             old-cpu) install_packages qemu-user ;;
             lab-api) pipx install schemathesis ;;
+            demucs) install_for_python demucs numpy ;;
             fuzz) cargo install --locked cargo-fuzz ;;
             generated) cargo install --locked cargo-mutants ;;
             ports)

@@ -20,6 +20,7 @@ mod objects;
 mod records;
 mod rpc;
 mod separate;
+mod separator_choice;
 mod serve;
 #[cfg(test)]
 #[path = "../../scripts/lib/skip.rs"]
@@ -31,6 +32,7 @@ mod storage;
 mod studio;
 mod tags;
 mod tasks;
+mod time_limit;
 mod user;
 mod worker;
 mod worker_connection;

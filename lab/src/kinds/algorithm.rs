@@ -6,7 +6,7 @@ use messages::Code;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::filter::{result_file, still_note};
+use super::filter::{join_notes, result_file, still_note};
 use super::{
     JobContext, JobPosition, Kind, NextStage, PictureResult, PictureTask, from_json, result_media, to_json,
 };
@@ -45,14 +45,21 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     let source = &picture.decoded;
     let (media, metadata, note) = (source.probe.media, source.metadata.clone(), still_note(source));
     let png = blocking(move || codec::encode_file(Media::Png, &picture.decoded.raster, &Metadata::default()));
-    let written =
-        context.algorithms.run(&call, &png.await?.map_err(|error| explained(&error))?.bytes).await?;
+    let png = png.await?.map_err(|error| explained(&error))?.bytes;
+    let written = context.algorithms.run(&call, &png, context.program_time_limit).await?;
+    drop(png);
     let no_picture =
         |why: String| error::new(Code::Damaged, format!("{} wrote no whole picture: {why}", call.name), "");
     let made = context.decoder.decode(&written).await.map_err(|error| no_picture(error.to_string()))?;
     if let Some(why) = &made.decoded.damaged {
         return Err(no_picture(why.clone()));
     }
+
+    let has_written_clip = made.decoded.probe.frames_ignored;
+    let clip_note = has_written_clip
+        .then(|| format!("{} wrote several frames or pages; only the first was kept", call.name));
+    let note = join_notes([note, clip_note]);
+
     let encode = blocking(move || {
         let raster = &made.decoded.raster;
         let media = result_media(media, raster);
