@@ -87,11 +87,6 @@ fn what_was_typed_is_never_taken_for_a_command() {
     let searched = alice.run(&["search", "/export"], "");
     assert!(searched.err.contains("nothing has: /export"), "{searched:?}");
 
-    alice.ok(&["create-album", "/storage"]);
     let refused = alice.run(&["create-album", "/storage"], "");
-    assert!(refused.err.contains("hint: calotype enter-album '/storage', or "), "{refused:?}");
-    assert!(!refused.err.contains("calotype storage"), "{refused:?}");
-
-    let misspelt = alice.run(&["get-images", "--album", "/storaeg"], "");
-    assert!(misspelt.err.contains("hint: did you mean '/storage'?"), "{misspelt:?}");
+    assert!(refused.err.starts_with("error: \"/storage\" cannot be the name"), "{refused:?}");
 }

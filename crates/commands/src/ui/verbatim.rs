@@ -19,7 +19,7 @@ const MASK: &str = "\u{fdd0}";
 const ADVICE_KEYS: &[&str] = &[
     "hint", "fix", // Released replies also have advice under these.
     "bad_settings", "central_away", "checked", "closed", "command", "content_failure", "done", "error",
-    "example", "failed", "heir_warning", "inexact", "links_left_behind", "meaning", "missing_hint",
+    "example", "failed", "heir_warning", "inexact", "links_left_behind", "meaning", "missing_hint", "next",
     "not_followed", "phones", "problem", "problems", "reach", "reason", "upstream", "vault_error", "waiting",
     "warnings", "what", "why",
 ];
