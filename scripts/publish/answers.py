@@ -202,6 +202,8 @@ class Story:
 
         with self.alice.up():
             until(lambda: not self.pieces() and set(answers) <= set(self.oma.read_offer()["receipts"]))
+            # The counts are stored at the end of the visit, after the receipts were sent.
+            until(lambda: self.status()["files"] >= 4)
         assert [self.oma.offer["receipts"][answer] for answer in answers] == ["arrived"] * 4
         assert sorted(self.alice.images()) == ["0.jpg", "1.jpg", "2.jpg", "lake.jpg"] and len(self.comments()) == 1
         assert self.status()["files"] == 4, self.status()
