@@ -25,6 +25,7 @@ pub use crate::account::recovering::{MissingPhotos, VaultRecovery};
 pub use crate::account::returning::AlbumSearch;
 pub use crate::albums::about::{AboutAlbum, AlbumPart, ChangedAlbum};
 pub use crate::albums::entering::EnteredAlbum;
+pub use crate::albums::succession_texts::{FollowedAlbum, SuccessionKind, SuccessionNote};
 pub use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 pub use crate::changes::notes::{NamedNote, Notes};
 pub use crate::command::{Access, Result};

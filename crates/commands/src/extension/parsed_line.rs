@@ -10,6 +10,11 @@ pub struct ParsedLine {
     matches: ArgMatches,
 }
 
+// `Control` holds a line, and was released with these two traits. clap's matches lack them only because the types of their values
+// are unknown, and nothing changes a line after it was parsed.
+impl std::panic::UnwindSafe for ParsedLine {}
+impl std::panic::RefUnwindSafe for ParsedLine {}
+
 impl ParsedLine {
     /// `line` has the matches of the whole line, of which the command is a subcommand.
     pub(crate) fn new(line: &ArgMatches) -> Self {
