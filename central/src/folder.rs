@@ -173,7 +173,7 @@ fn create_private_folder(path: &Path) -> Result<(), FolderError> {
     if !private::is_open(path).map_err(folder_error)? {
         return Ok(());
     }
-    let is_empty = std::fs::read_dir(path).map_err(folder_error)?.next().is_none();
+    let is_empty = ::store::is_empty_folder(path).map_err(folder_error)?;
     if !is_empty && !path.join(LOCK).exists() && !path.join(crate::identity::KEY).exists() {
         return Err(not_ours("it is open to other users and holds other things; give an empty or new one"));
     }

@@ -15,10 +15,7 @@ use crate::settings::Settings;
 
 /// Whether nothing is at this path, or only an empty folder, as a mount point is.
 pub(crate) fn is_missing(home: &Path) -> bool {
-    match std::fs::read_dir(home) {
-        Ok(mut entries) => entries.next().is_none(),
-        Err(error) => error.kind() == ErrorKind::NotFound,
-    }
+    store::is_empty_folder(home).unwrap_or_else(|error| error.kind() == ErrorKind::NotFound)
 }
 
 /// Whether the folder in which a missing home would be made refuses new files, as a read-only disk does.

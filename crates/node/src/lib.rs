@@ -154,6 +154,7 @@ fn explain_home_error(error: &HomeError) -> Failure {
             "end calotype there first; to use two computers at once, give each a home of its own with /approveDevice",
         ),
         HomeError::NotOurs { .. } => (Code::Denied, "run this as that user, or use another --home"),
+        HomeError::NotAHome { .. } => (Code::Denied, "use another --home, or move those files away"),
         HomeError::DiskFull { .. } => (Code::DiskFull, "free some space and try again"),
         _ => (Code::Denied, "check the folder's owner and permissions"),
     };

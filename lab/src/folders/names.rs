@@ -139,9 +139,7 @@ fn place(
 /// Whether nothing is at this path. Where a folder is wanted, an empty one will do too.
 fn is_free(path: &Path, wants_folder: bool) -> bool {
     let Ok(found) = path.symlink_metadata() else { return true };
-    wants_folder
-        && found.is_dir()
-        && std::fs::read_dir(path).is_ok_and(|mut entries| entries.next().is_none())
+    wants_folder && found.is_dir() && store::is_empty_folder(path).unwrap_or(false)
 }
 
 /// Removes the files of workloads that were removed, and their folders if nothing else is in them.

@@ -179,3 +179,35 @@ fn a_closed_terminal_is_a_regular_end_except_under_nohup() {
     alice.run(&["status"], "");
     assert!(up.is_alive() && ready_file.exists());
 }
+
+/// A fresh disk has `lost+found`, and a Mac leaves `.DS_Store` in every folder that it has shown.
+#[test]
+fn files_of_the_system_do_not_make_a_folder_occupied() {
+    let world = World::new();
+    for folder in ["alice", "central", "backup", "restored", "tree/trip", "tree/tour", "occupied"] {
+        std::fs::create_dir_all(world.path(folder).join("lost+found")).unwrap();
+        std::fs::write(world.path(folder).join(".DS_Store"), "Finder's").unwrap();
+    }
+    let alice = world.home("alice");
+    assert!(alice.run(&["list"], "").err.contains("there is no home at"));
+
+    world.image("a.bmp", 1);
+    alice.ok(&["register", "alice", "--password-file", "pw"]);
+    alice.ok(&["create-album", "trip"]);
+    alice.ok(&["add-image", "a.bmp"]);
+    assert!(world.path("alice/.DS_Store").exists());
+
+    alice.ok(&["backup", "backup"]);
+    world.home("restored").ok(&["restore-backup", "backup"]);
+    assert_eq!(world.home("restored").names(), ["a.bmp"]);
+
+    alice.ok(&["export", "tree", "--all-albums"]);
+    assert!(world.path("tree/trip/album.txt").exists());
+    alice.ok(&["rename-album", "tour"]);
+    alice.ok(&["export", "tree", "--all-albums"]);
+    assert!(!world.path("tree/trip").exists(), "the folder gets another name");
+
+    std::fs::write(world.path("occupied/.diary"), "a person's").unwrap();
+    let refused = world.home("occupied").run(&["register", "bob", "--password-file", "pw"], "");
+    assert!(refused.code == 5 && refused.err.contains("move those files away"), "{refused:?}");
+}

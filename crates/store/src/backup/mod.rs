@@ -150,12 +150,12 @@ fn blob_size(root: &Path, hash: &Hash) -> Option<u64> {
     fs::metadata(root.join(blob_path(hash))).ok().filter(fs::Metadata::is_file).map(|about| about.len())
 }
 
-/// The names in a folder, without hidden ones, which file managers leave everywhere.
+/// The names in a folder, without hidden ones and others that operating systems leave there.
 fn names_in(folder: &Path) -> Result<Vec<String>, BackupError> {
     let name = |entry: fs::DirEntry| entry.file_name().to_string_lossy().into_owned();
     let list = || fs::read_dir(folder)?.map(|entry| entry.map(name)).collect::<io::Result<Vec<_>>>();
     let mut names = list().map_err(error_at(folder, 0))?;
-    names.retain(|name| !name.starts_with('.'));
+    names.retain(|name| !name.starts_with('.') && !crate::is_left_by_system(name.as_ref()));
     Ok(names)
 }
 

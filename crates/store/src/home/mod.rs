@@ -156,11 +156,10 @@ fn refuse_foreign(path: &Path) -> Result<(), HomeError> {
         return Err(HomeError::NotOurs { path: path.into(), uid });
     }
     let is_home = path.join("lock").exists() || path.join("calotype.db").exists();
-    let is_allowed = |entry: fs::DirEntry| NAMES_BEFORE_HOME.iter().any(|name| entry.file_name() == *name);
-    for entry in fs::read_dir(path).map_err(error_at(path))? {
-        if !is_home && !entry.is_ok_and(is_allowed) {
-            return Err(HomeError::NotAHome { path: path.into() });
-        }
+    let is_empty =
+        crate::is_empty_except(path, |name| NAMES_BEFORE_HOME.iter().any(|allowed| name == *allowed));
+    if !is_empty.map_err(error_at(path))? && !is_home {
+        return Err(HomeError::NotAHome { path: path.into() });
     }
     Ok(())
 }

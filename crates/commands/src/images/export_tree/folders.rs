@@ -122,11 +122,17 @@ impl AlbumFolders {
     }
 
     fn rename(&mut self, old_name: &str, album: &WantedAlbum) -> Result<String> {
-        let name = self.free_name(album, Some(old_name));
+        let mut name = self.free_name(album, Some(old_name));
+
+        // An empty folder with the new name has to go first. That fails if a system has left a file in it.
+        let stays_in_the_way = |path: &Path| is_empty_folder(path) && std::fs::remove_dir(path).is_err();
+        while name != old_name && stays_in_the_way(&self.dir.join(&name)) {
+            self.taken.insert(caseless(&name));
+            name = self.free_name(album, None);
+        }
+
         if name != old_name {
             let path = self.dir.join(&name);
-            // Windows does not rename over an empty folder. This fails for any other.
-            let _ = std::fs::remove_dir(&path);
             platform::disk::rename(self.dir.join(old_name), &path)
                 .map_err(|error| io_failure(&path, error))?;
             self.taken.remove(&caseless(old_name));
@@ -165,8 +171,7 @@ fn folder_name(album_name: &str) -> String {
 
 /// A crash may have left such a folder, before its mark was written.
 fn is_empty_folder(path: &Path) -> bool {
-    let Ok(mut entries) = path.read_dir() else { return false };
-    entries.all(|entry| entry.is_ok_and(|entry| is_temporary(&entry.file_name())))
+    store::is_empty_except(path, is_temporary).unwrap_or(false)
 }
 
 /// Hidden files get lost when people copy folders. Then album.txt still says which album this is.
