@@ -214,7 +214,7 @@ async fn open_home(path: PathBuf, lock_wait: Duration) -> Result<Home, Failure> 
     home.map_err(|error| explain_home_error(&error))
 }
 
-/// Reports to the watchdog that the runtime and the node's loop still work. The same beat ends a node whose home was taken over.
+/// Reports to the watchdog that the runtime and the node's loop still work. The same beat ends a node that has lost its home.
 async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Heartbeat, loop_beat: Heartbeat) {
     /// The longest pause while the process does not rest.
     const BUSY_PAUSE: Duration = Duration::from_secs(1);
@@ -224,7 +224,7 @@ async fn give_signs_of_life(handle: Handle, period: Duration, runtime_beat: Hear
         let loop_beat = loop_beat.clone();
         handle.enqueue(move |node| {
             loop_beat.beat();
-            node.end_if_home_is_taken_over();
+            node.end_if_home_is_lost();
         });
 
         if crate::run::rest::is_resting() {

@@ -211,3 +211,24 @@ fn files_of_the_system_do_not_make_a_folder_occupied() {
     let refused = world.home("occupied").run(&["register", "bob", "--password-file", "pw"], "");
     assert!(refused.code == 5 && refused.err.contains("move those files away"), "{refused:?}");
 }
+
+#[test]
+fn a_node_whose_home_is_moved_away_ends_and_says_why() {
+    let world = World::new();
+    let alice = world.home("alice");
+    world.image("a.bmp", 1);
+    alice.ok(&["register", "alice", "--password-file", "pw"]);
+    alice.ok(&["create-album", "trip"]);
+
+    let log = std::fs::File::create(world.path("log")).unwrap();
+    let mut up = Up::not_ready(alice.command(&["up", "--ready-file", "ready"]).stderr(log).spawn().unwrap());
+    wait_for("the ready file", || world.path("ready").exists().then_some(()));
+    alice.ok(&["add-image", "a.bmp"]);
+    std::fs::rename(world.path("alice"), world.path("moved")).unwrap();
+
+    wait_for("its end", || (!up.is_alive()).then_some(()));
+    let log = std::fs::read_to_string(world.path("log")).unwrap();
+    assert!(log.contains("alice has gone") && log.contains("--home"), "{log}");
+    assert!(!world.path("alice").exists(), "nothing is made at the old place");
+    assert_eq!(world.home("moved").names(), ["a.bmp"]);
+}

@@ -119,10 +119,17 @@ impl Node {
     }
 
     /// Ends the node if another computer has opened its home while this process was suspended. What it has in memory is out of
-    /// date then, and it can store nothing.
-    pub(crate) fn end_if_home_is_taken_over(&mut self) {
+    /// date then, and it can store nothing. The same holds if the home has gone: no photo can be stored, and no command finds the node.
+    pub(crate) fn end_if_home_is_lost(&mut self) {
         if self.home.is_taken_over() {
             self.fatal_failure = Some(self.takeover_failure());
+        } else if self.home.is_gone() {
+            let message = format!(
+                "the home {} has gone: it was moved or deleted, or its disk was disconnected",
+                self.home.path().display()
+            );
+            let hint = "put it back, or name its new place with --home; then start calotype again";
+            self.fatal_failure = Some(Failure::new(Code::NotFound, message, hint));
         }
     }
 

@@ -35,6 +35,8 @@ const READ_INTERVAL: Duration = Duration::from_secs(1);
 /// The same on a disk of this computer, where hardly anybody knocks, after [`QUICK_READS`] reads that found no knock.
 const QUIET_READ_INTERVAL: Duration = Duration::from_secs(5);
 const QUICK_READS: u64 = 15;
+/// After so many reads in a row that found no home, it counts as gone. A disk that is mounted again at once ends nothing.
+const READS_WITHOUT_HOME_MAX: u32 = 3;
 /// How long a holder may leave a knock unanswered.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 /// How long an incomplete file on a disk of this computer is watched. Its holder is writing it now, or lost power then.
@@ -81,6 +83,8 @@ struct OwnFile {
     /// Whether the file was seen to be gone or another's. This is never cleared.
     is_lost: AtomicBool,
     is_released: AtomicBool,
+    /// Whether the last reads have found no home at its path.
+    is_home_gone: AtomicBool,
 }
 
 impl Lease {
@@ -111,6 +115,7 @@ impl Lease {
             is_on_local_disk: me.is_on_local_disk,
             is_lost: AtomicBool::new(false),
             is_released: AtomicBool::new(false),
+            is_home_gone: AtomicBool::new(false),
         })?;
         if was_holder_silent {
             // Another process may have waited for the same holder, and be replacing our file just now.
@@ -128,11 +133,21 @@ impl Lease {
         let answer_knocks = move || {
             let mut answer_count = 0;
             let mut quiet_reads = 0;
+            let mut reads_without_home = 0_u32;
             while stop.recv_timeout(file.read_interval(quiet_reads)) == Err(RecvTimeoutError::Timeout) {
                 quiet_reads += 1;
+                let text = file.read_if_own();
+
+                if text.as_ref().is_err_and(is_gone) {
+                    quiet_reads = 0;
+                    reads_without_home = reads_without_home.saturating_add(1);
+                } else {
+                    reads_without_home = 0;
+                }
+                file.is_home_gone.store(reads_without_home >= READS_WITHOUT_HOME_MAX, Ordering::SeqCst);
 
                 // After an error the knock stays in the file, and is answered at the next turn.
-                if file.read_if_own().is_ok_and(|text| text.is_some_and(|text| text[0] == KNOCK)) {
+                if text.is_ok_and(|text| text.is_some_and(|text| text[0] == KNOCK)) {
                     quiet_reads = 0;
                     answer_count += 1;
                     let _ = overwrite_start(&file.path, first_line(answer_count).as_bytes());
@@ -190,6 +205,11 @@ impl Lease {
     /// Whether another process has taken the lease. This reads no file, and may be a second late.
     pub(super) fn is_lost(&self) -> bool {
         self.file.is_lost.load(Ordering::SeqCst)
+    }
+
+    /// Whether the home is no longer at its path. This reads no file, and may be some seconds late.
+    pub(super) fn is_home_gone(&self) -> bool {
+        self.file.is_home_gone.load(Ordering::SeqCst)
     }
 
     /// Removes the file, if it is still ours. Does nothing while a write is under way.

@@ -89,6 +89,17 @@ impl Home {
         self.inner.lease.as_ref().is_some_and(Lease::is_lost)
     }
 
+    /// Whether the folder is no longer at its path, because it was moved or deleted, or its disk was taken away. The answer may be
+    /// some seconds late. This never waits for a network disk.
+    #[doc(hidden)]
+    pub fn is_gone(&self) -> bool {
+        match &self.inner.lease {
+            Some(lease) => lease.is_home_gone(),
+            // Only a home on a disk of this computer can be open without a lease.
+            None => self.tmp().try_exists().is_ok_and(|exists| !exists),
+        }
+    }
+
     /// Lets other computers open the home at once. For a process that is about to end, and may not get to drop each clone.
     pub fn release_lease(&self) {
         if let Some(lease) = &self.inner.lease {
