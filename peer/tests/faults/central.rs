@@ -119,3 +119,51 @@ fn who_guesses_passwords_is_held_up_and_nobody_else() {
     let (code, session) = login(&alice, "pw");
     assert_eq!(code, 0, "{session}");
 }
+
+/// Waits until `status` names a problem of this kind with the central, and checks that `doctor` says the same.
+fn assert_both_report(home: &crate::world::Home<'_>, kind: &str) {
+    let status = wait_for(kind, || {
+        Some(home.json(&["status"])).filter(|status| status["central_problems"][0]["kind"] == kind)
+    });
+    assert_eq!(status["central"], "down");
+    let problem = &status["central_problems"][0];
+
+    let doctor: Value = serde_json::from_str(&home.run(&["doctor", "--json"], "").out).unwrap();
+    let findings = doctor["findings"].as_array().unwrap();
+    let is_the_same =
+        |finding: &Value| ["kind", "what", "why"].iter().all(|key| finding[key] == problem[key]);
+    assert!(findings.iter().any(is_the_same), "{problem} is not in {doctor}");
+
+    let page = home.ok(&["status"]);
+    let line = page.lines().find(|line| line.starts_with("PROBLEM"));
+    assert!(line.is_some_and(|line| line.ends_with(problem["what"].as_str().unwrap())), "{page}");
+}
+
+#[test]
+fn status_and_doctor_report_the_same_problems_with_the_central() {
+    let world = World::new();
+    let central = Central::start(&world, "served", "127.0.0.1:0");
+    let address = central.address.clone();
+    let bob = world.home("bob");
+    let register = ["--central", &address, "register", "bob", "--password-file", "pw"];
+    bob.ok(&register);
+    let up = bob.up(&[]);
+    wait_for("the central", || (bob.json(&["status"])["central"] == "connected").then_some(()));
+    assert!(!bob.ok(&["status"]).contains("PROBLEM"));
+
+    central.kill();
+    wait_for("it to be missed", || (bob.json(&["status"])["central"] == "down").then_some(()));
+    assert!(!bob.ok(&["status"]).contains("PROBLEM"), "a server that is off needs no attention");
+
+    let other = Central::start(&world, "other", &address);
+    assert_both_report(&bob, "central");
+    assert!(bob.ok(&["status"]).contains("central trust WORDS"));
+    other.kill();
+    assert_eq!(up.end(), 0);
+
+    // The first server is back without its accounts, and somebody takes Bob's name.
+    wipe(&world.path("served"));
+    let _central = Central::start(&world, "served", &address);
+    world.home("stranger").ok(&register);
+    assert_both_report(&bob, "no-session");
+}

@@ -1,6 +1,7 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
 use node::custody::{Custody, Level};
+use node::diagnose::Finding;
 use node::disk_room::{NoRoomFor, no_room_for};
 use node::jobs::{JobKind, JobState};
 use node::overruled::NotShown;
@@ -274,6 +275,9 @@ struct StatusKeys {
     /// The members who use a successor that the user does not follow.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gone_on: Vec<GoneOn>,
+    /// What is wrong with the central and needs a person, as `doctor` reports it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    central_problems: Vec<Finding>,
 }
 
 impl ReplyKeys for StatusKeys {}
@@ -293,9 +297,7 @@ impl Status {
 
     /// How things stand for somebody whose current album is this one.
     pub(crate) async fn in_album(node: &Handle, current: Option<AlbumId>) -> Result<Reply> {
-        let is_connecting = node.with(|node| {
-            node.signed_in && node.central.client.is_none() && node.central.connect_error.is_none()
-        });
+        let is_connecting = node.with(|node| node.signed_in && node.central.is_connecting());
         if is_connecting.await? {
             // An error is ignored: the state of the central is part of the answer.
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
@@ -394,6 +396,8 @@ impl Status {
         let mut health = HealthKeys { cautions, household: Vec::new(), successions };
         Box::pin(health.add_household(node)).await;
 
+        let read_problems =
+            |node: &mut Node| if node.signed_in { node.central.problems() } else { Vec::new() };
         let keys = StatusKeys {
             offline: OfflineKey::of(node),
             health,
@@ -402,6 +406,7 @@ impl Status {
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
             gone_on,
+            central_problems: node.with(read_problems).await?,
         };
         Ok(Reply::Status(state).with_keys(&keys))
     }
@@ -543,6 +548,7 @@ impl NodeState {
             before_disk..before_disk,
             self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
         );
+        lines.splice(0..0, keys.central_problems.iter().flat_map(problem_rows));
         if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, &keys.health));
         }
@@ -695,6 +701,15 @@ fn refused_text(state: &NodeState) -> Option<String> {
         line.push_str(&format!(" ({share_word} from {})", shorten(&worst.user, USER_NAME_COLUMNS)));
     }
     Some(line)
+}
+
+/// The rows about one problem with the central. Its reason may quote the central, so it is cleaned and shortened.
+fn problem_rows(problem: &Finding) -> [(&'static str, String); 3] {
+    [
+        ("PROBLEM", shorten(&problem.what, REASON_COLUMNS)),
+        ("", shorten(&problem.why, REASON_COLUMNS)),
+        ("to fix", shorten(&problem.next, REASON_COLUMNS)),
+    ]
 }
 
 /// The rows about the purged photos of one album.

@@ -3,8 +3,8 @@
 //! [`ask_central`] finds out, in this order: whether the central can be reached, whether this node has a session (is logged in)
 //! there, and which devices of the members it knows.
 
-use ::central::proto::{Code as Refused, PeerEntry};
-use ::central::{Client, ClientError, Pin};
+use ::central::proto::PeerEntry;
+use ::central::{Client, Pin};
 use node::CentralChoice;
 use node::diagnose::{CentralCheck, NameOwner};
 use tokio::time::{Instant, timeout_at};
@@ -101,12 +101,8 @@ async fn check_session(handle: &Handle, own_node: &OwnNode, client: &Client) -> 
     // The node may be opening the session just now.
     let deadline = Instant::now() + SESSION_WAIT;
     loop {
-        let last_error = match client.lookup(name).await {
-            Ok(found) if found.user == user => return (None, NameOwner::ThisUser),
-            Ok(_) => return (None, NameOwner::SomebodyElse),
-            Err(ClientError::Refused(failure)) if failure.code == Refused::NotFound => {
-                return (None, NameOwner::Nobody);
-            }
+        let last_error = match central::ask_name_owner(client, name, user).await {
+            Ok(owner) => return (None, owner),
             Err(error) => error.to_string(),
         };
         let refusal = handle.with(|node| node.central.session_error.clone()).await;
@@ -123,16 +119,8 @@ async fn check_session(handle: &Handle, own_node: &OwnNode, client: &Client) -> 
 async fn connect_again(own_node: &OwnNode) -> Option<Result<Client, CentralCheck>> {
     let CentralChoice::Address(address) = &own_node.choice else { return None };
     let pin = own_node.pinned.map_or(Pin::FirstUse, Pin::Key);
-    let address = address.clone();
-    Some(match Client::connect(&address, pin).await {
+    Some(match Client::connect(address, pin).await {
         Ok((client, _)) => Ok(client),
-        Err(ClientError::KeyChanged { .. }) => Err(CentralCheck::KeyChanged { address }),
-        Err(ClientError::Unreachable { reason: why, .. }) => Err(CentralCheck::Unreachable { address, why }),
-        Err(error @ ClientError::Timeout { .. }) => {
-            Err(CentralCheck::Unreachable { address, why: error.to_string() })
-        }
-        Err(error @ (ClientError::Protocol { .. } | ClientError::Refused(_))) => {
-            Err(CentralCheck::NotUnderstood { address, why: error.to_string() })
-        }
+        Err(error) => Err(central::check_of_error(address.clone(), &error)),
     })
 }

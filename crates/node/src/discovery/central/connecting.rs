@@ -10,7 +10,8 @@ use central::embedded::Embedded;
 use central::reach::Reach;
 use central::{Client, ClientError, Pin, embedded};
 
-use super::machine_off_message;
+use super::{check_of_error, machine_off_message};
+use crate::diagnose::CentralCheck;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, news};
 
@@ -21,12 +22,27 @@ pub(crate) struct CentralConnection {
     pub(super) key: Fingerprint,
 }
 
+/// Why there is no connection with a central.
+pub(crate) struct ConnectFailure {
+    /// The reason, for people.
+    pub(crate) reason: String,
+    /// What it says about the central.
+    pub(super) check: CentralCheck,
+}
+
+/// For a failure on this computer, which says nothing about the central.
+impl From<String> for ConnectFailure {
+    fn from(reason: String) -> Self {
+        ConnectFailure { reason, check: CentralCheck::NotAsked }
+    }
+}
+
 /// Connects to a central. The built-in central is started if nobody runs it; `served_central` then holds it.
 pub(crate) async fn connect(
     handle: &Handle,
     choice: &CentralChoice,
     served_central: &mut Option<Embedded>,
-) -> Result<CentralConnection, String> {
+) -> Result<CentralConnection, ConnectFailure> {
     let (address, pin) = match choice {
         CentralChoice::Embedded { dir } => {
             let read_reach =
@@ -45,7 +61,9 @@ pub(crate) async fn connect(
         Ok(connected) => connected,
         Err(error) => {
             note_central_fault(handle, &error).await;
-            return Err(explain_failed_connection(handle, &error, address).await);
+            let check = check_of_error(address.clone(), &error);
+            let reason = explain_failed_connection(handle, &error, address).await;
+            return Err(ConnectFailure { reason, check });
         }
     };
     if pin == Pin::FirstUse {
@@ -61,7 +79,8 @@ pub(crate) async fn connect(
         };
         let is_trusted = handle.with(pin_first_key).await.map_err(|failure| failure.message)?;
         if !is_trusted {
-            return Err(format!("the central server at {address} has another key than the trusted one"));
+            let reason = format!("the central server at {address} has another key than the trusted one");
+            return Err(ConnectFailure { reason, check: CentralCheck::KeyChanged { address } });
         }
     }
     Ok(CentralConnection { client, address, key })

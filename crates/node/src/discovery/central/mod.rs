@@ -12,7 +12,8 @@
 //! * `member_devices`: where the members are
 //!
 //! `uninvited` keeps the removals that the central reports, and `for_commands` lends the connection to commands. `machine`
-//! names the machine on which the central runs. `joining` knows when a new membership is no news.
+//! names the machine on which the central runs. `joining` knows when a new membership is no news. `trouble` tells `status`
+//! and `doctor` what is wrong.
 
 mod album_lists;
 mod album_updates;
@@ -24,6 +25,7 @@ mod member_devices;
 mod own_devices;
 mod reconnecting;
 mod session;
+mod trouble;
 mod uninvited;
 
 use std::collections::BTreeMap;
@@ -36,6 +38,7 @@ use crdt::keys::{Certificate, KeyPair};
 use tokio::sync::{Notify, watch};
 
 use crate::CentralChoice;
+use crate::diagnose::{CentralCheck, NameOwner};
 use crate::more_centrals::{MoreCentrals, NamedRelays};
 use crate::relays::Relays;
 use crate::run::Node;
@@ -56,6 +59,8 @@ pub use own_devices::compare_devices;
 pub use reconnecting::run;
 pub(crate) use reconnecting::{RECONNECT_WAIT_MAX, RECONNECT_WAIT_MIN};
 pub(crate) use session::{UPDATE_INTERVAL, announce_address, handle_push};
+#[doc(hidden)]
+pub use trouble::{ask_name_owner, check_of_error};
 
 /// What the node knows of its central, shared between the loop and the task that connects.
 #[derive(Clone, Default)]
@@ -83,8 +88,12 @@ pub struct CentralState {
     pub joins: Joins,
     /// Why the last attempt to connect failed.
     pub connect_error: Option<String>,
+    /// What that failure says about the central.
+    failed_check: CentralCheck,
     /// Why the central is connected, but does not let this device log in.
     pub session_error: Option<String>,
+    /// Who has this user's name at the central.
+    name_owner: NameOwner,
     /// Whether the connection is new and this device has still to log in on it.
     is_logging_in: bool,
     /// Albums from which this user was removed according to the central, with who did it. Nothing but the central's
@@ -121,6 +130,7 @@ impl CentralState {
     pub fn leave_central(&mut self) {
         self.client = None;
         self.connect_error = None;
+        self.failed_check = CentralCheck::NotAsked;
         self.leave_request.notify_one();
     }
 
@@ -133,10 +143,10 @@ impl CentralState {
         }
     }
 
-    /// `connected`, `down` or `none` (nobody is logged in).
+    /// `connected`, `down` or `none` (nobody is logged in). A central that does not let this device in is of no use, and so is down.
     pub fn state_name(&self, signed_in: bool) -> &'static str {
         match (&self.client, signed_in) {
-            (Some(client), true) if !client.is_closed() => "connected",
+            (Some(client), true) if !client.is_closed() && self.session_error.is_none() => "connected",
             (_, false) => "none",
             _ => "down",
         }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::connecting::{CentralConnection, connect};
 use super::session::serve_connection;
 use super::{central_machine, machine_off_message};
+use crate::diagnose::{CentralCheck, NameOwner};
 use crate::lan::CentralSearch;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, lan, news};
@@ -67,9 +68,10 @@ async fn stay_connected(handle: &Handle) -> Result<(), Failure> {
                 let loss = handle.with(move |node| note_lost_connection(node, reason)).await?;
                 untold_loss = loss.map(|loss| (loss, Instant::now() + quiet_time));
             }
-            Err(reason) => {
+            Err(failure) => {
                 let note_error = move |node: &mut Node| {
-                    node.central.connect_error = Some(reason);
+                    node.central.connect_error = Some(failure.reason);
+                    node.central.failed_check = failure.check;
                     node.key_to_search(&choice)
                 };
                 let key = handle.with(note_error).await?;
@@ -107,6 +109,9 @@ fn take_connection(
     let CentralConnection { client, address, key } = connection;
     let had_failed = node.central.connect_error.take().is_some();
     node.central.client = Some(client);
+    node.central.failed_check = CentralCheck::NotAsked;
+    node.central.session_error = None;
+    node.central.name_owner = NameOwner::ThisUser;
     node.central.is_logging_in = node.signed_in;
     node.central.address = Some(address.clone());
     node.central.key = Some(key);

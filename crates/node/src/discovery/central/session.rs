@@ -18,7 +18,9 @@ use super::album_updates::AlbumUpdates;
 use super::connecting::note_central_fault;
 use super::member_devices::learn_members;
 use super::own_devices::compare_devices;
+use super::{Identity, ask_name_owner};
 use crate::code::{answer, own_codes};
+use crate::diagnose::NameOwner;
 use crate::run::{Handle, Node, rest};
 use crate::{news, reach};
 
@@ -75,12 +77,6 @@ pub(super) async fn serve_connection(handle: &Handle, client: &Client) -> String
         }
         let updated = update_session(handle, client, &mut in_session, &mut albums, is_regular).await;
         renewals_left = if updated.is_ok() { RENEWALS_AT_REST } else { 0 };
-        let session_error = match &updated {
-            Err(ClientError::Refused(failure)) if !in_session => Some(failure.message.clone()),
-            _ => None,
-        };
-        // It can fail only if the node is ending.
-        let _ = handle.with(move |node| node.central.session_error = session_error).await;
         match updated {
             Ok(is_complete) => next_update = if is_complete { next_regular_update } else { Instant::now() },
             Err(ClientError::Refused(failure)) => {
@@ -115,7 +111,10 @@ async fn update_session(
 ) -> Result<bool, ClientError> {
     let read_identity = |node: &mut Node| {
         let identity = if node.signed_in { node.identity() } else { None };
-        node.central.is_logging_in &= identity.is_some();
+        if identity.is_none() {
+            node.central.is_logging_in = false;
+            node.central.session_error = None;
+        }
         identity
     };
     let Ok(Some(identity)) = handle.with(read_identity).await else {
@@ -124,10 +123,7 @@ async fn update_session(
     };
     let is_new_session = !*in_session;
     if is_new_session {
-        // If the central has lost its database, it accepts the name again from a device that proves its key.
-        let resumed = client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await;
-        handle.enqueue(|node| node.central.is_logging_in = false);
-        resumed?;
+        log_in(handle, client, &identity).await?;
         *in_session = true;
         *albums = AlbumUpdates::default();
         let possible_relay = client.clone();
@@ -148,6 +144,31 @@ async fn update_session(
     let is_complete = albums.exchange(handle, client, &identity, is_regular).await?;
     albums.update_listing(handle, client, &identity.certificate.user(), is_regular).await?;
     Ok(is_complete)
+}
+
+/// Begins a session, and notes in the node what came of that.
+async fn log_in(handle: &Handle, client: &Client, identity: &Identity) -> Result<(), ClientError> {
+    // If the central has lost its database, it accepts the name again from a device that proves its key.
+    let resumed = client.resume_or_reclaim(&identity.name, &identity.certificate, &identity.device).await;
+
+    let mut session_error = None;
+    let mut name_owner = NameOwner::ThisUser;
+    match &resumed {
+        Ok(name_there) if *name_there != identity.name => {
+            let asked = ask_name_owner(client, &identity.name, identity.certificate.user()).await;
+            name_owner = asked.unwrap_or_default();
+        }
+        Err(ClientError::Refused(failure)) => session_error = Some(failure.message.clone()),
+        _ => {}
+    }
+
+    // All of this changes at once, so that whoever has waited for the login also sees its result.
+    handle.enqueue(move |node| {
+        node.central.is_logging_in = false;
+        node.central.session_error = session_error;
+        node.central.name_owner = name_owner;
+    });
+    resumed.map(drop)
 }
 
 /// Tells the central at which addresses this device can be reached, and what it calls itself.

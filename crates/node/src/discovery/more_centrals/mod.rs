@@ -91,7 +91,7 @@ async fn keep_session(handle: Handle, address: String, named_by: NamedBy) {
                 wait = RECONNECT_WAIT_MIN;
                 serve_connection(&handle, &connection.client, named_by).await
             }
-            Err(reason) => reason,
+            Err(failure) => failure.reason,
         };
         if note_state(&handle, &address, named_by, Some(reason)).await.is_err() {
             return;

@@ -4,15 +4,26 @@
 //! Each check reads the [`Facts`] that the command has collected, and adds a passed check or a finding to the report.
 //! `find(check, kind, about)` names a finding for scripts; `explain(what, why, next)` gives its three texts for people.
 
-use super::Diagnosis;
 use super::facts::{CentralCheck, Facts, NameOwner, RelayCheck};
+use super::{Diagnosis, Finding};
 
 /// From this difference on, `doctor` reports that a clock is wrong, in milliseconds. No decision depends on clocks, but
 /// chat and images are shown with the times of their authors.
 pub const CLOCK_APART_MS: u64 = 120_000;
 
-pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
-    match &facts.central {
+/// The findings about the central for which a person has to do something. `status` shows these. A central that is only out of
+/// reach is not among them, because that is usual for a laptop, and ends by itself.
+pub(crate) fn central_problems(check: &CentralCheck) -> Vec<Finding> {
+    let mut report = Diagnosis::default();
+    if !matches!(check, CentralCheck::Unreachable { .. }) {
+        judge_connection(check, &mut report);
+    }
+    report.findings
+}
+
+/// The one place that decides what is wrong with the connection to the central.
+fn judge_connection(check: &CentralCheck, report: &mut Diagnosis) {
+    match check {
         CentralCheck::NotAsked => {}
         CentralCheck::Connected { address, server, ahead_ms, session_error, name_owner } => {
             report.pass("central", format!("{server} at {address}"));
@@ -40,6 +51,11 @@ pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
             )
         }
     }
+}
+
+pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
+    judge_connection(&facts.central, report);
+
     if facts.unsigned_count > 0 {
         report.find("key", "unsigned", None).explain(
             "the central server sent false data",

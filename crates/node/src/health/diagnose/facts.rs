@@ -66,7 +66,7 @@ pub struct DiskSpace {
     pub wanted_bytes: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub enum CentralCheck {
     #[default]
     NotAsked,

@@ -20,6 +20,7 @@ use members::{check_member, explain_missing_album};
 use this_machine::{check_account, check_guests, check_lan_permission, check_machine, check_own_addresses};
 
 pub use central_server::CLOCK_APART_MS;
+pub(crate) use central_server::central_problems;
 pub use facts::{
     AccountState, CentralCheck, Contact, DiskSpace, Facts, GuestCheck, LocalCentrals, Member, MissingAlbum,
     NameOwner, RelayCheck,
