@@ -1,6 +1,7 @@
-"""What a node costs after purges, while it idles, and in an export. Prints a Markdown table with a row for each program. Linux only.
+"""What a node costs after purges, while it idles or watches a folder, and in an export. Prints a Markdown table with a row for each program. Linux only.
 
-Each part takes at most two minutes for two programs. `idle` needs curl, and programs that know vaults and phones.
+Each part takes at most two minutes for two programs. `idle` needs curl, and programs that know vaults and phones. `watch` takes
+longer for a large folder, and with `--share` it needs bindfs.
 """
 
 import argparse
@@ -10,6 +11,7 @@ import hashlib
 import json
 import os
 import statistics
+import struct
 import subprocess
 import sys
 import tempfile
@@ -20,10 +22,12 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parent.parent / folder) for folder in ("bench", "lib")]
 import small_jpegs
 from loopback import Peers
+from syncthing import until
 
 KEPT = 1000
 ALBUMS = 200
 ROUNDS = 5
+PHOTOS_PER_FOLDER = 100
 
 
 def processor_ms(peers: Peers) -> float:
@@ -103,6 +107,83 @@ def idle(all_peers: list[Peers], folder: Path, options: argparse.Namespace) -> N
         print(f"| {peers.program} | {percent:.2f} % | {count_now - count} | {changed} |")
 
 
+def wake_ups(peers: Peers) -> int:
+    """Of the node's present threads, since they began."""
+    states = (path.read_text() for path in Path(f"/proc/{peers.running['a'].pid}/task").glob("*/status"))
+    return sum(int(state.split("\nvoluntary_ctxt_switches:")[1].split()[0]) for state in states)
+
+
+def bitmap(shade: int) -> bytes:
+    """A BMP of one pixel."""
+    return struct.pack("<2sIIIIiiHH24x", b"BM", 58, 0, 54, 40, 1, 1, 1, 24) + bytes([shade, 0, 0, 0])
+
+
+def ask(peers: Peers, command: str, key: str) -> list[dict[str, object]]:
+    return list(json.loads(peers.run("a", command, "--json", stdout=subprocess.PIPE).stdout)[key])
+
+
+def seconds_until_added(peers: Peers, path: Path, shade: int) -> float:
+    count = len(ask(peers, "get-images", "images"))
+    begun = time.monotonic()
+    path.write_bytes(bitmap(shade))
+    while len(ask(peers, "get-images", "images")) == count:
+        assert time.monotonic() - begun < 600, f"{path} was not added"
+        time.sleep(0.5)
+    return time.monotonic() - begun
+
+
+def watch_one(peers: Peers, options: argparse.Namespace, mounts: contextlib.ExitStack) -> str:
+    # The files are copies of one picture, so that the album's index has no work. A quiet folder's cost does not depend on their bytes.
+    photos = peers.at / "photos"
+    photos.mkdir()
+    for number in range(options.count):
+        subfolder = photos / str(number // PHOTOS_PER_FOLDER)
+        subfolder.mkdir(exist_ok=True)
+        (subfolder / f"{number}.bmp").write_bytes(bitmap(0))
+
+    # The files are written behind the mount, as by another computer.
+    watched = photos
+    if options.share:
+        watched = peers.at / "share"
+        watched.mkdir()
+        subprocess.run(["bindfs", photos, watched], check=True)
+        mounts.callback(subprocess.run, ["fusermount", "-uz", watched], check=True)
+
+    peers.run("a", "config", "set", "watch_folder", watched)
+    peers.down("a")
+    peers.up("a")
+    mounts.callback(end, peers)
+
+    def has_added_all() -> bool:
+        time.sleep(1)
+        return any(job["kind"] == "watch" and job["last_success"] for job in ask(peers, "status", "jobs"))
+
+    if options.count:
+        until(has_added_all)
+    # The index and the check of files begin after 30 s, and idle threads end 10 s later.
+    time.sleep(50)
+
+    ms_before, wake_ups_before = processor_ms(peers), wake_ups(peers)
+    time.sleep(options.seconds)
+    per_minute = (processor_ms(peers) - ms_before) / 1000 * 60 / options.seconds
+    per_second = (wake_ups(peers) - wake_ups_before) / options.seconds
+
+    (photos / "0").mkdir(exist_ok=True)
+    new = seconds_until_added(peers, photos / "0/new.bmp", 1)
+    time.sleep(10)
+    overwritten = seconds_until_added(peers, photos / "0/new.bmp", 2)
+    return f"| {peers.program} | {per_minute:.2f} s | {per_second:.1f} | {new:.0f} s | {overwritten:.0f} s |"
+
+
+def watch(all_peers: list[Peers], folder: Path, options: argparse.Namespace) -> None:
+    place = "on a share" if options.share else "on a local disk"
+    print(f"| {options.count} photos {place} | processor time a minute | wake-ups a second | a new photo is added after | an overwritten one |")
+    print("|---|---|---|---|---|")
+    for peers in all_peers:
+        with contextlib.ExitStack() as mounts:
+            print(watch_one(peers, options, mounts))
+
+
 def seconds(work: Callable[..., object], *arguments: object) -> float:
     os.sync()
     begun = time.monotonic()
@@ -145,11 +226,12 @@ def end(peers: Peers) -> None:
 
 
 def main() -> None:
-    parts = {"purges": purges, "idle": idle, "export": export}
+    parts = {"purges": purges, "idle": idle, "watch": watch, "export": export}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("part", choices=parts)
     parser.add_argument("programs", type=Path, nargs="+")
-    parser.add_argument("--count", type=int, default=5000, help="purged images, or small files to export")
+    parser.add_argument("--count", type=int, default=5000, help="purged images, watched photos, or small files to export")
+    parser.add_argument("--share", action="store_true", help="watch the folder through FUSE, which reports no changes")
     parser.add_argument("--seconds", type=int, default=60, help="of idling")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:

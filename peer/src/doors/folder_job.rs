@@ -1,29 +1,46 @@
 //! Tells the node how a watched or followed folder is doing, so that it is in the list of background jobs while its command runs.
 
 use std::path::Path;
+use std::time::Duration;
 
 use commands::api::{JobNews, ReportJob};
 use commands::control::Control;
-use node::jobs::{Job, JobHealth, JobKind, SILENCE_MAX};
-use tokio::time::sleep;
+use node::jobs::{Job, JobHealth, JobKind};
+use node::run::Handle;
+use platform::wakeups::Ticks;
+
+/// How often the node is told that the job still runs. This is well below `node::jobs::SILENCE_MAX`, and an idle node wakes at these
+/// moments anyway.
+const SIGN_OF_LIFE_INTERVAL: Duration = Duration::from_secs(12);
 
 /// The job of one folder.
 pub struct FolderJob<'a> {
     job: Job,
     control: &'a Control,
+    /// The node, if it runs in this process.
+    own_node: Option<&'a Handle>,
 }
 
 impl<'a> FolderJob<'a> {
     pub fn new(kind: JobKind, folder: &Path, control: &'a Control) -> Self {
-        FolderJob { job: Job::new(kind, &folder.display().to_string()), control }
+        FolderJob { job: Job::new(kind, &folder.display().to_string()), control, own_node: None }
+    }
+
+    /// The same job, which gives its signs of life directly. Each request over the socket wakes several threads.
+    pub fn beside(self, own_node: &'a Handle) -> Self {
+        FolderJob { own_node: Some(own_node), ..self }
     }
 
     /// Keeps the job in the list until `work` is done.
     pub async fn run<T>(&self, work: impl Future<Output = T>) -> T {
         let keep_listed = async {
+            let mut ticks = Ticks::every(SIGN_OF_LIFE_INTERVAL);
             loop {
-                self.send(JobNews::StillRuns).await;
-                sleep(SILENCE_MAX / 4).await;
+                match self.own_node {
+                    Some(node) => node.jobs().still_runs(self.job.clone()),
+                    None => self.send(JobNews::StillRuns).await,
+                }
+                ticks.tick().await;
             }
         };
         let result = tokio::select! {

@@ -31,3 +31,4 @@ mod stage;
 mod styles;
 mod twins;
 mod verify;
+mod watched_folder;

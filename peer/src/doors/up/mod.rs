@@ -111,19 +111,20 @@ async fn run_node(
     ));
     tokio::select! {
         ended = running.wait_for_end() => ended,
-        () = watch_folder(invocation, &control, ui) => Ok(()),
+        () = watch_folder(invocation, running, &control, ui) => Ok(()),
     }
 }
 
 /// Adds the pictures that appear in the settings' watched folder. Never returns: if nothing can be added, as without an album, it
 /// tries again later.
-async fn watch_folder(invocation: &Invocation, control: &Control, ui: &Ui) {
+async fn watch_folder(invocation: &Invocation, running: &RunningNode, control: &Control, ui: &Ui) {
     let Some(dir) = invocation.settings.watch_folder.value.clone() else {
         return std::future::pending().await;
     };
     let album = invocation.flags.album.clone();
     let folder = WatchedFolder { album, dir, strip_gps: invocation.settings.strip_gps.value };
-    let job = super::folder_job::FolderJob::new(node::jobs::JobKind::Watch, &folder.dir, control);
+    let job = super::folder_job::FolderJob::new(node::jobs::JobKind::Watch, &folder.dir, control)
+        .beside(running.handle());
     let keep_trying = async {
         let mut last_message = None;
         loop {

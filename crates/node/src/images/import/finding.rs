@@ -2,6 +2,7 @@
 //! is searched, with the folders in it, for what looks like a photo or a video.
 
 use std::collections::BTreeSet;
+use std::fs::FileType;
 use std::path::{Path, PathBuf};
 
 use messages::Code;
@@ -64,10 +65,8 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
             continue;
         }
 
-        // A pattern such as `~/Pictures/*` names a library too, so its name is no wish to share all of it.
-        if libraries::is_apple_library(&path.canonicalize().unwrap_or_else(|_| path.clone())) {
-            let message = format!("it is {APPLE_LIBRARY}");
-            on_found(FoundPath::Failed(failed_file(path, Code::Denied, message, APPLE_LIBRARY_HINT)));
+        if let Some(refusal) = refusal_of_folder(path) {
+            on_found(FoundPath::Failed(refusal));
             continue;
         }
 
@@ -105,37 +104,68 @@ fn search_folder(
     };
     paths.sort();
     for path in paths {
-        let Ok(kind) = path.metadata().map(|metadata| metadata.file_type()) else {
-            if path.is_symlink() && reason_to_pass_over(&path, false).is_none() {
-                on_found(FoundPath::PassedOver(path, "a link that leads nowhere"));
-            }
-            continue;
-        };
-        let leads_up =
-            || path.is_symlink() && path.canonicalize().is_ok_and(|target| true_path.starts_with(target));
-        match reason_to_pass_over(&path, kind.is_dir())
-            .or_else(|| kind.is_dir().then(|| reason_on_disk(&path))?)
-        {
-            Some(reason) if may_hold_pictures(&path, DEPTH_MAX) => {
-                on_found(FoundPath::PassedOver(path, reason))
-            }
-            Some(_) => {}
-            None if kind.is_file() => on_found(classify_file(path)),
-            None if !kind.is_dir() => {}
-            // It would bring all that lies beside the folder, too.
-            None if leads_up() => on_found(FoundPath::PassedOver(path, "a link to a folder above it")),
-            None if depth < DEPTH_MAX => search_folder(&path, depth + 1, searched, on_found),
-            None => {
-                let message = format!("it lies more than {DEPTH_MAX} folders deep");
-                on_found(FoundPath::Failed(failed_file(
-                    &path,
-                    Code::TooLarge,
-                    message,
-                    "add this folder by itself",
-                )));
-            }
+        let kind = path.metadata().ok().map(|metadata| metadata.file_type());
+        match judge_entry(path, kind, &true_path, depth) {
+            FolderEntry::Folder(path) => search_folder(&path, depth + 1, searched, on_found),
+            FolderEntry::Found(found) | FolderEntry::Guessed(found) => on_found(found),
+            FolderEntry::Ignored => {}
         }
     }
+}
+
+/// What a search makes of one name in a folder.
+#[doc(hidden)]
+pub enum FolderEntry {
+    /// A folder that is searched too.
+    Folder(PathBuf),
+    Found(FoundPath),
+    /// A file whose first bytes cannot be read now, so that only its name has counted.
+    Guessed(FoundPath),
+    Ignored,
+}
+
+/// Judges one name in a folder. `kind` is what it leads to, if anything. `true_folder` is the folder's path without links, and
+/// `depth` says how far that lies below the folder that was named.
+#[doc(hidden)]
+pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, depth: usize) -> FolderEntry {
+    let Some(kind) = kind else {
+        if path.is_symlink() && reason_to_pass_over(&path, false).is_none() {
+            return FolderEntry::Found(FoundPath::PassedOver(path, "a link that leads nowhere"));
+        }
+        return FolderEntry::Ignored;
+    };
+
+    let leads_up =
+        || path.is_symlink() && path.canonicalize().is_ok_and(|target| true_folder.starts_with(target));
+    match reason_to_pass_over(&path, kind.is_dir())
+        .or_else(|| kind.is_dir().then(|| reason_on_disk(&path))?)
+    {
+        Some(reason) if may_hold_pictures(&path, DEPTH_MAX) => {
+            FolderEntry::Found(FoundPath::PassedOver(path, reason))
+        }
+        Some(_) => FolderEntry::Ignored,
+        None if kind.is_file() => match decoder::explain::read_head(&path) {
+            Ok(head) => FolderEntry::Found(classify_file(path, &head)),
+            Err(_) => FolderEntry::Guessed(classify_file(path, &[])),
+        },
+        None if !kind.is_dir() => FolderEntry::Ignored,
+        // It would bring all that lies beside the folder, too.
+        None if leads_up() => FolderEntry::Found(FoundPath::PassedOver(path, "a link to a folder above it")),
+        None if depth < DEPTH_MAX => FolderEntry::Folder(path),
+        None => {
+            let message = format!("it lies more than {DEPTH_MAX} folders deep");
+            let failed = failed_file(&path, Code::TooLarge, message, "add this folder by itself");
+            FolderEntry::Found(FoundPath::Failed(failed))
+        }
+    }
+}
+
+/// Why a folder is not searched even if the user names it.
+#[doc(hidden)]
+pub fn refusal_of_folder(path: &Path) -> Option<FailedFile> {
+    // A pattern such as `~/Pictures/*` names a library too, so its name is no wish to share all of it.
+    let is_library = libraries::is_apple_library(&path.canonicalize().unwrap_or_else(|_| path.to_owned()));
+    is_library.then(|| failed_file(path, Code::Denied, format!("it is {APPLE_LIBRARY}"), APPLE_LIBRARY_HINT))
 }
 
 /// Why a search leaves out a folder whose name does not tell.
@@ -175,12 +205,11 @@ pub(crate) fn judge_by_name(archive: &Path, inside: &Path) -> Option<FoundPath> 
 
 /// What a file in a folder is, judged by its first bytes. A file that only its name calls an image is listed too: it fails
 /// later, and the user hears of it.
-fn classify_file(path: PathBuf) -> FoundPath {
-    let head = decoder::explain::read_head(&path).unwrap_or_default();
-    if let Some(kind) = codec::refused_media_name(&head) {
+fn classify_file(path: PathBuf, head: &[u8]) -> FoundPath {
+    if let Some(kind) = codec::refused_media_name(head) {
         return FoundPath::Unsupported(path, kind);
     }
-    let has_image_head = codec::file_name_endings(&head).is_some() && !has_ending(&path, &SOUND_ENDINGS);
+    let has_image_head = codec::file_name_endings(head).is_some() && !has_ending(&path, &SOUND_ENDINGS);
     // TypeScript has the ending `mts` too.
     let is_text = !head.is_empty() && !head.contains(&0);
     if has_image_head || has_ending(&path, &IMAGE_ENDINGS) && !(is_text && has_ending(&path, &["mts"])) {

@@ -36,12 +36,16 @@ use crate::run::{Handle, clock_ms};
 
 pub use checking::CheckedFile;
 pub(crate) use finding::judge_by_name;
+#[doc(hidden)]
+pub use finding::{FolderEntry, judge_entry, refusal_of_folder};
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
 pub(crate) use libraries::library_around;
 #[doc(hidden)]
 pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT, LIBRARY_WARNING};
 pub use name_text::name_as_text;
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
+#[doc(hidden)]
+pub use store::is_left_by_system;
 
 /// Files on their way into one album.
 pub struct Import {
