@@ -5,6 +5,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
+use decoder::DecodeError;
 use node::import::FailedFile;
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
@@ -78,10 +79,11 @@ impl Command for Appeared {
         let paths = self.paths;
         let find_new_files = move || -> Vec<NewFile> {
             let new_file = |path: PathBuf| {
-                let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path)?);
+                // A file without a stamp cannot be read now. It goes to the import too, which reports why.
+                let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path));
                 let is_noted = archives.iter().chain([&album_id]).any(|album| {
                     let noted_stamp = db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten();
-                    noted_stamp.as_ref() == Some(&stamp)
+                    stamp.is_some() && noted_stamp == stamp
                 });
                 (!is_noted).then_some(NewFile { path, key, stamp })
             };
@@ -108,9 +110,13 @@ impl Command for Appeared {
         if let Some(failed_files) = failed_files
             && !progress_sender.is_closed()
         {
-            let done_files = leave_out_unlucky(new_files, &failed_files);
+            let done_files = keep_done(new_files, &failed_files);
             let note_files = move |node: &mut Node| {
-                done_files.into_iter().for_each(|file| node.put(ADDED_FILES_SPACE, &file.key, file.stamp));
+                for file in done_files {
+                    if let Some(stamp) = file.stamp {
+                        node.put(ADDED_FILES_SPACE, &file.key, stamp);
+                    }
+                }
             };
             node.with(note_files).await?;
         }
@@ -123,13 +129,24 @@ struct NewFile {
     path: PathBuf,
     /// The key under which the database notes that the file was added, and what it notes: see [`content_stamp`].
     key: Vec<u8>,
-    stamp: Vec<u8>,
+    stamp: Option<Vec<u8>>,
 }
 
-/// Leaves out the files that failed for a reason outside of them, such as a full disk. They are tried again when the folder
-/// is next watched.
-fn leave_out_unlucky(mut files: Vec<NewFile>, failed_files: &[FailedFile]) -> Vec<NewFile> {
-    let is_unlucky = |failed: &&FailedFile| matches!(failed.code, Code::DiskFull | Code::Busy | Code::Denied);
+/// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder
+/// give the file up. Any other cause may pass, such as a read error or a full disk.
+#[doc(hidden)]
+pub fn is_fault_of_file(failed: &FailedFile) -> bool {
+    match failed.code {
+        Code::NotAnImage | Code::Damaged | Code::Usage => true,
+        // A decoder also runs out of time on a computer that is very busy.
+        Code::TooLarge => failed.message != DecodeError::Time.to_string(),
+        _ => false,
+    }
+}
+
+/// Keeps the files that were added, or whose own fault it is that they were not.
+fn keep_done(mut files: Vec<NewFile>, failed_files: &[FailedFile]) -> Vec<NewFile> {
+    let is_unlucky = |failed: &&FailedFile| !is_fault_of_file(failed);
     let unlucky_paths: BTreeSet<&str> =
         failed_files.iter().filter(is_unlucky).map(|failed| failed.path.as_str()).collect();
     files.retain(|file| !unlucky_paths.contains(file.path.display().to_string().as_str()));
@@ -141,7 +158,7 @@ fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
     [album.0, *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()].concat()
 }
 
-/// Identifies the content of a file by its length and the time of its last change; `None` if the file is gone.
+/// Identifies the content of a file by its length and the time of its last change; `None` if these cannot be read.
 fn content_stamp(path: &Path) -> Option<Vec<u8>> {
     let metadata = std::fs::metadata(path).ok()?;
     let modified = metadata.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
@@ -153,18 +170,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_that_met_a_full_disk_is_tried_again() {
-        let file = |path: &str| NewFile { path: path.into(), key: Vec::new(), stamp: Vec::new() };
-        let failed = |path: &str, code| FailedFile {
+    fn a_file_is_done_only_if_it_was_added_or_is_at_fault() {
+        let file = |path: &str| NewFile { path: path.into(), key: Vec::new(), stamp: None };
+        let failed = |path: &str, code, message: &str| FailedFile {
             path: path.into(),
             code,
-            message: String::new(),
+            message: message.to_owned(),
             hint: String::new(),
         };
-        let files = ["/added.jpg", "/full.jpg", "/cut.jpg"].map(file).into();
-        let failed_files = [failed("/full.jpg", Code::DiskFull), failed("/cut.jpg", Code::Damaged)];
-        let done_files = leave_out_unlucky(files, &failed_files).into_iter();
-        let done_paths: Vec<PathBuf> = done_files.map(|file| file.path).collect();
-        assert_eq!(done_paths, [PathBuf::from("/added.jpg"), PathBuf::from("/cut.jpg")]);
+        let failed_files = [
+            failed("/cut.jpg", Code::Damaged, ""),
+            failed("/huge.jpg", Code::TooLarge, ""),
+            failed("/full.jpg", Code::DiskFull, ""),
+            failed("/unread.jpg", Code::Internal, ""),
+            failed("/away.jpg", Code::NotFound, ""),
+            failed("/slow.jpg", Code::TooLarge, &DecodeError::Time.to_string()),
+        ];
+        let files =
+            failed_files.iter().map(|failed| file(&failed.path)).chain([file("/added.jpg")]).collect();
+
+        let done_paths: Vec<PathBuf> =
+            keep_done(files, &failed_files).into_iter().map(|file| file.path).collect();
+        assert_eq!(done_paths, ["/cut.jpg", "/huge.jpg", "/added.jpg"].map(PathBuf::from));
     }
 }

@@ -1,32 +1,36 @@
 //! Watches a folder, and adds the pictures that appear in it to an album.
 //!
-//! `tree` finds the pictures that are new or have changed. `waiting` holds them back until they are complete. Then they go to the
-//! node (the running peer), which imports them. While no picture is waiting, `resting` waits for the next change.
+//! `tree` finds the pictures that are new or have changed. `waiting` holds them back until they are complete. `sending` passes them
+//! to the node (the running peer), which imports them. `retries` keeps those that have failed, and lets them wait again later. While no
+//! picture is waiting, `resting` waits for the next change.
 
 mod resting;
+mod retries;
+mod sending;
 mod tree;
 mod waiting;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use tokio_util::sync::CancellationToken;
 
+use self::retries::Retries;
+pub(super) use self::retries::{RETRY_MIN, longer_pause};
+pub(super) use self::sending::IfRefused;
+use self::sending::Sender;
 use self::tree::{Findings, Tree};
 use self::waiting::WaitingFiles;
 use super::folder_job::FolderJob;
-use super::perform::{CommandError, ask_with_progress};
-use commands::api::{Appeared, Code, Failure, Reply, Result, WatchedFolder};
+use super::perform::CommandError;
+use commands::api::{Result, WatchedFolder};
 use commands::control::Control;
 use commands::host::run_blocking;
 use commands::ui::Ui;
-use node::jobs::{JobHealth, JobKind};
+use node::jobs::JobKind;
 
 /// The time between two looks while pictures are arriving.
 const BUSY_INTERVAL: Duration = Duration::from_secs(2);
-/// How many files are added with one request.
-const GROUP_FILES: usize = 64;
 
 /// Adds pictures until it is stopped. Fails if nothing can be added at all: without an album, for example.
 pub async fn run(
@@ -36,26 +40,28 @@ pub async fn run(
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
     let job = FolderJob::new(JobKind::Watch, &folder.dir, control);
-    job.run(run_as_job(folder, &job, control, ui, stop)).await
+    job.run(run_as_job(folder, &job, IfRefused::End, control, ui, stop)).await
 }
 
-/// As [`run`], for a caller that tries again after a failure, and so keeps the job in the list.
+/// As [`run`], for a caller that keeps the job in the list itself.
 pub async fn run_as_job(
     folder: &WatchedFolder,
     job: &FolderJob<'_>,
+    if_refused: IfRefused,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
+    let sender = Sender { folder, if_refused, control, ui, stop };
     let (mut tree, mut findings) = look(Tree::new(folder.dir.clone())).await?;
     let mut waiting = WaitingFiles::default();
-    let mut not_added = NotAdded::default();
+    let mut retries = Retries::default();
     let mut reported = None;
 
     loop {
-        for path in findings.gone.iter().chain(&findings.changed) {
-            not_added.0.remove(path);
-        }
+        // A file that is tried again waits like a new one, since it may be being written by now.
+        findings.gone.iter().for_each(|path| retries.remove(path));
+        findings.changed.extend(retries.take_due(Instant::now()));
 
         let sorted = run_blocking(move || sort_out(waiting, findings)).await?;
         let SortedFiles { complete, remarks, .. } = sorted;
@@ -64,33 +70,12 @@ pub async fn run_as_job(
             ui.print_message(&format!("{}\n", terminal::clean(&line)));
         }
 
-        for paths in complete.chunks(GROUP_FILES) {
-            let (album, paths) = (folder.album.clone(), paths.to_vec());
-            let appeared = Appeared { album, paths, strip_gps: folder.strip_gps };
-            match ask_with_progress(appeared.into(), control, ui, stop).await {
-                Ok(Reply::Added(added))
-                    if added.added.is_empty()
-                        && added.already.is_empty()
-                        && added.removed.is_empty()
-                        && added.passed_over.is_empty() => {}
-                Ok(reply) => ui.print_reply(&reply)?,
-                // Some files failed. The failure names each, and the others were added.
-                Err(failure) if failure.reply.is_some() => {
-                    not_added.note(&failure);
-                    ui.print_failure(&failure)?;
-                }
-                Err(failure) => {
-                    let lacking = complete.len() as u64;
-                    job.report(JobHealth { lacking, ..JobHealth::failed(failure.clone()) }, false).await;
-                    return Err(failure.into());
-                }
-            }
-        }
+        sender.send(&complete, &mut retries).await?;
 
         // Until the files have been tried, an earlier failure of this folder is not known to be over.
         let has_worked = !complete.is_empty();
         let is_known = has_worked || waiting.is_empty() || reported.is_some();
-        let health = tree.error().map_or_else(|| not_added.health(), JobHealth::failed);
+        let health = retries.health(tree.error());
         if is_known && (has_worked || reported.as_ref() != Some(&health)) {
             reported = Some(health.clone());
             job.report(health, has_worked).await;
@@ -98,7 +83,7 @@ pub async fn run_as_job(
 
         let next_findings = async {
             if waiting.is_empty() {
-                return resting::wait_for_findings(tree, None).await;
+                return resting::wait_for_findings(tree, retries.next_due()).await;
             }
             tokio::time::sleep(BUSY_INTERVAL).await;
             look(tree).await
@@ -139,24 +124,4 @@ fn sort_out(mut waiting: WaitingFiles, findings: Findings) -> SortedFiles {
     remarks.sort();
     let complete = waiting.take_complete(now, &mut remarks);
     SortedFiles { waiting, complete, remarks }
-}
-
-/// The files that were not added for a reason outside of them, such as a full disk.
-#[derive(Default)]
-struct NotAdded(BTreeMap<PathBuf, Failure>);
-
-impl NotAdded {
-    fn note(&mut self, failure: &Failure) {
-        let Some(Reply::Added(report)) = Reply::from_failure(failure) else { return };
-        for file in report.failed {
-            if matches!(file.code, Code::DiskFull | Code::Busy | Code::Denied) {
-                self.0.insert(file.path.into(), Failure::new(file.code, file.message, file.hint));
-            }
-        }
-    }
-
-    fn health(&self) -> JobHealth {
-        let error = self.0.values().next().cloned();
-        JobHealth { lacking: self.0.len() as u64, error, ..JobHealth::default() }
-    }
 }

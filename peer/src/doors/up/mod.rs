@@ -28,9 +28,6 @@ const LOCK_WAIT: Duration = Duration::from_secs(2);
 /// How long the node may take to end after SIGTERM. What is not done by then is done at the next start.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(4_500);
 
-/// Pause before the watched folder is tried again after a failure.
-const WATCH_RETRY: Duration = Duration::from_secs(30);
-
 /// The content of the ready file (`--ready-file`), by which scripts learn that the node has started, and how to reach it.
 #[derive(Serialize)]
 struct Ready<'a> {
@@ -127,8 +124,17 @@ async fn watch_folder(invocation: &Invocation, running: &RunningNode, control: &
         .beside(running.handle());
     let keep_trying = async {
         let mut last_message = None;
+        let mut pause = folder::RETRY_MIN;
         loop {
-            let result = folder::run_as_job(&folder, &job, control, ui, &CancellationToken::new()).await;
+            let result = folder::run_as_job(
+                &folder,
+                &job,
+                folder::IfRefused::Retry,
+                control,
+                ui,
+                &CancellationToken::new(),
+            )
+            .await;
             if let Err(CommandError::Failure(failure)) = result
                 && last_message.as_ref() != Some(&failure.message)
             {
@@ -136,7 +142,8 @@ async fn watch_folder(invocation: &Invocation, running: &RunningNode, control: &
                 let _ = ui.print_failure(&failure);
                 last_message = Some(failure.message);
             }
-            tokio::time::sleep(WATCH_RETRY).await;
+            tokio::time::sleep(pause).await;
+            pause = folder::longer_pause(pause);
         }
     };
     job.run(keep_trying).await

@@ -146,7 +146,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             "calotype tries again by itself".to_owned()
         }
         JobKind::Export => "/export --follow goes on by itself".to_owned(),
-        JobKind::Watch => "/watchFolder tries again when it is started anew".to_owned(),
+        JobKind::Watch => "calotype tries again by itself".to_owned(),
         JobKind::Index if job.album.is_some() => format!("/index --faces{in_album} tries again"),
         JobKind::Index => "/index tries again".to_owned(),
         JobKind::Home => "it is started again by itself; `calotype household` shows more".to_owned(),
