@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use commands::api::{JobNews, ReportJob};
 use commands::control::Control;
+use crdt::id::AlbumId;
 use node::jobs::{Job, JobHealth, JobKind};
 use node::run::Handle;
 use platform::wakeups::Ticks;
@@ -29,6 +30,12 @@ impl<'a> FolderJob<'a> {
     /// The same job, which gives its signs of life directly. Each request over the socket wakes several threads.
     pub fn beside(self, own_node: &'a Handle) -> Self {
         FolderJob { own_node: Some(own_node), ..self }
+    }
+
+    /// The same job, as one of this album.
+    pub fn of_album(mut self, album: Option<AlbumId>) -> Self {
+        self.job.album = album;
+        self
     }
 
     /// Keeps the job in the list until `work` is done.

@@ -119,3 +119,141 @@ fn a_photo_that_could_not_be_stored_is_added_without_a_restart() {
     platform::scratch::remove_file(&obstacle).unwrap();
     wait_for_photos(&alice, "camera", 1);
 }
+
+fn wait_until_watching(home: &Home<'_>, album: &str) {
+    wait_for(album, || watch_job(home).filter(|job| job["album"] == album));
+}
+
+/// Writes the setting as an editor or a released version does, without a note of its home and album.
+fn write_setting(world: &World) {
+    fs::create_dir_all(world.path(".config/calotype")).unwrap();
+    let line = format!("watch_folder = {:?}\n", world.path("phone").display().to_string());
+    fs::write(world.path(".config/calotype/config.toml"), line).unwrap();
+}
+
+#[test]
+fn the_setting_feeds_one_album_whichever_is_entered_later() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    alice.ok(&["config", "set", "watch_folder", "phone"]);
+    let up = alice.up(&[]);
+    wait_for_photos(&alice, "camera", 1);
+
+    let bob = world.home("bob");
+    let _bobs = world.up("bob", &["--register"]);
+    bob.ok(&["create-album", "club"]);
+    bob.ok(&["add-user", "alice"]);
+    alice.ok(&["enter-album", "club"]);
+    world.image("phone/second.bmp", 2);
+    wait_for_photos(&alice, "camera", 2);
+
+    // No file is left by which the album could be found, and its name has changed.
+    alice.ok(&["rename-album", "private", "--album", "camera"]);
+    assert_eq!(up.end(), 0);
+    fs::rename(world.path("phone"), world.path("emptied")).unwrap();
+    fs::create_dir(world.path("phone")).unwrap();
+    world.image("phone/third.bmp", 3);
+    let up = alice.up(&["--album", "club"]);
+    wait_for_photos(&alice, "private", 3);
+    assert!(alice.ok(&["status"]).contains("phone, for the album private"));
+    assert!(names_in(&alice, "club").is_empty() && names_in(&bob, "club").is_empty());
+    assert_eq!(watch_job(&bob), None, "his home reads the same setting");
+
+    // Only a person changes the album.
+    assert_eq!(
+        alice.json(&["config", "set", "watch_folder", "phone", "--album", "club"])["needs_restart"],
+        true
+    );
+    assert_eq!(up.end(), 0);
+    let _up = alice.up(&[]);
+    wait_for_photos(&alice, "club", 1);
+}
+
+#[test]
+fn another_home_leaves_the_folder_alone_but_a_moved_home_goes_on() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    alice.ok(&["config", "set", "watch_folder", "phone"]);
+    let bob = world.home("bob");
+    bob.ok(&["register", "bob", "--password-file", "pw"]);
+    bob.ok(&["create-album", "club"]);
+    let start_bob_until = |words: &str| {
+        let log = fs::File::create(world.path("log")).unwrap();
+        let up = Up::not_ready(bob.command(&["up", "--album", "club"]).stderr(log).spawn().unwrap());
+        wait_for(words, || fs::read_to_string(world.path("log")).unwrap().contains(words).then_some(()));
+        assert_eq!(up.end(), 0);
+    };
+
+    start_bob_until("it feeds the home");
+    let up = alice.up(&[]);
+    wait_for_photos(&alice, "camera", 1);
+    assert_eq!(up.end(), 0);
+
+    fs::rename(world.path("alice"), world.path("moved")).unwrap();
+    start_bob_until("error:");
+    assert!(names_in(&bob, "club").is_empty());
+    let moved = world.home("moved");
+    let _up = moved.up(&[]);
+    wait_until_watching(&moved, "camera");
+}
+
+#[test]
+fn a_typed_watcher_keeps_its_album() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    let _up = alice.up(&[]);
+    let watcher = start(&alice, &["watch-folder", "phone"]);
+    wait_for_photos(&alice, "camera", 1);
+
+    alice.ok(&["create-album", "party"]);
+    world.image("phone/second.bmp", 2);
+    wait_for_photos(&alice, "camera", 2);
+
+    watcher.kill();
+    world.image("phone/third.bmp", 3);
+    let _watcher = start(&alice, &["watch-folder", "phone"]);
+    wait_for_photos(&alice, "camera", 3);
+    assert!(names_in(&alice, "party").is_empty());
+}
+
+#[test]
+fn an_existing_setting_gets_the_album_that_has_its_files_or_none() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    alice.ok(&["create-album", "party"]);
+    write_setting(&world);
+    let assert_unclear = |why: &str| {
+        let job = wait_for(why, || {
+            watch_job(&alice).filter(|job| job["error"]["message"].to_string().contains(why))
+        });
+        assert_eq!((&job["state"], &job["album"]), (&"attention".into(), &Value::Null));
+        assert!(alice.ok(&["status"]).contains("--album NAME"));
+    };
+    let add_by_typed_watcher = |album: &str| {
+        let log = fs::File::create(world.path("log")).unwrap();
+        let mut command = alice.command(&["watch-folder", "phone", "--album", album]);
+        let mut watcher = Up::not_ready(command.capture_errors().stdout(log).spawn().unwrap());
+        wait_for(album, || {
+            fs::read_to_string(world.path("log")).unwrap().contains("first.bmp").then_some(())
+        });
+        watcher.signal(rustix::process::Signal::INT);
+        wait_for("its end", || (!watcher.is_alive()).then_some(()));
+    };
+
+    let up = alice.up(&[]);
+    assert_unclear("none has been chosen");
+    assert_eq!(up.end(), 0);
+
+    add_by_typed_watcher("camera");
+    let up = alice.up(&[]);
+    wait_until_watching(&alice, "camera");
+    assert_eq!(up.end(), 0);
+    assert!(names_in(&alice, "party").is_empty());
+
+    // A released version has sent the folder to both albums.
+    add_by_typed_watcher("party");
+    platform::scratch::remove_file(world.path(".config/calotype/watch_folder.json")).unwrap();
+    let _up = alice.up(&[]);
+    assert_unclear("its files have gone to");
+    assert_eq!(alice.run(&["watch-folder", "phone"], "").code, 1);
+}

@@ -21,4 +21,5 @@ pub(crate) mod remove_image;
 pub(crate) mod save;
 pub(crate) mod turning;
 pub(crate) mod watch_folder;
+pub(crate) mod watched_album;
 pub(crate) mod writing;

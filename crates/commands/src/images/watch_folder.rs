@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use decoder::DecodeError;
-use node::import::FailedFile;
+use node::import::{self, FailedFile, FoundPath};
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::adding::require_right_to_add;
@@ -22,6 +22,9 @@ const ADDED_FILES_SPACE: &str = "taken";
 /// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.
 /// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped. The setting watch_folder does
 /// the same for calotype up.
+///
+/// The album is chosen once, at the start. Without --album it is the album that has the folder's files already, or else
+/// the current one.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch-folder ~/Pictures/phone --album trip
@@ -153,9 +156,39 @@ fn keep_done(mut files: Vec<NewFile>, failed_files: &[FailedFile]) -> Vec<NewFil
     files
 }
 
+/// The albums to which a watcher has added any of the files that are in this folder now.
+pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<BTreeSet<AlbumId>> {
+    let db = node.with(|node| node.db().clone()).await?;
+
+    blocking(move || {
+        let unread =
+            |error: store::ReadError| Failure::new(Code::Damaged, error.to_string(), "run `calotype fsck`");
+        let notes = db.scan(ADDED_FILES_SPACE, b"").map_err(unread)?;
+        if notes.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+
+        let mut path_hashes = BTreeSet::new();
+        import::find_files(&[dir], &mut |found| {
+            if let FoundPath::File(path) = found {
+                path_hashes.insert(path_hash(&path));
+            }
+        });
+
+        let keys = notes.iter().filter_map(|(key, _)| key.split_first_chunk::<32>());
+        let of_folder = keys.filter(|(_, hash)| path_hashes.contains(*hash));
+        Ok(of_folder.map(|(album, _)| AlbumId(*album)).collect())
+    })
+    .await
+}
+
 /// The key for the note that a file was added to an album.
 fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
-    [album.0, *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()].concat()
+    [album.0, path_hash(path)].concat()
+}
+
+fn path_hash(path: &Path) -> [u8; 32] {
+    *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()
 }
 
 /// Identifies the content of a file by its length and the time of its last change; `None` if these cannot be read.

@@ -79,7 +79,7 @@ use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_tal
 use crate::history::{get_or_set, last_change, log, seen, undo, why};
 use crate::images::{
     add_image, export, export_follow, export_shown, export_tree, export_web, get_images, get_metadata, info,
-    rate_image, remove_image, save, watch_folder,
+    rate_image, remove_image, save, watch_folder, watched_album,
 };
 use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
 use crate::notes::naming::{
@@ -150,6 +150,7 @@ commands! {
     get_or_set: in_album GetOrSet asks GetOrSet answers OrSet(OrSet);
     add_image: typed AddImage(Arguments) changes AddClassic changes AddClassics changes AddImage answers Added(AddedImages);
     watch_folder: typed WatchFolder(Arguments) changes Appeared;
+    watched_album: asks FindWatchedAlbum;
     remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
     copy_image: typed CopyImage(Arguments) asks CopyImage;
     move_image: typed MoveImage(Arguments) changes MoveImage;

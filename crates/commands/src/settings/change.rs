@@ -13,6 +13,8 @@ use terminal::clean;
 use toml::de::DeTable;
 
 use super::file::{ConfigFile, read_text};
+use super::read::without_own_variables;
+use super::watch_binding::{self, WatchBinding};
 use super::{Origin, Settings};
 use crate::arguments::check::did_you_mean;
 use crate::arguments::context::Context;
@@ -30,6 +32,8 @@ pub struct SettingChange {
     value: Option<String>,
     /// The flag or variable that goes before the file.
     overridden_by: Option<String>,
+    /// For `watch_folder`: the home and the album for which it was typed.
+    watch_binding: Option<WatchBinding>,
 }
 
 /// The reply to a change.
@@ -63,8 +67,16 @@ impl SettingChange {
         let weak_origins = [Origin::Default, Origin::Account, Origin::File(file.clone())];
         let is_overridden = weak_origins.iter().all(|origin| origin.to_string() != setting.origin);
 
+        let value = toml_value(setting.key, words, context)?;
+        let mut watch_binding = None;
+        if setting.key == "watch_folder" && value.is_some() {
+            let folder = paths::make_absolute(Path::new(&words.join(" ")), context);
+            watch_binding = WatchBinding::typed(folder, context);
+        }
+
         Ok(Self {
-            value: toml_value(setting.key, words, context)?,
+            value,
+            watch_binding,
             overridden_by: is_overridden.then(|| setting.origin.clone()),
             key: setting.key,
             file,
@@ -80,12 +92,15 @@ impl SettingChange {
         let new_text = edited(&old_text, self.key, self.value.as_deref());
         let value = self.check(&new_text)?;
 
-        let has_changed = new_text != old_text;
+        let mut has_changed = new_text != old_text;
         if has_changed {
             replace_file(&self.file, &new_text).map_err(|error| {
                 let message = format!("cannot write {}: {error}", self.file.display());
                 Failure::new(Code::Usage, message, "make it and its folder writable; nothing was changed")
             })?;
+        }
+        if self.key == "watch_folder" {
+            has_changed |= self.write_watch_binding()?;
         }
 
         Ok(ChangedSetting {
@@ -98,6 +113,23 @@ impl SettingChange {
         })
     }
 
+    /// Returns whether that has changed anything.
+    fn write_watch_binding(&self) -> Result<bool> {
+        if WatchBinding::read(&self.file).is_ok_and(|stored| stored == self.watch_binding) {
+            return Ok(false);
+        }
+
+        let written = match &self.watch_binding {
+            Some(binding) => binding.replace(&self.file),
+            None => WatchBinding::remove(&self.file),
+        };
+        written.map(|()| true).map_err(|error| {
+            let message =
+                format!("cannot write {}: {error}", watch_binding::path_beside(&self.file).display());
+            Failure::new(Code::Usage, message, "make its folder writable, and type the command again")
+        })
+    }
+
     /// Reads the new text of the file, and returns the value that the setting has by it.
     fn check(&self, text: &str) -> Result<String> {
         let file: ConfigFile = toml::from_str(text).map_err(|error| {
@@ -107,8 +139,6 @@ impl SettingChange {
         })?;
 
         // A flag or a variable would hide a wrong value in the file, until the day on which it is not given.
-        let without_own_variables =
-            |name: &str| std::env::var_os(name).filter(|_| !name.starts_with("CALOTYPE_"));
         let export_folder = file.export_folder.clone();
         let settings = Settings::combine(
             &ProcessFlags::default(),
@@ -261,6 +291,11 @@ impl ChangedSetting {
         }
         if key == "export_folder" && self.is_set && !self.needs_restart {
             notes.push_str("the folder is kept current while the service, the prompt or the gallery runs\n");
+        }
+        if key == "watch_folder" && self.is_set {
+            notes.push_str(
+                "the folder will feed one album of this home; --album NAME in this command chooses it\n",
+            );
         }
         if key == "home" {
             notes.push_str("your account and albums are not moved there\n");

@@ -41,6 +41,18 @@ impl Settings {
         Self::combine(process, node, cwd, var, file)
     }
 
+    /// The home that calotype uses if neither a flag nor a variable names one, as a path without links. `None` if it does not exist.
+    pub(crate) fn usual_home() -> Option<PathBuf> {
+        let settings = Self::read(
+            &ProcessFlags::default(),
+            &NodeFlags::default(),
+            Path::new(""),
+            &without_own_variables,
+        )
+        .ok()?;
+        platform::dirs::canonical(&settings.home.value).ok()
+    }
+
     /// As `read`, with this content in place of config.toml.
     pub(super) fn combine(
         process: &ProcessFlags,
@@ -131,6 +143,11 @@ impl Settings {
             file: config_path,
         })
     }
+}
+
+/// Reads a variable of the environment, unless it is one of calotype's own.
+pub(super) fn without_own_variables(name: &str) -> Option<OsString> {
+    std::env::var_os(name).filter(|_| !name.starts_with("CALOTYPE_"))
 }
 
 fn config_path(var: &dyn Fn(&str) -> Option<OsString>) -> PathBuf {

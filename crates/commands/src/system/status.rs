@@ -561,6 +561,7 @@ impl NodeState {
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
+        lines.extend(self.watched_folder_rows());
         lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));
@@ -605,6 +606,15 @@ impl NodeState {
             ("public", format!("{}, by {}", shorten(&links[0].album, IMAGE_NAME_COLUMNS), links_text(links)))
         };
         by_album.map(row).collect()
+    }
+
+    /// A row for each watched folder, with the album that it feeds.
+    fn watched_folder_rows(&self) -> Vec<(&'static str, String)> {
+        let row = |job: &JobStatus| {
+            let album = shorten(job.album.as_ref()?, IMAGE_NAME_COLUMNS);
+            Some(("watching", format!("{}, for the album {album}", shorten(&job.name, REASON_COLUMNS))))
+        };
+        self.jobs.iter().filter(|job| job.kind == JobKind::Watch).filter_map(row).collect()
     }
 
     /// Rows for the jobs that are behind but need no attention, and for the remarks about phones that are not shown as problems.

@@ -23,10 +23,13 @@ use self::tree::{Findings, Tree};
 use self::waiting::WaitingFiles;
 use super::folder_job::FolderJob;
 use super::perform::CommandError;
-use commands::api::{Result, WatchedFolder};
-use commands::control::Control;
+use commands::api::{
+    Code, Failure, FindWatchedAlbum, PromptFacts, Request, Result, WatchedAlbum, WatchedFolder,
+};
+use commands::control::{Control, was_not_understood};
 use commands::host::run_blocking;
 use commands::ui::Ui;
+use crdt::id::AlbumId;
 use node::jobs::JobKind;
 
 /// The time between two looks while pictures are arriving.
@@ -39,11 +42,44 @@ pub async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let job = FolderJob::new(JobKind::Watch, &folder.dir, control);
-    job.run(run_as_job(folder, &job, IfRefused::End, control, ui, stop)).await
+    let album = find_album(folder, control).await?;
+    let (folder, job) = bind(folder.clone(), &album, control, ui);
+    job.run(run_as_job(&folder, &job, IfRefused::End, control, ui, stop)).await
 }
 
-/// As [`run`], for a caller that keeps the job in the list itself.
+/// The album that a typed `watch-folder` is to feed.
+async fn find_album(folder: &WatchedFolder, control: &Control) -> Result<WatchedAlbum> {
+    let request = FindWatchedAlbum { dir: folder.dir.clone(), album: folder.album.clone() };
+    match control.reading_keys().ask_at_once(request.into()).await {
+        Ok(reply) => return reply.keys(),
+        Err(failure) if !was_not_understood(&failure) => return Err(failure),
+        Err(_) => {}
+    }
+
+    // An older node can only say which album is current. It takes a name in place of an id.
+    let current: PromptFacts = control.get(Request::Prompt).await?;
+    let no_album = || Failure::new(Code::Usage, "no album is entered", "name one with --album NAME");
+    let album = folder.album.clone().or(current.album).ok_or_else(no_album)?;
+    let album_id = folder.album.clone().or(current.album_id).unwrap_or_else(|| album.clone());
+    Ok(WatchedAlbum { album_id, album })
+}
+
+/// Fixes the folder's album by its id, so that entering or renaming albums changes nothing. Tells the user, and makes the job.
+pub(super) fn bind<'a>(
+    folder: WatchedFolder,
+    album: &WatchedAlbum,
+    control: &'a Control,
+    ui: &Ui,
+) -> (WatchedFolder, FolderJob<'a>) {
+    let line = format!("watching {} for the album {}", folder.dir.display(), album.album);
+    ui.print_message(&format!("{}\n", terminal::clean(&line)));
+
+    let job =
+        FolderJob::new(JobKind::Watch, &folder.dir, control).of_album(AlbumId::from_hex(&album.album_id));
+    (WatchedFolder { album: Some(album.album_id.clone()), ..folder }, job)
+}
+
+/// As [`run`], for a folder that has been through [`bind`]. The caller keeps the job in the list.
 pub async fn run_as_job(
     folder: &WatchedFolder,
     job: &FolderJob<'_>,

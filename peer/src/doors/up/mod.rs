@@ -5,18 +5,17 @@
 //! the gallery if that was asked for, and watches the folder that the settings may name, until SIGTERM or Ctrl-C comes or the node ends.
 
 mod login;
+mod watching;
 
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
 use serde::Serialize;
-use tokio_util::sync::CancellationToken;
 
 use super::interrupt::stop_signal;
-use super::perform::CommandError;
-use super::{Invocation, block_on, folder};
-use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, WatchedFolder};
+use super::{Invocation, block_on};
+use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result};
 use commands::control::Control;
 use commands::host::warn_other_central;
 use commands::ui::Ui;
@@ -106,47 +105,14 @@ async fn run_node(
         "serving {} as {user}{on_address}; Ctrl-C ends it",
         invocation.settings.home.value.display(),
     ));
+    let watch_folder = async {
+        watching::watch_folder(invocation, running.handle(), &control, ui).await;
+        std::future::pending().await
+    };
     tokio::select! {
         ended = running.wait_for_end() => ended,
-        () = watch_folder(invocation, running, &control, ui) => Ok(()),
+        never = watch_folder => never,
     }
-}
-
-/// Adds the pictures that appear in the settings' watched folder. Never returns: if nothing can be added, as without an album, it
-/// tries again later.
-async fn watch_folder(invocation: &Invocation, running: &RunningNode, control: &Control, ui: &Ui) {
-    let Some(dir) = invocation.settings.watch_folder.value.clone() else {
-        return std::future::pending().await;
-    };
-    let album = invocation.flags.album.clone();
-    let folder = WatchedFolder { album, dir, strip_gps: invocation.settings.strip_gps.value };
-    let job = super::folder_job::FolderJob::new(node::jobs::JobKind::Watch, &folder.dir, control)
-        .beside(running.handle());
-    let keep_trying = async {
-        let mut last_message = None;
-        let mut pause = folder::RETRY_MIN;
-        loop {
-            let result = folder::run_as_job(
-                &folder,
-                &job,
-                folder::IfRefused::Retry,
-                control,
-                ui,
-                &CancellationToken::new(),
-            )
-            .await;
-            if let Err(CommandError::Failure(failure)) = result
-                && last_message.as_ref() != Some(&failure.message)
-            {
-                // This fails only if nobody reads the output.
-                let _ = ui.print_failure(&failure);
-                last_message = Some(failure.message);
-            }
-            tokio::time::sleep(pause).await;
-            pause = folder::longer_pause(pause);
-        }
-    };
-    job.run(keep_trying).await
 }
 
 /// Writes the ready file. It appears with all its content at once, so whoever sees it can read it.

@@ -53,7 +53,8 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
 
         let jobs = node.handle.jobs();
         jobs.replace(JobKind::Vault, reports);
-        jobs.retain(|job| job.album.is_none_or(is_here));
+        // A watched folder goes on when its album has gone, and has to report that it adds nothing.
+        jobs.retain(|job| job.kind == JobKind::Watch || job.album.is_none_or(is_here));
 
         let homes = node::household::Household::of(node.home.path()).folder();
         jobs.retain(|job| job.kind != JobKind::Home || homes.join(&job.id).is_dir());

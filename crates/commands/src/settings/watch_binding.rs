@@ -1,0 +1,91 @@
+//! Notes to which home and which album the setting `watch_folder` belongs.
+//!
+//! All homes of a user read the same config.toml, so the note is a file beside it. It is not a key of config.toml, because released
+//! versions refuse a key that they do not know.
+
+use std::io::{self, ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+use messages::{Code, Failure};
+use serde::{Deserialize, Serialize};
+
+use crate::arguments::context::Context;
+use crate::command::Result;
+
+const FILE_NAME: &str = "watch_folder.json";
+
+/// The home and the album that a watched folder feeds.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WatchBinding {
+    pub folder: PathBuf,
+    /// Its path without links.
+    pub home: PathBuf,
+    /// The album's id. Until the folder is first watched, it is the name that was typed, if there was one.
+    pub album: Option<String>,
+}
+
+impl WatchBinding {
+    /// The binding that `config set watch_folder` makes. `None` if it was typed for a home that will not watch the folder.
+    pub(super) fn typed(folder: PathBuf, context: &Context<'_>) -> Option<Self> {
+        let home = platform::dirs::canonical(&context.settings.home.value).ok()?;
+        if !node::has_account(&home) || node::household::Household::person_of(&home).is_some() {
+            return None;
+        }
+
+        // If the same setting is typed again, only `--album` changes its album.
+        let stored = Self::read(&context.settings.file).ok().flatten().filter(|stored| stored.home == home);
+        let stored_album = stored.and_then(|stored| stored.album_of(&folder));
+        let album = context.album_flag().or(stored_album).or_else(|| context.album());
+        Some(WatchBinding { folder, home, album })
+    }
+
+    /// The album, unless somebody has written another folder into config.toml since.
+    pub(crate) fn album_of(&self, folder: &Path) -> Option<String> {
+        self.album.clone().filter(|_| self.folder == folder)
+    }
+
+    /// `config_file` is the path of config.toml, here and below.
+    pub(crate) fn read(config_file: &Path) -> Result<Option<Self>> {
+        let path = path_beside(config_file);
+        let parsed = match std::fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            Err(error) => Err(error),
+            Ok(bytes) => serde_json::from_slice(&bytes).map_err(io::Error::other),
+        };
+
+        parsed.map(Some).map_err(|error| {
+            let message = format!("cannot read {}: {error}", path.display());
+            Failure::new(Code::Damaged, message, "/config set watch_folder DIR --album NAME writes it anew")
+        })
+    }
+
+    pub(crate) fn replace(&self, config_file: &Path) -> io::Result<()> {
+        platform::disk::persist(self.to_temp_file(config_file)?, &path_beside(config_file))
+    }
+
+    /// Fails with `AlreadyExists` if another home has been quicker.
+    pub(crate) fn create(&self, config_file: &Path) -> io::Result<()> {
+        store::rename_without_replacing(self.to_temp_file(config_file)?, &path_beside(config_file))
+    }
+
+    pub(super) fn remove(config_file: &Path) -> io::Result<()> {
+        match platform::scratch::remove_file(path_beside(config_file)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
+    }
+
+    fn to_temp_file(&self, config_file: &Path) -> io::Result<tempfile::NamedTempFile> {
+        let folder = config_file.parent().unwrap_or(Path::new("."));
+        std::fs::create_dir_all(folder)?;
+
+        let mut file = platform::disk::temp_file(folder)?;
+        file.write_all(&serde_json::to_vec(self)?)?;
+        platform::disk::sync(file.as_file())?;
+        Ok(file)
+    }
+}
+
+pub(super) fn path_beside(config_file: &Path) -> PathBuf {
+    config_file.with_file_name(FILE_NAME)
+}
