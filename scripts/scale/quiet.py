@@ -107,10 +107,24 @@ def idle(all_peers: list[Peers], folder: Path, options: argparse.Namespace) -> N
         print(f"| {peers.program} | {percent:.2f} % | {count_now - count} | {changed} |")
 
 
-def wake_ups(peers: Peers) -> int:
-    """Of the node's present threads, since they began."""
-    states = (path.read_text() for path in Path(f"/proc/{peers.running['a'].pid}/task").glob("*/status"))
-    return sum(int(state.split("\nvoluntary_ctxt_switches:")[1].split()[0]) for state in states)
+def wake_ups_by_thread(peers: Peers) -> dict[str, int]:
+    counts = {}
+    for thread in Path(f"/proc/{peers.running['a'].pid}/task").iterdir():
+        # The thread may have just ended.
+        with contextlib.suppress(OSError):
+            counts[thread.name] = int((thread / "status").read_text().split("\nvoluntary_ctxt_switches:")[1].split()[0])
+    return counts
+
+
+def wake_ups_during(peers: Peers, seconds: int) -> int:
+    """Reads the counts each second, because a thread that ends takes its count with it."""
+    counts = wake_ups_by_thread(peers)
+    at_start = sum(counts.values())
+    end_time = time.monotonic() + seconds
+    while (left := end_time - time.monotonic()) > 0:
+        time.sleep(min(left, 1))
+        counts |= wake_ups_by_thread(peers)
+    return sum(counts.values()) - at_start
 
 
 def bitmap(shade: int) -> bytes:
@@ -163,10 +177,9 @@ def watch_one(peers: Peers, options: argparse.Namespace, mounts: contextlib.Exit
     # The index and the check of files begin after 30 s, and idle threads end 10 s later.
     time.sleep(50)
 
-    ms_before, wake_ups_before = processor_ms(peers), wake_ups(peers)
-    time.sleep(options.seconds)
+    ms_before = processor_ms(peers)
+    per_second = wake_ups_during(peers, options.seconds) / options.seconds
     per_minute = (processor_ms(peers) - ms_before) / 1000 * 60 / options.seconds
-    per_second = (wake_ups(peers) - wake_ups_before) / options.seconds
 
     (photos / "0").mkdir(exist_ok=True)
     new = seconds_until_added(peers, photos / "0/new.bmp", 1)
