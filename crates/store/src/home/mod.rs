@@ -89,6 +89,17 @@ impl Home {
         self.inner.lease.as_ref().is_some_and(Lease::is_lost)
     }
 
+    /// Whether the folder is no longer at its path, because it was moved or deleted, or its disk was taken away. The answer may be
+    /// some seconds late. This never waits for a network disk.
+    #[doc(hidden)]
+    pub fn is_gone(&self) -> bool {
+        match &self.inner.lease {
+            Some(lease) => lease.is_home_gone(),
+            // Only a home on a disk of this computer can be open without a lease.
+            None => self.tmp().try_exists().is_ok_and(|exists| !exists),
+        }
+    }
+
     /// Lets other computers open the home at once. For a process that is about to end, and may not get to drop each clone.
     pub fn release_lease(&self) {
         if let Some(lease) = &self.inner.lease {
@@ -156,11 +167,10 @@ fn refuse_foreign(path: &Path) -> Result<(), HomeError> {
         return Err(HomeError::NotOurs { path: path.into(), uid });
     }
     let is_home = path.join("lock").exists() || path.join("calotype.db").exists();
-    let is_allowed = |entry: fs::DirEntry| NAMES_BEFORE_HOME.iter().any(|name| entry.file_name() == *name);
-    for entry in fs::read_dir(path).map_err(error_at(path))? {
-        if !is_home && !entry.is_ok_and(is_allowed) {
-            return Err(HomeError::NotAHome { path: path.into() });
-        }
+    let is_empty =
+        crate::is_empty_except(path, |name| NAMES_BEFORE_HOME.iter().any(|allowed| name == *allowed));
+    if !is_empty.map_err(error_at(path))? && !is_home {
+        return Err(HomeError::NotAHome { path: path.into() });
     }
     Ok(())
 }

@@ -5,18 +5,17 @@
 //! the gallery if that was asked for, and watches the folder that the settings may name, until SIGTERM or Ctrl-C comes or the node ends.
 
 mod login;
+mod watching;
 
 use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
 use serde::Serialize;
-use tokio_util::sync::CancellationToken;
 
 use super::interrupt::stop_signal;
-use super::perform::CommandError;
-use super::{Invocation, block_on, folder};
-use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, WatchedFolder};
+use super::{Invocation, block_on};
+use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result};
 use commands::control::Control;
 use commands::host::warn_other_central;
 use commands::ui::Ui;
@@ -27,9 +26,6 @@ use node::{self, RunningNode};
 const LOCK_WAIT: Duration = Duration::from_secs(2);
 /// How long the node may take to end after SIGTERM. What is not done by then is done at the next start.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(4_500);
-
-/// Pause before the watched folder is tried again after a failure.
-const WATCH_RETRY: Duration = Duration::from_secs(30);
 
 /// The content of the ready file (`--ready-file`), by which scripts learn that the node has started, and how to reach it.
 #[derive(Serialize)]
@@ -109,36 +105,14 @@ async fn run_node(
         "serving {} as {user}{on_address}; Ctrl-C ends it",
         invocation.settings.home.value.display(),
     ));
+    let watch_folder = async {
+        watching::watch_folder(invocation, running.handle(), &control, ui).await;
+        std::future::pending().await
+    };
     tokio::select! {
         ended = running.wait_for_end() => ended,
-        () = watch_folder(invocation, &control, ui) => Ok(()),
+        never = watch_folder => never,
     }
-}
-
-/// Adds the pictures that appear in the settings' watched folder. Never returns: if nothing can be added, as without an album, it
-/// tries again later.
-async fn watch_folder(invocation: &Invocation, control: &Control, ui: &Ui) {
-    let Some(dir) = invocation.settings.watch_folder.value.clone() else {
-        return std::future::pending().await;
-    };
-    let album = invocation.flags.album.clone();
-    let folder = WatchedFolder { album, dir, strip_gps: invocation.settings.strip_gps.value };
-    let job = super::folder_job::FolderJob::new(node::jobs::JobKind::Watch, &folder.dir, control);
-    let keep_trying = async {
-        let mut last_message = None;
-        loop {
-            let result = folder::run_as_job(&folder, &job, control, ui, &CancellationToken::new()).await;
-            if let Err(CommandError::Failure(failure)) = result
-                && last_message.as_ref() != Some(&failure.message)
-            {
-                // This fails only if nobody reads the output.
-                let _ = ui.print_failure(&failure);
-                last_message = Some(failure.message);
-            }
-            tokio::time::sleep(WATCH_RETRY).await;
-        }
-    };
-    job.run(keep_trying).await
 }
 
 /// Writes the ready file. It appears with all its content at once, so whoever sees it can read it.

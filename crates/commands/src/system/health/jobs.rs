@@ -53,7 +53,8 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
 
         let jobs = node.handle.jobs();
         jobs.replace(JobKind::Vault, reports);
-        jobs.retain(|job| job.album.is_none_or(is_here));
+        // A watched folder goes on when its album has gone, and has to report that it adds nothing.
+        jobs.retain(|job| job.kind == JobKind::Watch || job.album.is_none_or(is_here));
 
         let homes = node::household::Household::of(node.home.path()).folder();
         jobs.retain(|job| job.kind != JobKind::Home || homes.join(&job.id).is_dir());
@@ -146,7 +147,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
             "calotype tries again automatically".to_owned()
         }
         JobKind::Export => "/export --follow continues automatically".to_owned(),
-        JobKind::Watch => "/watchFolder tries again when it is started anew".to_owned(),
+        JobKind::Watch => "calotype tries again automatically".to_owned(),
         JobKind::Index if job.album.is_some() => format!("/index --faces{in_album} tries again"),
         JobKind::Index => "/index tries again".to_owned(),
         JobKind::Home => "it is restarted automatically; `calotype household` shows more".to_owned(),

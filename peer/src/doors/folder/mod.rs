@@ -1,0 +1,163 @@
+//! Watches a folder, and adds the pictures that appear in it to an album.
+//!
+//! `tree` finds the pictures that are new or have changed. `waiting` holds them back until they are complete. `sending` passes them
+//! to the node (the running peer), which imports them. `retries` keeps those that have failed, and lets them wait again later. While no
+//! picture is waiting, `resting` waits for the next change.
+
+mod resting;
+mod retries;
+mod sending;
+mod tree;
+mod waiting;
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use tokio_util::sync::CancellationToken;
+
+use self::retries::Retries;
+pub(super) use self::retries::{RETRY_MIN, longer_pause};
+pub(super) use self::sending::IfRefused;
+use self::sending::Sender;
+use self::tree::{Findings, Tree};
+use self::waiting::WaitingFiles;
+use super::folder_job::FolderJob;
+use super::perform::CommandError;
+use commands::api::{
+    Code, Failure, FindWatchedAlbum, PromptFacts, Request, Result, WatchedAlbum, WatchedFolder,
+};
+use commands::control::{Control, was_not_understood};
+use commands::host::run_blocking;
+use commands::ui::Ui;
+use crdt::id::AlbumId;
+use node::jobs::JobKind;
+
+/// The time between two looks while pictures are arriving.
+const BUSY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Adds pictures until it is stopped. Fails if nothing can be added at all: without an album, for example.
+pub async fn run(
+    folder: &WatchedFolder,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let album = find_album(folder, control).await?;
+    let (folder, job) = bind(folder.clone(), &album, control, ui);
+    job.run(run_as_job(&folder, &job, IfRefused::End, control, ui, stop)).await
+}
+
+/// The album that a typed `watch-folder` is to feed.
+async fn find_album(folder: &WatchedFolder, control: &Control) -> Result<WatchedAlbum> {
+    let request = FindWatchedAlbum { dir: folder.dir.clone(), album: folder.album.clone() };
+    match control.reading_keys().ask_at_once(request.into()).await {
+        Ok(reply) => return reply.keys(),
+        Err(failure) if !was_not_understood(&failure) => return Err(failure),
+        Err(_) => {}
+    }
+
+    // An older node can only say which album is current. It takes a name in place of an id.
+    let current: PromptFacts = control.get(Request::Prompt).await?;
+    let no_album = || Failure::new(Code::Usage, "no album is entered", "name one with --album NAME");
+    let album = folder.album.clone().or(current.album).ok_or_else(no_album)?;
+    let album_id = folder.album.clone().or(current.album_id).unwrap_or_else(|| album.clone());
+    Ok(WatchedAlbum { album_id, album })
+}
+
+/// Fixes the folder's album by its id, so that entering or renaming albums changes nothing. Tells the user, and makes the job.
+pub(super) fn bind<'a>(
+    folder: WatchedFolder,
+    album: &WatchedAlbum,
+    control: &'a Control,
+    ui: &Ui,
+) -> (WatchedFolder, FolderJob<'a>) {
+    let line = format!("watching {} for the album {}", folder.dir.display(), album.album);
+    ui.print_message(&format!("{}\n", terminal::clean(&line)));
+
+    let job =
+        FolderJob::new(JobKind::Watch, &folder.dir, control).of_album(AlbumId::from_hex(&album.album_id));
+    (WatchedFolder { album: Some(album.album_id.clone()), ..folder }, job)
+}
+
+/// As [`run`], for a folder that has been through [`bind`]. The caller keeps the job in the list.
+pub async fn run_as_job(
+    folder: &WatchedFolder,
+    job: &FolderJob<'_>,
+    if_refused: IfRefused,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let sender = Sender { folder, if_refused, control, ui, stop };
+    let (mut tree, mut findings) = look(Tree::new(folder.dir.clone())).await?;
+    let mut waiting = WaitingFiles::default();
+    let mut retries = Retries::default();
+    let mut reported = None;
+
+    loop {
+        // A file that is tried again waits like a new one, since it may be being written by now.
+        findings.gone.iter().for_each(|path| retries.remove(path));
+        findings.changed.extend(retries.take_due(Instant::now()));
+
+        let sorted = run_blocking(move || sort_out(waiting, findings)).await?;
+        let SortedFiles { complete, remarks, .. } = sorted;
+        waiting = sorted.waiting;
+        for line in remarks {
+            ui.print_message(&format!("{}\n", terminal::clean(&line)));
+        }
+
+        sender.send(&complete, &mut retries).await?;
+
+        // Until the files have been tried, an earlier failure of this folder is not known to be over.
+        let has_worked = !complete.is_empty();
+        let is_known = has_worked || waiting.is_empty() || reported.is_some();
+        let health = retries.health(tree.error());
+        if is_known && (has_worked || reported.as_ref() != Some(&health)) {
+            reported = Some(health.clone());
+            job.report(health, has_worked).await;
+        }
+
+        let next_findings = async {
+            if waiting.is_empty() {
+                return resting::wait_for_findings(tree, retries.next_due()).await;
+            }
+            tokio::time::sleep(BUSY_INTERVAL).await;
+            look(tree).await
+        };
+        let Some(result) = stop.run_until_cancelled(next_findings).await else { return Ok(()) };
+        (tree, findings) = result?;
+    }
+}
+
+async fn look(mut tree: Tree) -> Result<(Tree, Findings)> {
+    run_blocking(move || {
+        let findings = tree.look(Instant::now());
+        (tree, findings)
+    })
+    .await
+}
+
+struct SortedFiles {
+    waiting: WaitingFiles,
+    complete: Vec<PathBuf>,
+    /// Lines for the user about what is left out.
+    remarks: Vec<String>,
+}
+
+/// Lets the pictures that a look has found wait, and takes out those that are complete. It blocks.
+fn sort_out(mut waiting: WaitingFiles, findings: Findings) -> SortedFiles {
+    let Findings { changed, gone, mut remarks, .. } = findings;
+    let now = Instant::now();
+
+    for path in changed {
+        waiting.add(path, now);
+    }
+    // This comes second, because one look can find a picture and then learn that its folder has to be left out.
+    for path in gone {
+        waiting.remove(&path);
+    }
+
+    remarks.sort();
+    let complete = waiting.take_complete(now, &mut remarks);
+    SortedFiles { waiting, complete, remarks }
+}
