@@ -1,18 +1,24 @@
 //! The command `calotype-central`, also `calotype central`: runs a central server until a signal ends it.
 
-use std::io;
+use std::io::{self, IsTerminal as _};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use platform::signals::Signals;
 use serde::Serialize;
 
+use crate::admin::Admission;
+use crate::allow::AllowChoice;
 use crate::embedded::{JoinError, default_dir};
 use crate::folder::{FolderError, remove_if_there, write_whole};
 use crate::lan::{Announcement, Lan};
 use crate::reach::Reach;
 use crate::relay::RelayRate;
-use crate::server::{Listen, ServeError, Server, start};
+use crate::server::{Listen, ServeError, Server, start_admitting};
+
+/// What a central logs unless it is told otherwise: warnings, and the lines about accounts.
+#[doc(hidden)]
+pub const DEFAULT_LOG_FILTER: &str = "warn,central::accounts=info";
 
 /// Run a central server: it introduces peers to each other and keeps no album.
 #[derive(Debug, Clone, clap::Args)]
@@ -81,6 +87,12 @@ struct Ready {
 
 /// Serves until SIGTERM or SIGINT.
 pub async fn run(args: Args) -> Result<(), RunError> {
+    run_admitting(args, Admission(AllowChoice::AsBefore)).await
+}
+
+/// Like [`run`], with the flags that say who may have an account.
+#[doc(hidden)]
+pub async fn run_admitting(args: Args, admission: Admission) -> Result<(), RunError> {
     // Signals are caught before anything else, so that none ends the process halfway through the start.
     let mut stop_signal = Signals::listen(Signals::STOP)?;
     if let Some(file) = &args.ready_file {
@@ -97,7 +109,7 @@ pub async fn run(args: Args) -> Result<(), RunError> {
         Some(megabytes) => RelayRate { bytes_per_s: u64::from(megabytes) * 1_000_000 },
         None => RelayRate::default(),
     };
-    let server = start(data_dir, listen, args.relay.then_some(relay_rate)).await?;
+    let server = start_admitting(data_dir, listen, args.relay.then_some(relay_rate), admission.0).await?;
     let address = server.local_addr();
     let key = blake3::Hash::from_bytes(server.fingerprint());
     let words = crate::words::fingerprint(&server.fingerprint());
@@ -139,17 +151,23 @@ fn announce(server: &Server) -> Option<Lan> {
         .ok()
 }
 
-/// Sends log lines to stderr: warnings, more with `-v`, or what CALOTYPE_LOG says. A second call does nothing.
+/// Sends log lines to stderr: warnings and the lines about accounts, more with `-v`, or what CALOTYPE_LOG says. A second call does nothing.
 pub fn log_to_stderr(verbose: u8) {
     let default = match verbose {
-        0 => "warn",
+        0 => DEFAULT_LOG_FILTER,
         1 => "info",
         _ => "debug",
     };
-    let filter = std::env::var("CALOTYPE_LOG").unwrap_or_else(|_| default.to_owned());
+    let filter = std::env::var("CALOTYPE_LOG").ok().filter(|filter| !filter.is_empty());
+    let filter = filter.unwrap_or_else(|| default.to_owned());
     let filter = tracing_subscriber::EnvFilter::try_new(filter)
         .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(default));
-    let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr).try_init();
+
+    let mut logger = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
+    if !io::stderr().is_terminal() {
+        logger = logger.with_ansi(false);
+    }
+    let _ = logger.try_init();
 }
 
 async fn resolve_address(listen: &str) -> Result<SocketAddr, RunError> {

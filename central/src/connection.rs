@@ -50,7 +50,7 @@ enum EndReason {
     Slow,
     #[error(transparent)]
     Frame(#[from] frame::FrameError),
-    /// There were too many connections, this one read too slowly, or its device was revoked.
+    /// There were too many connections, this one read too slowly, its device was revoked, or its account is no longer allowed.
     #[error("ended by the central")]
     EndedByHub,
     #[error("the central stops")]

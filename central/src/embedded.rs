@@ -117,7 +117,7 @@ async fn find_serving_process(dir: &Path) -> Option<Embedded> {
 }
 
 /// The address at which this machine reaches a server that listens at `listen_address`.
-fn address_from_here(listen_address: SocketAddr) -> SocketAddr {
+pub(crate) fn address_from_here(listen_address: SocketAddr) -> SocketAddr {
     match listen_address.ip().is_unspecified() {
         true => (IpAddr::V4(Ipv4Addr::LOCALHOST), listen_address.port()).into(),
         false => listen_address,

@@ -12,8 +12,13 @@
 //! * [`embedded`]: the central that all processes of a user share; [`reach`]: who can connect to it
 //! * [`lan`]: finds centrals and peers in the local network
 //! * [`relay`]: joins connections of devices that cannot reach each other
-//! * [`cli`]: the command `calotype-central`, also `calotype central`
+//! * [`cli`]: the command `calotype-central`, also `calotype central`; `admin`: its subcommands for operators
+//! * `allow`: the list of who may have an account; `account_log`: the log of new accounts and refusals
 
+mod account_log;
+#[doc(hidden)]
+pub mod admin;
+mod allow;
 pub mod bucket;
 pub mod cli;
 pub mod client;

@@ -1,6 +1,6 @@
 //! Runs a *central*, the server that introduces peers to each other. All ways to do so lead to [`start`]:
 //!
-//! 1. It locks the data folder, and loads the central's key and database. From these it makes the *hub*, the state that all
+//! 1. It locks the data folder, and loads the central's allow list, key and database. From these it makes the *hub*, the state that all
 //!    connections share, with its thread that writes the database.
 //! 2. It listens, and writes the address into the folder.
 //! 3. A task accepts connections and starts a task for each, until the [`Server`] is shut down or dropped, or the disk fails.
@@ -16,9 +16,12 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_rustls::TlsAcceptor;
 
+use crate::allow::{AllowChoice, AllowList};
 use crate::connection;
 use crate::folder::{Folder, FolderError};
-use crate::hub::{Core, Hub, RunState, run_mailbox_timers, stop_central, wait_until_stopped};
+use crate::hub::{
+    Core, Hub, RunState, follow_allow_list, run_mailbox_timers, stop_central, wait_until_stopped,
+};
 use crate::identity::{Identity, IdentityError};
 use crate::limits::DRAIN_DEADLINE;
 use crate::reach::{self, Listeners, Reach};
@@ -82,6 +85,7 @@ struct OpenedFolder {
     folder: Folder,
     identity: Identity,
     hub: Hub,
+    allow_list: Option<AllowList>,
     /// The thread that writes the database.
     writer: std::thread::JoinHandle<()>,
 }
@@ -110,14 +114,24 @@ pub async fn serve_embedded(data_dir: PathBuf, reach: Reach) -> Result<Server, S
 }
 
 /// Like [`serve`], with any way to listen. With a `relay_rate` the central also relays: it joins the connections of
-/// devices that cannot reach each other.
+/// devices that cannot reach each other. If the folder was last served with `--allow`, that list holds here too.
 pub async fn start(
     data_dir: PathBuf,
     listen: Listen,
     relay_rate: Option<RelayRate>,
 ) -> Result<Server, ServeError> {
-    let opened = tokio::task::spawn_blocking(move || open_folder(data_dir)).await;
-    let OpenedFolder { folder, identity, mut hub, writer } =
+    start_admitting(data_dir, listen, relay_rate, AllowChoice::AsBefore).await
+}
+
+/// Like [`start`], with a choice of who may have an account.
+pub(crate) async fn start_admitting(
+    data_dir: PathBuf,
+    listen: Listen,
+    relay_rate: Option<RelayRate>,
+    allow_choice: AllowChoice,
+) -> Result<Server, ServeError> {
+    let opened = tokio::task::spawn_blocking(move || open_folder(data_dir, allow_choice)).await;
+    let OpenedFolder { folder, identity, mut hub, allow_list, writer } =
         opened.map_err(|error| ServeError::System(error.to_string()))??;
     hub.relay = relay_rate.map(|rate| Arc::new(Relay::new(rate)));
     let folder = Arc::new(folder);
@@ -144,7 +158,7 @@ pub async fn start(
     let address = listeners.address();
     tracing::info!(address = %*address.borrow(), "serving");
     let task = platform::tasks::spawn(async move {
-        accept_connections(listeners, acceptor, hub).await;
+        accept_connections(listeners, acceptor, hub, allow_list).await;
         let _ = tokio::task::spawn_blocking(close_folder).await;
     });
     Ok(Server { address, fingerprint, run_state, task })
@@ -171,8 +185,9 @@ async fn start_listening(
     Ok((listeners, TlsAcceptor::from(Arc::new(tls))))
 }
 
-fn open_folder(data_dir: PathBuf) -> Result<OpenedFolder, ServeError> {
+fn open_folder(data_dir: PathBuf, allow_choice: AllowChoice) -> Result<OpenedFolder, ServeError> {
     let folder = Folder::take(&data_dir)?;
+    let allow_list = allow_choice.apply_to(&folder).map_err(|error| ServeError::System(error.to_string()))?;
     let identity = Identity::load_or_create(&folder)?;
     let (store, password_secret, rows) = Store::open(&folder.file(DATABASE))?;
     let (mut registry, left_out) = Registry::load(rows);
@@ -183,7 +198,10 @@ fn open_folder(data_dir: PathBuf) -> Result<OpenedFolder, ServeError> {
     }
     let (hub, writer) = Hub::start(Core::new(registry), password_secret, store)
         .map_err(|error| ServeError::System(error.to_string()))?;
-    Ok(OpenedFolder { folder, identity, hub, writer })
+    if let Some(list) = &allow_list {
+        hub.enforce_allow_list(list.clone());
+    }
+    Ok(OpenedFolder { folder, identity, hub, allow_list, writer })
 }
 
 impl Server {
@@ -224,11 +242,19 @@ impl Drop for Server {
 }
 
 /// Accepts connections until the central stops, and then waits for their tasks.
-async fn accept_connections(mut listeners: Listeners, acceptor: TlsAcceptor, hub: Hub) {
+async fn accept_connections(
+    mut listeners: Listeners,
+    acceptor: TlsAcceptor,
+    hub: Hub,
+    allow_list: Option<AllowList>,
+) {
     let mut run_state = hub.core.run_state.subscribe();
     // The tasks of all connections, and those that work in the background.
     let mut tasks = JoinSet::new();
     tasks.spawn(run_mailbox_timers(hub.clone()));
+    if let Some(list) = allow_list {
+        tasks.spawn(follow_allow_list(hub.clone(), list));
+    }
     let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
     loop {
         tokio::select! {
@@ -240,6 +266,7 @@ async fn accept_connections(mut listeners: Listeners, acceptor: TlsAcceptor, hub
                 }
             }
             _ = sweep.tick() => {
+                hub.core.account_log.summarise(hub.core.now_ms());
                 let hub = hub.clone();
                 tasks.spawn(async move { hub.remove_expired().await });
                 // Announces the central in the local network, which may have appeared since the last time.
@@ -268,4 +295,5 @@ async fn accept_connections(mut listeners: Listeners, acceptor: TlsAcceptor, hub
         tracing::warn!(left = tasks.len(), "connections did not end in time");
         tasks.shutdown().await;
     }
+    hub.core.account_log.finish();
 }

@@ -1,7 +1,8 @@
 //! One short story for each feature beside the main job. The slow tests go into each of them; `doors/gallery/phone.rs` has the
 //! story of the gallery.
 
-use crate::world::set_ups::album;
+use crate::world::central::Central;
+use crate::world::set_ups::{album, refused};
 use crate::world::terminal::Person;
 use crate::world::{Home, World, bmp, wait_for};
 
@@ -35,6 +36,28 @@ fn a_vault_and_the_recovery_words_bring_an_album_back() {
     let new = world.home("new");
     new.ok(&["recover", "alice", "--vault", "stick", "--words-file", "words", "--password-file", "pw"]);
     assert_has_first_photo(&world, &new);
+}
+
+#[test]
+fn an_operator_closes_checks_and_backs_up_a_central() {
+    let world = World::new();
+    let operator = world.home("operator");
+    std::fs::write(world.path("members"), "alice\n").unwrap();
+    let central = Central::start_with(&world, "served", "127.0.0.1:0", &["--allow", "members"]);
+
+    world.home("alice").ok(&["register", "alice", "--central", &central.address, "--password-file", "pw"]);
+    refused(
+        &world.home("eve"),
+        &["register", "eve", "--central", &central.address, "--password-file", "pw"],
+        "denied",
+    );
+
+    operator.ok(&["central", "health", "--data", "served"]);
+    operator.ok(&["central", "backup", "copy", "--data", "served"]);
+    assert_eq!(operator.json(&["central", "accounts", "--data", "copy"])["accounts"][0]["name"], "alice");
+
+    central.kill();
+    refused(&operator, &["central", "health", "--data", "served"], "unreachable");
 }
 
 #[test]

@@ -6,8 +6,9 @@
 //! - `writer`: the thread that writes the database, by [`Hub::make_change`].
 //!
 //! `timers` has what the central does by the clock, such as the deadlines of *mailboxes*, through which somebody with an invitation
-//! code reaches the inviter. [`RunState`] tells all tasks when to stop.
+//! code reaches the inviter. `admission` follows the changes of the allow list. [`RunState`] tells all tasks when to stop.
 
+mod admission;
 mod outgoing;
 mod state;
 mod timers;
@@ -20,10 +21,12 @@ use tokio::time::Instant;
 
 use self::state::State;
 use self::writer::PlannedChange;
+use crate::account_log::AccountLog;
 use crate::password::Setup;
 use crate::registry::Registry;
 use crate::relay::Relay;
 
+pub(crate) use admission::follow_allow_list;
 pub(crate) use outgoing::Outgoing;
 pub(crate) use timers::run_mailbox_timers;
 
@@ -44,6 +47,7 @@ pub(crate) struct Hub {
 pub(crate) struct Core {
     state: Mutex<State>,
     started_at: Instant,
+    pub(crate) account_log: AccountLog,
     pub(crate) run_state: watch::Sender<RunState>,
 }
 
@@ -52,6 +56,7 @@ impl Core {
         Arc::new(Self {
             state: Mutex::new(State::new(registry)),
             started_at: Instant::now(),
+            account_log: AccountLog::new(),
             run_state: watch::Sender::new(RunState::Running),
         })
     }

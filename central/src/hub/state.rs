@@ -16,13 +16,16 @@ use crdt::keys::{Certificate, Revocation};
 use tokio::sync::{Notify, mpsc};
 
 use super::outgoing::{ConnectionHandle, Outgoing, WaitingBytes};
+use crate::allow::AllowList;
 use crate::gate::Gate;
-use crate::proto::Failure;
-use crate::registry::{Delivery, Registry, SessionId};
+use crate::proto::{Code, Failure};
+use crate::registry::{Delivery, Registry, SessionId, ShutOut};
 
 /// The state that all connections share. It is behind one lock, which must not be held for long or across an await.
 pub(crate) struct State {
     pub(crate) registry: Registry,
+    /// Who may have an account. With `None` everybody may.
+    allow_list: Option<AllowList>,
     /// Limits the connections that have no session, and names the one to close when there are too many.
     gate: Gate,
     connections: BTreeMap<SessionId, ConnectionHandle>,
@@ -38,6 +41,7 @@ impl State {
     pub(super) fn new(registry: Registry) -> Self {
         Self {
             registry,
+            allow_list: None,
             gate: Gate::default(),
             connections: BTreeMap::new(),
             waiting_bytes: Arc::default(),
@@ -75,6 +79,29 @@ impl State {
         self.gate.remove(id);
     }
 
+    /// Fails if the allow list does not admit an account of this name.
+    pub(crate) fn check_allowed(&self, name: &str) -> Result<(), Failure> {
+        if self.allow_list.as_ref().is_none_or(|list| list.admits(name)) {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Code::Denied,
+            format!("{name} is not on this central server's list of allowed names"),
+            "check the spelling, or ask the person who runs the server to add the name",
+        ))
+    }
+
+    /// Replaces the allow list, and closes the sessions of the accounts that it does not admit.
+    pub(super) fn set_allow_list(&mut self, list: AllowList) -> ShutOut {
+        let shut_out = self.registry.shut_out_unless(|name| list.admits(name));
+        self.allow_list = Some(list);
+
+        for id in &shut_out.sessions {
+            self.end_connection(*id);
+        }
+        shut_out
+    }
+
     /// Makes a connection the session of a device, whose certificate was checked.
     pub(crate) fn begin_session(
         &mut self,
@@ -86,7 +113,9 @@ impl State {
         if self.registry.is_of(id, &cert) {
             return Ok(());
         }
-        let ended_sessions = match self.registry.begin(id, cert) {
+        // The list may have changed while the request waited for the disk.
+        let allowed = self.check_allowed(self.registry.name_of(&cert.user()).unwrap_or_default());
+        let ended_sessions = match allowed.and_then(|()| self.registry.begin(id, cert)) {
             Ok(ended_sessions) => ended_sessions,
             Err(failure) => {
                 self.mark_as_guest(id);

@@ -44,6 +44,7 @@ pub use self::change::{AccountRow, Change, DeviceRow, Rows};
 pub use self::mailbox::{Guess, GuessId, MailboxRow, Taken};
 pub use self::mailboxes::Letter;
 pub use self::presence::check_addresses;
+pub(crate) use self::sessions::ShutOut;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
 

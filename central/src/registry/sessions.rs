@@ -5,8 +5,10 @@
 //! The two keep three maps in step: `sessions`, `sessions_of_user` and `sessions_of_device`. The other methods look sessions
 //! up.
 
+use std::collections::BTreeSet;
+
 use crdt::id::{PublicKey, UserId};
-use crdt::keys::Certificate;
+use crdt::keys::{Certificate, user_id};
 
 use super::{Registry, Result, Session, SessionId, busy, remove_from};
 use crate::limits::{SESSIONS_MAX, SESSIONS_PER_DEVICE_MAX};
@@ -14,6 +16,16 @@ use crate::proto::{Code, Failure};
 
 /// If there are too many sessions, after how many milliseconds a client should try again.
 const SESSION_RETRY_MS: u64 = 10_000;
+
+/// The accounts that may not use the central.
+#[derive(Debug, Default)]
+pub(crate) struct ShutOut {
+    pub(crate) account_count: usize,
+    /// All their devices. One that has no session may still have a relayed connection.
+    pub(crate) devices: BTreeSet<PublicKey>,
+    /// The sessions that they had until now.
+    pub(crate) sessions: Vec<SessionId>,
+}
 
 impl Registry {
     /// Makes `session` the session of a device, whose certificate was checked. Returns the device's oldest sessions
@@ -54,6 +66,26 @@ impl Registry {
         remove_from(&mut self.sessions_of_device, &cert.device, &session);
         remove_from(&mut self.sessions_of_user, &user, &session);
         self.forget_presence(session, (user, cert.device));
+    }
+
+    /// Ends the sessions of all accounts whose names are not allowed. The accounts themselves stay.
+    pub(crate) fn shut_out_unless(&mut self, is_allowed: impl Fn(&str) -> bool) -> ShutOut {
+        let mut shut_out = ShutOut::default();
+        for (name, account) in &self.accounts {
+            if is_allowed(name) {
+                continue;
+            }
+            shut_out.account_count += 1;
+            shut_out.devices.extend(account.devices.keys());
+            shut_out
+                .sessions
+                .extend(self.sessions_of_user.get(&user_id(&account.root)).into_iter().flatten());
+        }
+
+        for id in &shut_out.sessions {
+            self.end(*id);
+        }
+        shut_out
     }
 
     /// Fails if there is no room for one more session.

@@ -9,7 +9,7 @@
 
 mod copy;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -58,7 +58,7 @@ struct Meeting {
     ticket: Ticket,
     opened_at: Instant,
     state: MeetingState,
-    /// Notified when the meeting must end, because its device asked for a new one.
+    /// Notified when the meeting must end, because its device asked for a new one or is no longer allowed.
     end: Arc<Notify>,
 }
 
@@ -107,6 +107,17 @@ impl Relay {
         let meeting = Meeting { ticket, opened_at: now, state: MeetingState::Unused, end: Arc::default() };
         meetings.insert((from, to), meeting);
         Ok(ticket)
+    }
+
+    /// Ends every meeting in which one of these devices takes part. Its ticket is no longer valid.
+    pub(crate) fn end_meetings_of(&self, devices: &BTreeSet<PublicKey>) {
+        self.lock().retain(|(from, to), meeting| {
+            let must_end = devices.contains(from) || devices.contains(to);
+            if must_end {
+                meeting.end.notify_one();
+            }
+            !must_end
+        });
     }
 
     /// Handles a connection that showed a ticket. The first connection of a meeting waits for the second, and this call

@@ -30,9 +30,16 @@ pub(super) struct HalfDoneLogin {
     is_counted: bool,
 }
 
+impl HalfDoneLogin {
+    pub(super) fn name(&self) -> &str {
+        self.challenge.name()
+    }
+}
+
 impl RequestHandler {
     pub(super) fn on_register_start(&mut self, name: String, request: &Bytes) -> AnswerResult {
         check_name(&name)?;
+        self.check_allowed(&name)?;
         self.hub.core.lock().registry.check_name(&name, Some(self.id))?;
         let response = self.hub.setup.register(&name, &request.0).map_err(malformed)?;
         self.half_done = Some(HalfDoneRequest::Register { name });
@@ -53,13 +60,27 @@ impl RequestHandler {
         }
         let record = password::record(&upload.0).map_err(malformed)?;
         self.check_device(&cert, sig)?;
+        self.check_allowed(&name)?;
         self.count_registration()?;
+
+        // An account that was reclaimed gets its password by registering again.
+        let has_account = self.hub.core.lock().registry.name_of(&cert.user()).is_some();
         let (id, planned_name, planned_cert) = (self.id, name.clone(), cert.clone());
         self.make_change(move |registry| {
             registry.plan_register(&planned_name, &planned_cert, record, Some(id)).map(Some)
         })
         .await?;
+
+        self.log_change(if has_account { "new password" } else { "new account" }, &name);
         self.begin_session(name, cert)
+    }
+
+    fn check_allowed(&self, name: &str) -> Result<(), Failure> {
+        self.hub.core.lock().check_allowed(name)
+    }
+
+    fn log_change(&self, what: &str, name: &str) {
+        self.hub.core.account_log.changed(what, name, self.address, self.hub.core.now_ms());
     }
 
     fn count_registration(&self) -> Result<(), Failure> {
@@ -73,6 +94,7 @@ impl RequestHandler {
     /// send the second half.
     pub(super) fn on_login_start(&mut self, name: String, request: &Bytes) -> AnswerResult {
         check_name(&name)?;
+        self.check_allowed(&name)?;
         let (record, is_counted) = {
             let now = self.hub.core.now_ms();
             let mut state = self.hub.core.lock();
@@ -107,6 +129,7 @@ impl RequestHandler {
         let Some(HalfDoneRequest::Login(login)) = half_done else { return Err(out_of_turn("login-start")) };
         let HalfDoneLogin { challenge, is_counted } = *login;
         let name = challenge.name().to_owned();
+        self.check_allowed(&name)?;
         challenge.finish(&finalization.0).map_err(|error| match error {
             PasswordError::Wrong => {
                 Failure::new(Code::Auth, error.to_string(), "check both; names are case-sensitive")
@@ -142,20 +165,24 @@ impl RequestHandler {
     /// Makes the account of a user anew, because the central has lost its database.
     async fn reclaim_account(&mut self, name: String, cert: Certificate) -> AnswerResult {
         check_name(&name)?;
+        self.check_allowed(&name)?;
         self.count_registration()?;
         let (planned_name, planned_cert) = (name.clone(), cert.clone());
         self.make_change(move |registry| registry.plan_reclaim(&planned_name, &planned_cert).map(Some))
             .await?;
+        self.log_change("new account, reclaimed by its device", &name);
         self.begin_session(name, cert)
     }
 
     /// Opens a session for a device that has proved itself. Stores the device first if it is new.
     async fn admit_device(&mut self, name: String, cert: Certificate) -> AnswerResult {
+        self.check_allowed(&name)?;
         let is_new_device = self.hub.core.lock().registry.plan_device(&name, &cert)?.is_some();
         // Planned here only to spare a known device the wait for the writer thread, which plans again.
         if is_new_device {
             let (planned_name, planned_cert) = (name.clone(), cert.clone());
             self.make_change(move |registry| registry.plan_device(&planned_name, &planned_cert)).await?;
+            self.log_change("new device", &name);
         }
         self.begin_session(name, cert)
     }
@@ -182,6 +209,7 @@ impl RequestHandler {
     ) -> AnswerResult {
         check_name(&name)?;
         self.check_device(&cert, sig)?;
+        self.check_allowed(&name)?;
         self.hub.core.lock().registry.check_root(&name, &cert)?;
         let response = self.hub.setup.register(&name, &request.0).map_err(malformed)?;
         self.half_done = Some(HalfDoneRequest::Password { name, root: cert });
@@ -197,7 +225,13 @@ impl RequestHandler {
             return Err(out_of_turn("password-start"));
         };
         let record = password::record(&upload.0).map_err(malformed)?;
-        self.make_change(move |registry| registry.plan_password(&name, &root, record).map(Some)).await
+        self.check_allowed(&name)?;
+
+        let planned_name = name.clone();
+        self.make_change(move |registry| registry.plan_password(&planned_name, &root, record).map(Some))
+            .await?;
+        self.log_change("new password", &name);
+        ok_without_content()
     }
 
     /// Keeps the user's encrypted root key (*escrow*), or deletes it.

@@ -1,12 +1,13 @@
 //! Answers the requests of one client of the central server (docs/internals/protocol.md §8).
 //!
 //! The task of a connection (`connection.rs`) passes each frame to [`RequestHandler::on_frame`], which decodes it and calls the
-//! `on_…` method for its kind. Those methods are in the three files below this one. Each request has a *cost*, usually 1, by
+//! `on_…` method for its kind. Those methods are in `account`, `directory` and `mailboxes`. Each request has a *cost*, usually 1, by
 //! which the task limits how fast it reads further requests.
 
 mod account;
 mod directory;
 mod mailboxes;
+mod refusals;
 
 use std::net::IpAddr;
 use std::time::SystemTime;
@@ -53,7 +54,21 @@ impl RequestHandler {
         Some((Answer::new(id, result), 1 + self.extra_cost))
     }
 
+    /// Answers a request, and logs a refusal that concerns the operator.
     async fn on_ask(&mut self, ask: Ask) -> AnswerResult {
+        if !matches!(ask, Ask::LoginFinish { .. } | Ask::EscrowOpen { .. }) {
+            self.log_unfinished_login();
+        }
+
+        let logged_request = self.as_logged_request(&ask);
+        let result = self.dispatch(ask).await;
+        if let (Some(request), Err(failure)) = (logged_request, &result) {
+            self.log_refusal(request, failure);
+        }
+        result
+    }
+
+    async fn dispatch(&mut self, ask: Ask) -> AnswerResult {
         // The second part of a request must come right after the first, so any other request in between drops the
         // first.
         let half_done = self.half_done.take();

@@ -1,11 +1,12 @@
 //! The database of the central server, in SQLite: accounts, certificates of devices, lists of albums' members, invitation codes.
 //!
 //! [`Store::open`] brings the tables up to date (`schema`) and reads everything into memory (`read`). After that the database is
-//! only written: one thread calls [`Store::commit`] for each change (`write`).
+//! only written: one thread calls [`Store::commit`] for each change (`write`). Other processes read a copy (`copy`).
 //!
 //! It uses a write-ahead log with `synchronous=FULL`. So a change survives a power cut once [`Store::commit`] has
 //! returned.
 
+mod copy;
 mod read;
 mod schema;
 mod write;
@@ -21,6 +22,8 @@ use self::schema::migrate;
 use self::write::write_change;
 use crate::password::Setup;
 use crate::registry::{Change, Rows};
+
+pub(crate) use copy::copy_database;
 
 /// Oldest SQLite whose write-ahead log we trust: 3.51.3.
 const SQLITE_VERSION_MIN: i32 = 3_051_003;

@@ -10,5 +10,6 @@ mod devices;
 mod golden;
 mod hostile;
 mod mailboxes;
+mod operator;
 mod processes;
 mod relay;

@@ -219,10 +219,17 @@ fn read_invocation(cli: Cli, added_flags: AddedFlags) -> Result<(Invocation, Opt
     let is_service = match &cli.command {
         Some(ShellCommand::Up(_)) => true,
         Some(ShellCommand::Household(arguments)) => matches!(arguments.action, Some(HouseholdAction::Run)),
-        Some(ShellCommand::Central(command)) => command.subcommand.is_none(),
         _ => false,
     };
-    start_logging(cli.process.verbose, is_service);
+    let default_filter = match &cli.command {
+        Some(ShellCommand::Central(command)) if command.subcommand.is_none() => {
+            Some(central::cli::DEFAULT_LOG_FILTER)
+        }
+        // zeromq's warnings are left out: after a logout it warns that the file of a socket is gone, but nothing is wrong.
+        _ if is_service => Some("warn,zeromq=error"),
+        _ => None,
+    };
+    start_logging(cli.process.verbose, default_filter);
 
     // The lines of a prompt or a script inherit `--album`. The next command in the shell does not.
     offers::set_album(cli.flags.album.clone().filter(|_| cli.command.is_some()));
@@ -241,15 +248,16 @@ fn read_invocation(cli: Cli, added_flags: AddedFlags) -> Result<(Invocation, Opt
     Ok((invocation, cli.command))
 }
 
-/// Starts logging to stderr, as CALOTYPE_LOG and the number of `-v` say. If neither is given, a service logs its warnings, and
-/// other commands log nothing.
-fn start_logging(verbosity: u8, is_service: bool) {
+/// Starts logging to stderr, as CALOTYPE_LOG and the number of `-v` say. If neither is given, `default_filter` says what to
+/// log. Only services have one, and other commands log nothing.
+fn start_logging(verbosity: u8, default_filter: Option<&str>) {
     let filter_set = std::env::var("CALOTYPE_LOG").ok().filter(|f| !f.is_empty());
     let filter = match (filter_set, verbosity) {
         (Some(filter), _) => filter,
-        (None, 0) if !is_service => return,
-        // zeromq's warnings are left out: after a logout it warns that the file of a socket is gone, but nothing is wrong.
-        (None, 0) => "warn,zeromq=error".to_owned(),
+        (None, 0) => match default_filter {
+            Some(filter) => filter.to_owned(),
+            None => return,
+        },
         (None, 1) => "info".to_owned(),
         (None, _) => "debug".to_owned(),
     };

@@ -1,15 +1,18 @@
 //! `calotype central`: runs a central server, the small server where peers have their accounts and find each other. The server
 //! itself is in the crate `central`; this file fills in its arguments and explains its failures.
 //!
-//! It has two subcommands. `words` shows the server's key as six words, which people can compare. `trust` has this user's peer
-//! accept a server's new key.
+//! The subcommand `words` shows the server's key as six words, which people can compare. `trust` has this user's peer accept a
+//! server's new key. The subcommands for operators, and the flags for the allow list, are defined in `central::admin`.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use central::admin::{AdminError, Admission, ErrorCode, Task};
 use central::cli::RunError;
 use central::folder::FolderError;
 use central::server::ServeError;
 use central::store::StoreError;
+use clap::ArgMatches;
 
 use super::{Invocation, block_on, exit_code_of_output};
 use commands::LocalAnswer;
@@ -28,14 +31,64 @@ pub fn run(invocation: &Invocation, command: Central) -> Result<u8> {
             return Ok(exit_code_of_output(invocation.ui().print_local_answer(&key)));
         }
     };
-    args.data = Some(server_folder(invocation, args.data));
+
+    let line = parse_own_line()?;
+    if let Some(task) = Task::of_line(&line) {
+        return run_task(invocation, task);
+    }
+
+    let folder = server_folder(invocation, args.data);
+    let admission = Admission::of_line(&line, &folder).map_err(admin_failure)?;
+    args.data = Some(folder);
     // `listen` is empty without `--listen`, and then the server chooses an address. But if the settings rule out the local network,
     // only this machine may reach the server.
     if args.listen.is_empty() && !invocation.settings.lan.value {
         args.listen = "127.0.0.1:0".to_owned();
     }
     args.ready_file = args.ready_file.map(|file| invocation.cwd.join(file));
-    block_on(async { central::cli::run(args).await.map(|()| 0).map_err(|error| server_failure(&error)) })
+    block_on(async {
+        let served = central::cli::run_admitting(args, admission).await;
+        served.map(|()| 0).map_err(|error| server_failure(&error))
+    })
+}
+
+/// What follows `central` on this process's command line. It is parsed a second time, because the released struct [`Central`] has
+/// no fields for what `central::admin` adds.
+fn parse_own_line() -> Result<ArgMatches> {
+    let failure = |message: String| Failure::new(Code::Usage, message, "see calotype help central");
+
+    let parsed = commands::shell_parser().try_get_matches_from(std::env::args_os());
+    let subcommand = parsed.map_err(|error| failure(error.to_string()))?.remove_subcommand();
+    let (_, line) = subcommand.ok_or_else(|| failure("the command is missing".to_owned()))?;
+    Ok(line)
+}
+
+fn run_task(invocation: &Invocation, task: Task) -> Result<u8> {
+    block_on(async {
+        let default_folder = || Ok(server_folder(invocation, None));
+        let report = task.run(default_folder).await.map_err(admin_failure)?;
+
+        let printed = if invocation.flags.json {
+            std::io::stdout().write_all(commands::ui::json::to_line(&report.json).as_bytes())
+        } else {
+            invocation.ui().print_text(&report.text)
+        };
+        Ok(exit_code_of_output(printed))
+    })
+}
+
+fn admin_failure(error: AdminError) -> Failure {
+    let code = match error.code {
+        ErrorCode::Usage => Code::Usage,
+        ErrorCode::NotFound => Code::NotFound,
+        ErrorCode::Denied => Code::Denied,
+        ErrorCode::Unreachable => Code::Unreachable,
+        ErrorCode::Partial => Code::Partial,
+        ErrorCode::Damaged => Code::Damaged,
+        ErrorCode::DiskFull => Code::DiskFull,
+        ErrorCode::Exists => Code::Exists,
+    };
+    Failure::new(code, error.message, error.hint)
 }
 
 /// The server's folder: the one that `--data` names. Without that flag it is the folder of the embedded central, the server that

@@ -19,9 +19,13 @@ pub struct Central {
 impl Central {
     /// Starts a central with the data folder `data`. With `127.0.0.1:0` for `listen` it takes any free port.
     pub fn start(world: &World, data: &str, listen: &str) -> Self {
+        Self::start_with(world, data, listen, &[])
+    }
+
+    pub fn start_with(world: &World, data: &str, listen: &str, flags: &[&str]) -> Self {
         let file = world.path("central.ready");
         let args = ["central", "--data", data, "--listen", listen, "--ready-file", "central.ready"];
-        let child = world.home("nobody").command(&args).capture_output().spawn().unwrap();
+        let child = world.home("nobody").command(&args).args(flags).capture_output().spawn().unwrap();
         let ready = wait_for("the central", || {
             let text = std::fs::read_to_string(&file).ok()?;
             let ready: Value = serde_json::from_str(&text).ok()?;

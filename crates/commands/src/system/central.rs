@@ -20,8 +20,14 @@ use crate::prelude::*;
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
+    args = ::central::admin::allow_flags(),
+    subcommands = ::central::admin::Task::subcommands(),
     after_help = "Example:
   calotype central --listen 127.0.0.1:7400 --data ~/central --ready-file central.json
+  calotype central --listen 0.0.0.0:7440 --data ~/central --allow ~/members.txt
+  calotype central accounts --data ~/central
+  calotype central health --data ~/central
+  calotype central backup ~/central-2027-01-02 --data ~/central
   calotype central words --data ~/central
   calotype central trust legal winner thank year wave sausage"
 )]
