@@ -157,7 +157,7 @@ def single_row(title: str, measure: Callable[[Path, Path], float], form: str) ->
 
 ROWS: dict[str, Callable[[Path, Path], Figures]] = {
     "one-shot": one_shots,
-    "wake-ups": single_row("wake-ups of an idle node with one linked peer", idle_rows.wake_ups, "{:.1f} a second"),
+    "wake-ups": single_row("wake-ups of an idle node with one linked peer, in a local network, with the default settings", idle_rows.wake_ups, "{:.1f} a second"),
     "household": single_row("processor time of an idle household", idle_rows.household_percent, "{:.3f} %"),
     "status": first_status,
     "spread": single_row("26 MB from one of 12 homes to all, in times of one upload", idle_rows.spread_ratio, "{:.2f} ×"),

@@ -1,4 +1,5 @@
-"""Measures what idle nodes cost, and how fast photos spread. These are rows of bench_desktop.py. It needs Linux and ffmpeg.
+"""Measures what idle nodes cost, and how fast photos spread. These are rows of bench_desktop.py. It needs Linux and ffmpeg, and for
+the wake-ups whatever bench_idle.sh needs.
 
 Run by itself, it prints one figure for each program. A figure takes two to four minutes.
 """
@@ -14,8 +15,9 @@ from pathlib import Path
 import bench_household
 from loopback import Peers
 
-# The index and the check of files begin 30 s after a start.
-SETTLING_SECONDS = 45
+# The index and the check of files begin 30 s after a start. Multicast DNS repeats its first query at doubling intervals, which are
+# longer than a minute after this time.
+SETTLING_SECONDS = 90
 # Each timer of an idle node comes at least once in this time.
 IDLE_SECONDS = 60
 
@@ -47,6 +49,12 @@ def switches_a_second(process_ids: list[int]) -> list[float]:
     return [(sum(counts.values()) - at_start[process_id]) / seconds for process_id, counts in latest.items()]
 
 
+def settled_wake_ups(process_ids: list[int]) -> list[float]:
+    """Voluntary context switches a second of all threads, for each of these nodes, once their work after a start is done."""
+    time.sleep(SETTLING_SECONDS)
+    return switches_a_second(process_ids)
+
+
 def new_peers(program: Path, folder: Path) -> Peers:
     folder.mkdir(parents=True, exist_ok=True)
     return Peers(program.resolve(), Path(tempfile.mkdtemp(dir=folder)) / "w")
@@ -57,27 +65,15 @@ def stop_all(peers: Peers) -> None:
         peers.down(user)
 
 
-def wake_ups(program: Path, folder: Path) -> float:
-    """Voluntary context switches a second, of all threads of the busier of two linked nodes. One of them also serves the central."""
-    peers = new_peers(program, folder)
-    try:
-        peers.up("a")
-        peers.up("b")
-        peers.run("a", "create-album", "trip")
-        peers.join("b")
-        bench_household.write_camera(peers.at / "camera", 2, "a")
-        peers.run("a", "add-image", peers.at / "camera")
-        peers.all_at("b", 2)
+def wake_ups(program: Path, _folder: Path) -> float:
+    """The wake-ups a second of the busier of two linked nodes with the default settings, by bench_idle.sh."""
+    script = Path(__file__).resolve().with_name("bench_idle.sh")
+    printed = subprocess.check_output([script], env={**os.environ, "CALOTYPE": str(program.resolve())}, text=True)
 
-        time.sleep(SETTLING_SECONDS)
-        rates = switches_a_second([process.pid for process in peers.running.values()])
-
-        status = peers.run("b", "--json", "status", stdout=subprocess.PIPE).stdout
-        if b'"peers":1' not in status:
-            raise RuntimeError("the two nodes are no longer linked")
-        return max(rates)
-    finally:
-        stop_all(peers)
+    found = re.search(r"wake-ups a second: ([\d.]+) at the inviter, ([\d.]+) at the guest", printed)
+    if not found:
+        raise RuntimeError(f"bench_idle.sh has measured nothing: {printed}")
+    return max(float(found[1]), float(found[2]))
 
 
 def household_percent(program: Path, folder: Path) -> float:

@@ -10,13 +10,16 @@
 //! the key that the caller expects, a peer by its device key.
 
 mod announcement;
+mod flood_guard;
 
 use std::time::Duration;
 
-use mdns_sd::{IfKind, Metrics, Receiver, ServiceDaemon, ServiceEvent, ServiceInfo};
+use mdns_sd::{IfKind, Receiver, ServiceDaemon, ServiceEvent, ServiceInfo};
+use platform::wakeups::Ticks;
 use tokio::time::{Instant, timeout_at};
 
 use self::announcement::{ReceivedAnnouncement, parse_announcement};
+use self::flood_guard::{FloodGuard, QUIET_INTERVAL};
 
 pub use announcement::{
     ADDRESSES_MAX, Announcement, CENTRALS, FoundCentral, FoundPeer, Heard, PEERS, VALUE_BYTES_MAX,
@@ -28,10 +31,6 @@ pub const CENTRALS_MAX: usize = 16;
 /// Most records that the daemon may hold, since `mdns-sd` itself has no limit. If there are more, somebody is flooding
 /// the network.
 pub const RECORDS_MAX: i64 = 4_096;
-/// How often the daemon is asked how many records it holds.
-const RECORDS_CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// How long the daemon may take to answer that.
-const RECORDS_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Multicast DNS cannot be used here.
 #[derive(Debug, thiserror::Error)]
@@ -48,19 +47,14 @@ impl From<mdns_sd::Error> for LanError {
 pub struct Lan {
     daemon: ServiceDaemon,
     events: Option<Receiver<ServiceEvent>>,
-    /// When to ask the daemon next how many records it holds.
-    next_records_check: Instant,
-    /// The daemon's answer to that while it is awaited, and how long it may take. Kept here because callers may cancel
-    /// [`Lan::next`] each second.
-    awaited_metrics: Option<(Receiver<Metrics>, Instant)>,
+    flood_guard: FloodGuard,
 }
 
 impl Lan {
     /// Announces, or listens for services of a type, or both. Sends packets from now on.
     pub fn start(announcement: Option<&Announcement>, listen_for: Option<&str>) -> Result<Self, LanError> {
         let daemon = ServiceDaemon::new()?;
-        let next_records_check = Instant::now();
-        let mut lan = Self { daemon, events: None, next_records_check, awaited_metrics: None };
+        let mut lan = Self { daemon, events: None, flood_guard: FloodGuard::default() };
         // A server that listens at 0.0.0.0 cannot be reached by IPv6.
         lan.daemon.disable_interface(vec![IfKind::IPv6, IfKind::LoopbackV4])?;
         if let Some(announcement) = announcement {
@@ -99,41 +93,28 @@ impl Lan {
     /// this, and do not listen again for a while. Also `None` if this only announces. Cancel-safe.
     pub async fn next(&mut self) -> Option<Heard> {
         let events = self.events.clone()?;
-        loop {
-            // This comes first, because in a flood there is always another announcement to read.
-            if Instant::now() >= self.next_records_check {
-                // In a flood the daemon may be too busy to answer, so no answer counts as a flood too.
-                if self.count_records().await.is_none_or(|count| count > RECORDS_MAX) {
-                    break;
-                }
-                self.next_records_check = Instant::now() + RECORDS_CHECK_INTERVAL;
-            }
-            match timeout_at(self.next_records_check, events.recv_async()).await {
-                Ok(Ok(ServiceEvent::ServiceResolved(service))) => {
+        let mut quiet_ticks = Ticks::every(QUIET_INTERVAL);
+
+        // The guard comes first, because in a flood there is always another announcement to read.
+        while !self.flood_guard.is_flooded(&self.daemon) {
+            let event = tokio::select! {
+                event = events.recv_async() => event,
+                () = quiet_ticks.tick() => continue,
+            };
+
+            match event {
+                Ok(ServiceEvent::ServiceResolved(service)) => {
                     if let Some(heard) = parse_announcement(&ReceivedAnnouncement::from(&*service)) {
                         return Some(heard);
                     }
                 }
-                Ok(Ok(_)) | Err(_) => {}
+                Ok(_) => {}
                 // The daemon closes the channel if we read too slowly, as in a flood.
-                Ok(Err(_)) => break,
+                Err(_) => break,
             }
         }
         tracing::warn!("the local network is flooded with announcements");
         None
-    }
-
-    /// How many records the daemon holds. `None` if it does not answer in time.
-    async fn count_records(&mut self) -> Option<i64> {
-        if self.awaited_metrics.is_none() {
-            let answer = self.daemon.get_metrics().ok()?;
-            self.awaited_metrics = Some((answer, Instant::now() + RECORDS_CHECK_TIMEOUT));
-        }
-        let (answer, deadline) = self.awaited_metrics.as_ref()?;
-        let metrics = timeout_at(*deadline, answer.recv_async()).await.ok()?.ok()?;
-        self.awaited_metrics = None;
-        // `mdns-sd` has a counter for each type of record that it holds: `cached-ptr`, `cached-srv` and so on.
-        Some(metrics.iter().filter(|(name, _)| name.starts_with("cached-")).map(|(_, count)| count).sum())
     }
 }
 
