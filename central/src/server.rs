@@ -12,6 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use platform::wakeups::Ticks;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_rustls::TlsAcceptor;
@@ -33,7 +34,7 @@ use crate::tls::{Fingerprint, server_config};
 
 /// Name of the database's file in the data folder.
 pub const DATABASE: &str = "central.db";
-/// How often expired data is removed.
+/// How often expired data is removed. A resting node that serves the central wakes at the multiples of this time anyway.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(15);
 /// Pause after a connection could not be accepted, for example because no file descriptors were left.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
@@ -255,7 +256,11 @@ async fn accept_connections(
     if let Some(list) = allow_list {
         tasks.spawn(follow_allow_list(hub.clone(), list));
     }
-    let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
+
+    // Mailboxes may have expired while the central was not running.
+    let sweeping_hub = hub.clone();
+    tasks.spawn(async move { sweeping_hub.remove_expired().await });
+    let mut sweep = Ticks::every(SWEEP_INTERVAL);
     loop {
         tokio::select! {
             biased;
@@ -265,7 +270,7 @@ async fn accept_connections(
                     tracing::error!(%error, "a connection's task failed");
                 }
             }
-            _ = sweep.tick() => {
+            () = sweep.tick() => {
                 hub.core.account_log.summarise(hub.core.now_ms());
                 let hub = hub.clone();
                 tasks.spawn(async move { hub.remove_expired().await });

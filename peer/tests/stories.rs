@@ -56,6 +56,9 @@ fn an_operator_closes_checks_and_backs_up_a_central() {
     operator.ok(&["central", "backup", "copy", "--data", "served"]);
     assert_eq!(operator.json(&["central", "accounts", "--data", "copy"])["accounts"][0]["name"], "alice");
 
+    let hint = refused(&operator, &["central", "acounts"], "usage");
+    assert!(hint.contains("did you mean calotype central accounts?"), "{hint}");
+
     central.kill();
     refused(&operator, &["central", "health", "--data", "served"], "unreachable");
 }

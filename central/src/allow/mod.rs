@@ -189,7 +189,7 @@ mod tests {
         let text = "\u{feff}alice\r\nzoë\r\n";
         let little_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-        let files: [&[u8]; 9] = [
+        let files: [&[u8]; 10] = [
             "alice\nzoë".as_bytes(),
             text.as_bytes(),
             &little_endian,
@@ -197,7 +197,8 @@ mod tests {
             "alice\rzoe\u{308}\r".as_bytes(),
             "# the club\n\n  alice \t# treasurer\n\u{a0}zoë\u{200b}\nalice\n".as_bytes(),
             "\"alice\",,\n,,\n\"zoë\",,\n".as_bytes(),
-            "alice;\nzoë;\n".as_bytes(),
+            "sep=;\nalice;\nzoë;\n".as_bytes(),
+            "```text\nalice\nzoë\n```\n".as_bytes(),
             b"# M\xfcller\nalice\nzo\xc3\xab\n",
         ];
 
@@ -232,7 +233,7 @@ mod tests {
 
     #[test]
     fn every_name_can_be_written_on_a_line() {
-        for name in ["alice", "c#", "#1", "a;b", ";", "\"", "\"bob\"", "O'Neill", "al\u{200b}ice"] {
+        for name in ["alice", "c#", "#1", "a;b", "sep=", ";", "\"", "\"bob\"", "O'Neill", "al\u{200b}ice"] {
             let list = parse(line_for_name(name).as_bytes());
             assert!(list.admits(name) && list.names().len() == 1, "{name}");
         }

@@ -48,7 +48,7 @@ pub(super) fn read_line(line: &str) -> Result<Option<String>, LineMistake> {
     // A spreadsheet writes a separator for each empty cell beside the name.
     let is_padding = |c: char| c.is_whitespace() || matches!(c, ',' | ';');
     let cell = without_comment(&visible).trim_matches(is_padding);
-    if cell.is_empty() {
+    if cell.is_empty() || is_markup(cell) {
         return Ok(None);
     }
     if cell.contains(char::REPLACEMENT_CHARACTER) {
@@ -63,6 +63,11 @@ pub(super) fn read_line(line: &str) -> Result<Option<String>, LineMistake> {
         Err(NameError::Character(c)) if is_padding(c) => Err(LineMistake::SeveralWords),
         Err(error) => Err(LineMistake::Name(error)),
     }
+}
+
+/// Whether a line was left by a program: Excel's note of its separator, or the fence of a code block in Markdown.
+fn is_markup(cell: &str) -> bool {
+    cell.starts_with("sep=") || cell.starts_with("```")
 }
 
 /// A `#` begins a comment only at the start of a word, because a name may contain one.
@@ -85,7 +90,7 @@ fn unquote(cell: &str) -> Result<String, LineMistake> {
 
 /// The line that admits this name.
 pub(crate) fn line_for_name(name: &str) -> String {
-    if name.starts_with('#') || name.contains([';', '"']) {
+    if name.starts_with('#') || name.contains([';', '"']) || is_markup(name) {
         return format!("\"{}\"", name.replace('"', "\"\""));
     }
     name.to_owned()

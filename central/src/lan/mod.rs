@@ -9,6 +9,7 @@
 //! believed. We only try to connect to the address in an announcement, and TLS then proves who is there: a central by
 //! the key that the caller expects, a peer by its device key.
 
+mod address_watch;
 mod announcement;
 mod flood_guard;
 
@@ -18,6 +19,7 @@ use mdns_sd::{IfKind, Receiver, ServiceDaemon, ServiceEvent, ServiceInfo};
 use platform::wakeups::Ticks;
 use tokio::time::{Instant, timeout_at};
 
+use self::address_watch::AddressWatch;
 use self::announcement::{ReceivedAnnouncement, parse_announcement};
 use self::flood_guard::{FloodGuard, QUIET_INTERVAL};
 
@@ -48,13 +50,15 @@ pub struct Lan {
     daemon: ServiceDaemon,
     events: Option<Receiver<ServiceEvent>>,
     flood_guard: FloodGuard,
+    _address_watch: Option<AddressWatch>,
 }
 
 impl Lan {
     /// Announces, or listens for services of a type, or both. Sends packets from now on.
     pub fn start(announcement: Option<&Announcement>, listen_for: Option<&str>) -> Result<Self, LanError> {
         let daemon = ServiceDaemon::new()?;
-        let mut lan = Self { daemon, events: None, flood_guard: FloodGuard::default() };
+        let _address_watch = AddressWatch::start(&daemon);
+        let mut lan = Self { daemon, events: None, flood_guard: FloodGuard::new(), _address_watch };
         // A server that listens at 0.0.0.0 cannot be reached by IPv6.
         lan.daemon.disable_interface(vec![IfKind::IPv6, IfKind::LoopbackV4])?;
         if let Some(announcement) = announcement {
@@ -101,6 +105,7 @@ impl Lan {
                 event = events.recv_async() => event,
                 () = quiet_ticks.tick() => continue,
             };
+            self.flood_guard.note_event();
 
             match event {
                 Ok(ServiceEvent::ServiceResolved(service)) => {

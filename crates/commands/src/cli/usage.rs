@@ -51,7 +51,7 @@ pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
             Some(ContextValue::String(text)) => text.clone(),
             _ => String::new(),
         };
-        return match command_with_wrong_subcommand(error) {
+        return match command_with_wrong_subcommand(error, spelling) {
             Some(command) => unknown_subcommand(command, &typed, spelling),
             None => unknown_command(&typed, spelling),
         };
@@ -138,11 +138,14 @@ fn suggestion_hint(commands: &[String], spelling: Spelling) -> String {
 }
 
 /// The command in which a word was wrong, as in `stage opne`. In clap's error only the usage line names it.
-fn command_with_wrong_subcommand(error: &clap::Error) -> Option<&'static clap::Command> {
+fn command_with_wrong_subcommand(error: &clap::Error, spelling: Spelling) -> Option<&'static clap::Command> {
     let text = error.render().to_string();
     let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: "))?;
     let name = usage.strip_prefix("calotype ").unwrap_or(usage).split(' ').next()?;
-    crate::cli::parse::prompt_command(name).filter(|command| command.has_subcommands())
+    let command = crate::cli::parse::prompt_command(name).filter(|command| command.has_subcommands())?;
+
+    // `central` has more subcommands in the shell than at the prompt.
+    crate::cli::parse::parser_for(spelling).find_subcommand(command.get_name())
 }
 
 fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) -> Failure {
