@@ -80,6 +80,24 @@ pub struct File {
     pub version: Option<Version>,
 }
 
+/// The data of an event of `GET /files/ID/events`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FileNews {
+    #[serde(flatten)]
+    pub file: File,
+    #[serde(flatten)]
+    pub reason: WaitReason,
+}
+
+/// What holds up the jobs of a workload, if anything does. An older service leaves both keys out of its events.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WaitReason {
+    /// The worker that its jobs need, if none such is connected.
+    pub waiting_for: Option<String>,
+    /// The error of a job that waits for another attempt.
+    pub retrying_after: Option<String>,
+}
+
 /// What an album notes about a version, which is a filtered picture. By this others can make it again and compare the
 /// two.
 #[derive(Clone, Debug, Serialize, Deserialize)]

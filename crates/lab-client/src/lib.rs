@@ -1,5 +1,5 @@
 //! An HTTP client for the job service (`calotype-lab`). The service's workers and commands use it, and so do albums
-//! that send pictures there.
+//! that send pictures there. [`Client`] sends single requests. A command that waits for a picture's result uses a `Session`.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
@@ -7,7 +7,9 @@
 mod algorithm;
 mod answer;
 mod api;
+mod cleanup;
 mod login;
+mod session;
 
 use std::time::Duration;
 
@@ -24,8 +26,14 @@ use tokio::time::timeout;
 pub use algorithm::AlgorithmCall;
 pub use answer::{Answer, Event};
 pub use api::{File, FileStatus, Image, Login, Version, Workload, WorkloadStatus};
+#[doc(hidden)]
+pub use api::{FileNews, WaitReason};
+#[doc(hidden)]
+pub use cleanup::Cleanup;
 pub use login::sign_in;
 pub use remote::http::{Http, client as http, first_cause};
+#[doc(hidden)]
+pub use session::{OnWait, Session, Wait};
 
 pub type Result<T> = std::result::Result<T, Failure>;
 

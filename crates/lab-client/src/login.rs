@@ -9,6 +9,11 @@ use rand::RngCore as _;
 
 use crate::{Client, Result};
 
+/// How many random bytes go into a made-up login.
+const RANDOM_BYTES: usize = 20;
+/// How many of their hexadecimal digits make its name unique. The others are its password.
+const SUFFIX_DIGITS: usize = 6;
+
 /// Logs in with the NAME:PASSWORD in `file`. Without a file it uses an account that was made up for this user of the
 /// machine; a service on the same machine creates that account at its first login.
 pub async fn sign_in(url: &str, file: Option<&Path>) -> Result<Client> {
@@ -25,7 +30,34 @@ pub async fn sign_in(url: &str, file: Option<&Path>) -> Result<Client> {
     // Some editors write a byte order mark (U+FEFF) at the start of a text file.
     let line = text.trim_start_matches('\u{feff}').lines().next().unwrap_or_default().trim();
     let (name, password) = line.split_once(':').ok_or_else(|| unreadable("no NAME:PASSWORD in it".into()))?;
-    client.login(name, &Secret(password.to_owned())).await
+
+    let address = client.address().to_owned();
+    client.login(name, &Secret(password.to_owned())).await.map_err(|failure| match failure.code {
+        Code::Auth => refused_login(&address, &path, name, password),
+        _ => failure,
+    })
+}
+
+/// The service says only "wrong name or password", but the user has typed neither. This says where both come from.
+fn refused_login(address: &str, file: &Path, name: &str, password: &str) -> Failure {
+    let message = match is_made_up(name, password) {
+        true => format!("the job service at {address} needs a login, and you have not stored one"),
+        false => format!("the job service at {address} says: wrong name or password for {name:?}"),
+    };
+    let hint = format!(
+        "write NAME:PASSWORD into the first line of {}; to create an account, run `calotype-lab user add NAME` on the service's machine",
+        file.display()
+    );
+    Failure::new(Code::Auth, message, hint)
+}
+
+/// Whether a login has the form of those that [`own_login_file`] writes.
+fn is_made_up(name: &str, password: &str) -> bool {
+    let is_hex = |text: &str, digits: usize| {
+        text.len() == digits && text.chars().all(|digit| digit.is_ascii_hexdigit())
+    };
+    let suffix = name.rsplit('-').next().unwrap_or_default();
+    is_hex(suffix, SUFFIX_DIGITS) && is_hex(password, 2 * RANDOM_BYTES - SUFFIX_DIGITS)
 }
 
 /// The path of the login file for the made-up account. Writes the file if it does not exist.
@@ -35,10 +67,10 @@ fn own_login_file() -> Result<PathBuf> {
     if file.exists() {
         return Ok(file);
     }
-    let mut random = [0; 20];
+    let mut random = [0; RANDOM_BYTES];
     rand::rngs::OsRng.fill_bytes(&mut random);
     let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
-    let (unique_suffix, password) = digits.split_at(6);
+    let (unique_suffix, password) = digits.split_at(SUFFIX_DIGITS);
     let user = std::env::var("USER").unwrap_or_default();
     let user_letters: String = user.chars().filter(char::is_ascii_alphanumeric).take(32).collect();
     let line = format!("{user_letters}-{unique_suffix}:{password}");
