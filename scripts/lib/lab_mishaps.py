@@ -117,8 +117,8 @@ def failing_worker(it: Browser, shots: str) -> None:
 
     it.click("#workers")
     cells = "[...document.querySelectorAll('#worker-list:not([hidden]) .bad > *')].map(cell => cell.innerText)"
-    # The preview and the two pictures have had three rounds each.
-    it.until("the table names it, with its jobs", f"{cells}.slice(0, 4).join('|') === 'attic <b>|0 of 1|0|9 (9 in a row)'")
+    # The two pictures have had three rounds each. An algorithm gets no preview.
+    it.until("the table names it, with its jobs", f"{cells}.slice(0, 4).join('|') === 'attic <b>|0 of 1|0|6 (6 in a row)'")
     it.shoot(shots, "workers")
 
 
@@ -138,6 +138,7 @@ def trying_again(it: Browser, shots: str, lab: Lab, pictures: list[str]) -> None
     lab.worker("--worker-name", "attic <b>", "--algorithm", f"""copy=sh -c 'test -e "$0" && cp "$1" "$2"' '{mended}' {{input}} {{output}}""")
     it.until("a worker's algorithm is listed", "document.querySelector('#filter option[value=copy]')")
     start(it, "copy:", pictures[:2])
+    assert it.eval("document.querySelector('#no-preview').checkVisibility()")
     it.until("what was given up says so", f"{ROW}?.innerText.includes('2 failed') && document.querySelectorAll('.failures .bad').length === 2")
     failing_worker(it, shots)
     it.width(390, 844, 2)

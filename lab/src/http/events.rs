@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use axum::extract::{Path, State};
 use axum::response::sse::{Event, Sse};
 use axum::response::{IntoResponse as _, Response};
-use lab_client::{File, FileStatus};
+use lab_client::{File, FileNews, FileStatus, WaitReason};
 use tokio::sync::{broadcast, mpsc};
 
 use super::Account;
@@ -24,6 +24,8 @@ use crate::state::Lab;
 
 /// Longest time without an event in a stream of progress.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a stream looks for what holds the work up. Most pictures are done before the first look.
+const REASON_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Sends events: `progress` when something has changed, `heartbeat` while nothing does, and `done` or `failed` at the end.
 pub async fn events(
@@ -51,26 +53,38 @@ pub async fn events(
 
 async fn send_progress(lab: &Lab, account: &str, id: &str, events: &mpsc::Sender<Event>) -> Result<()> {
     let mut bells = lab.listen_to_bells();
-    // The status and the progress that the client was last told.
+    // The status, the progress and the reason that the client was last told.
     let mut last_state = None;
     let mut last_event_at = Instant::now();
+    let mut reason = WaitReason::default();
+    let mut reason_read_at = Instant::now();
     loop {
-        let (account, picture_id) = (account.to_owned(), id.to_owned());
-        let file = lab.run(move |sql| records::find_file(sql, &account, &picture_id)).await?;
+        let (owner, picture_id) = (account.to_owned(), id.to_owned());
+        let file = lab.run(move |sql| records::find_file(sql, &owner, &picture_id)).await?;
+
+        if !matches!(file.status, FileStatus::Queued | FileStatus::Running) {
+            reason = WaitReason::default();
+        } else if reason_read_at.elapsed() >= REASON_INTERVAL {
+            let (owner, picture_id) = (account.to_owned(), id.to_owned());
+            reason = lab.run(move |sql| records::why_file_waits(sql, &owner, &picture_id)).await?;
+            reason_read_at = Instant::now();
+        }
+
+        let state = Some((file.status, file.progress, reason.clone()));
         let event_name = match file.status {
             FileStatus::Done => Some("done"),
             FileStatus::Failed | FileStatus::Cancelled => Some("failed"),
-            _ if last_state != Some((file.status, file.progress)) => Some("progress"),
+            _ if last_state != state => Some("progress"),
             _ if last_event_at.elapsed() >= HEARTBEAT_INTERVAL => Some("heartbeat"),
             _ => None,
         };
         if let Some(event_name) = event_name {
-            let json = serde_json::to_string(&file).unwrap_or_default();
+            let json = serde_json::to_string(&FileNews { file, reason: reason.clone() }).unwrap_or_default();
             let has_client_left = events.send(Event::default().event(event_name).data(json)).await.is_err();
             if has_client_left || ["done", "failed"].contains(&event_name) {
                 return Ok(());
             }
-            last_state = Some((file.status, file.progress));
+            last_state = state;
             last_event_at = Instant::now();
         }
         // No bell rings here when only a stage of the work has ended, so ask every quarter of a second too.

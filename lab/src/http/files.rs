@@ -12,10 +12,11 @@ use serde::Deserialize;
 
 use super::images::{UploadOptions, id_for_request, missing_file, picture_answer};
 use super::upload::{Form, FormContent};
+use super::workloads::CancelQuery;
 use super::{Account, download};
 use crate::error::{self, Result};
 use crate::records::{self, FrameProgress, NewWorkload};
-use crate::state::{Lab, NEW_JOBS, id_of_key};
+use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, id_of_key};
 
 /// Most pictures that [`list_named`] lists.
 const NAMED_MAX: i64 = 100;
@@ -81,6 +82,18 @@ pub async fn show(
     Path(id): Path<String>,
 ) -> Result<Json<File>> {
     lab.run(move |sql| records::find_file(sql, &account, &id)).await.map(Json)
+}
+
+/// `DELETE /files/ID`: cancels the work on one picture. The other pictures of its workload go on.
+pub async fn cancel(
+    State(lab): State<Lab>,
+    Account(account): Account,
+    Path(id): Path<String>,
+    Query(CancelQuery { forget }): Query<CancelQuery>,
+) -> Result<Json<File>> {
+    let file = lab.run(move |sql| records::cancel_file(sql, &account, &id, forget)).await?;
+    lab.ring_bell(JOBS_CANCELLED);
+    Ok(Json(file))
 }
 
 /// `POST /files/ID/retry`: begins anew with a picture that was given up or cancelled.

@@ -13,8 +13,9 @@ use messages::Code;
 use super::upload::{Form, FormContent, UploadedFile, read_picture_header};
 use super::{Account, download};
 use crate::error::{self, Error, Result};
+use crate::kinds::frames::MP4;
 use crate::records::{self, Upload};
-use crate::state::{Lab, NEW_JOBS, id_of_key, new_id};
+use crate::state::{JOBS_CANCELLED, Lab, NEW_JOBS, id_of_key, new_id};
 
 /// Some work is shared among workers by cutting a picture into *bands* of rows. Unless the user says how many, a band has
 /// at least this many pixels, as smaller ones are not worth the transport.
@@ -24,7 +25,7 @@ const BANDS_MAX: u64 = 64;
 /// Longer names of files are cut.
 const NAME_CHARS_MAX: usize = 200;
 
-/// `POST /images`: a form with the file and `workload_id`.
+/// `POST /images`: a form with the file and `workload_id`. With `type=filtered` the file is stored as a result.
 pub async fn upload(
     State(lab): State<Lab>,
     Account(account): Account,
@@ -40,19 +41,46 @@ pub async fn upload(
         )
     })?;
     let workload = workload.to_owned();
-    match form.get("type") {
-        None => {}
-        Some(kind) if kind.eq_ignore_ascii_case("original") => {}
-        Some(kind) => {
-            let hint = "upload originals only; the workers make the filtered pictures";
-            return Err(error::new(Code::Usage, format!("the type must be original, not {kind:?}"), hint));
-        }
-    }
+    let image_type = ImageType::read(&form)?;
     let file = form.file.take().ok_or_else(missing_file)?;
     let options =
         UploadOptions { id: id.clone(), account, workload: workload.clone(), bands: None, is_awaited: false };
-    lab.store_picture(options, file).await?;
-    Ok(Json(Image { workload_id: workload, image_id: id, kind: "original".into() }))
+
+    let kind = match image_type {
+        ImageType::Original => {
+            lab.store_picture(options, file).await?;
+            "original"
+        }
+        ImageType::Filtered { source } => {
+            lab.store_delivered_result(options, file, source).await?;
+            "filtered"
+        }
+    };
+    Ok(Json(Image { workload_id: workload, image_id: id, kind: kind.into() }))
+}
+
+/// What an upload is, by its fields `type` and `source_id`.
+enum ImageType {
+    /// A picture for the workers.
+    Original,
+    /// A result that somebody's own program has made, and the id of its original if the program names that.
+    Filtered { source: Option<String> },
+}
+
+impl ImageType {
+    fn read(form: &Form) -> Result<ImageType> {
+        let source = form.get("source_id").map(str::to_owned);
+
+        match form.get("type").unwrap_or("original").to_ascii_lowercase().as_str() {
+            "filtered" => Ok(ImageType::Filtered { source }),
+            "original" if source.is_none() => Ok(ImageType::Original),
+            "original" => Err(error::new(Code::Usage, "only a result has a source_id", "add type=filtered")),
+            other => {
+                let message = format!("the type must be original or filtered, not {other:?}");
+                Err(error::new(Code::Usage, message, "an original is filtered by the workers"))
+            }
+        }
+    }
 }
 
 /// What belongs to an uploaded file: its ids, and how it should be worked on.
@@ -69,6 +97,38 @@ pub struct UploadOptions {
 impl Lab {
     /// Stores a picture and queues the work on it.
     pub async fn store_picture(&self, options: UploadOptions, file: UploadedFile) -> Result<()> {
+        let upload = self.store_upload(options, file).await?;
+        self.run(move |sql| records::add_image(sql, &upload)).await?;
+        // This notice reaches all services, so that their idle workers get the new jobs at once.
+        self.ring_bell(NEW_JOBS);
+        Ok(())
+    }
+
+    /// Stores a picture as a result of its workload. That ends the work on the original `source`.
+    async fn store_delivered_result(
+        &self,
+        options: UploadOptions,
+        file: UploadedFile,
+        source: Option<String>,
+    ) -> Result<()> {
+        let upload = self.store_upload(options, file).await?;
+        // The page plays results, and their names get the endings of the formats that workers write.
+        if upload.header.media.starts_with("video/") && upload.header.media != MP4 {
+            return Err(error::new(Code::NotAnImage, "a filtered film must be an MP4", "convert it first"));
+        }
+
+        let source_id = source.clone();
+        self.run(move |sql| records::add_delivered_result(sql, &upload, source_id.as_deref())).await?;
+        if let Some(source) = source {
+            // The first notice stops a worker that has the original, and the second wakes whoever waits for its result.
+            self.ring_bell(JOBS_CANCELLED);
+            self.ring_bell(source);
+        }
+        Ok(())
+    }
+
+    /// Stores the bytes of a picture, and returns what has to be recorded about it.
+    async fn store_upload(&self, options: UploadOptions, file: UploadedFile) -> Result<Upload> {
         let (bytes, header) = read_picture_header(file.bytes).await?;
         let size = bytes.len() as i64;
         let workers = self.workers().await?.len() as u64;
@@ -82,11 +142,7 @@ impl Lab {
         // Bands are cut from the first frame only.
         let bands_max = if header.has_more_frames { 1 } else { BANDS_MAX.min(header.height.max(1).into()) };
         let bands = bands.clamp(1, bands_max) as i64;
-        let upload = Upload { id, workload, account, name, hash, size, header, bands, is_awaited };
-        self.run(move |sql| records::add_image(sql, &upload)).await?;
-        // This notice reaches all services, so that their idle workers get the new jobs at once.
-        self.ring_bell(NEW_JOBS);
-        Ok(())
+        Ok(Upload { id, workload, account, name, hash, size, header, bands, is_awaited })
     }
 }
 

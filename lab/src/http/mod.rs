@@ -57,7 +57,7 @@ pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
         .route("/preview", post(preview::preview))
         .route("/equalize", post(files::equalize))
         .route("/files", get(files::list_named))
-        .route("/files/{id}", get(files::show))
+        .route("/files/{id}", get(files::show).delete(files::cancel))
         .route("/files/{id}/events", get(events::events))
         .route("/files/{id}/content", get(files::content))
         .route("/files/{id}/retry", post(files::retry))

@@ -7,7 +7,7 @@ use axum::routing::get;
 use crate::state::Lab;
 
 /// The path of each file, its Content-Type and its content.
-const FILES: [(&str, &str, &[u8]); 12] = [
+const FILES: [(&str, &str, &[u8]); 13] = [
     ("/", "text/html; charset=utf-8", include_bytes!("../page/index.html")),
     ("/page.css", "text/css; charset=utf-8", include_bytes!("../page/page.css")),
     ("/page.js", JAVASCRIPT, include_bytes!("../page/page.js")),
@@ -15,6 +15,7 @@ const FILES: [(&str, &str, &[u8]); 12] = [
     ("/common.js", JAVASCRIPT, include_bytes!("../page/common.js")),
     ("/music.js", JAVASCRIPT, include_bytes!("../page/music.js")),
     ("/styles.js", JAVASCRIPT, include_bytes!("../page/styles.js")),
+    ("/uploads.js", JAVASCRIPT, include_bytes!("../page/uploads.js")),
     ("/workers.js", JAVASCRIPT, include_bytes!("../page/workers.js")),
     ("/workloads.js", JAVASCRIPT, include_bytes!("../page/workloads.js")),
     ("/styles.jpg", "image/jpeg", include_bytes!("../../../docs/pictures/all-styles.jpg")),

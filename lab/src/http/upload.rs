@@ -93,7 +93,8 @@ impl Form {
         };
         while let Some(field) = multipart.next_field().await.map_err(to_error)? {
             let name = field.name().unwrap_or_default().to_owned();
-            let file_name = field.file_name().map(str::to_owned);
+            // Browsers and curl write a quote in a file's name as `%22`, and escape nothing else that a name may keep.
+            let file_name = field.file_name().map(|name| name.replace("%22", "\""));
             let bytes = field.bytes().await.map_err(to_error)?;
             if file_name.is_some() || name == "data" {
                 if self.file.is_some() {

@@ -41,7 +41,8 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let is_https = request.headers().get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
     let secure = if is_https { "; Secure" } else { "" };
     let token = lab.login(&user, password, may_create_account).await?;
-    let cookie = format!("{COOKIE}={}; Path=/; HttpOnly; SameSite=Strict{secure}", token.0);
+    // Without a Path, a browser sends the cookie to the folder of this route: `/`, or only `/lab` behind a proxy (RFC 6265, 5.1.4).
+    let cookie = format!("{COOKIE}={}; HttpOnly; SameSite=Strict{secure}", token.0);
     let cookie =
         HeaderValue::from_str(&cookie).map_err(|_| internal("a token cannot be written into a header"))?;
     Ok(([(header::SET_COOKIE, cookie)], Json(json!({ "user": user, "token": token }))).into_response())

@@ -101,9 +101,9 @@ pub async fn retry(
 
 #[derive(Deserialize)]
 pub struct CancelQuery {
-    /// Also remove the workload and its pictures.
+    /// Also remove what is cancelled, with its results.
     #[serde(default)]
-    forget: bool,
+    pub forget: bool,
 }
 
 pub async fn cancel(

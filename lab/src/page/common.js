@@ -1,5 +1,5 @@
 // What all scripts of the page need: elements, requests, notices and questions. Texts from users and their files are always set as
-// text, never as HTML.
+// text, never as HTML. All paths are relative to the page, since a proxy may serve it in a folder such as /lab/.
 
 const LOST = 'The service does not answer. Is it running?';
 
@@ -60,6 +60,7 @@ export async function sendRequest(path, options = {}) {
   const token = sessionStorage.getItem('token');
   if (token && !headers.Authorization) headers.Authorization = `Bearer ${token}`;
   const answer = await fetch(path, { ...options, headers }).catch(() => null);
+  options.signal?.throwIfAborted();
   const failure = answer && !answer.ok ? await answer.json().catch(() => null) : null;
   // A proxy answers like this for a service that it cannot reach, and the service for a database.
   if (!answer || answer.status === 502 || answer.status === 504 || (answer.status === 503 && (!failure || !options.method))) {
@@ -69,7 +70,7 @@ export async function sendRequest(path, options = {}) {
   }
   byId('lost').hidden = true;
   if (answer.ok) return answer;
-  if (answer.status === 401 && path !== '/login') pageEvents.dispatchEvent(new Event('logout'));
+  if (answer.status === 401 && path !== 'login') pageEvents.dispatchEvent(new Event('logout'));
   throw new Error(refusalText(answer.status, failure));
 }
 

@@ -1,6 +1,7 @@
 // Songs on the page: uploading, progress, and playing and mixing their stems: vocals, drums, bass and the rest.
 
 import { askForRefresh, byId, eventHandler, makeElement, refusalText, reportError, requestButton, sendRequest, showRefusal } from './common.js';
+import { guardUpload } from './uploads.js';
 
 const STEMS = ['vocals', 'drums', 'bass', 'other'];
 const RATE = 44100;
@@ -37,11 +38,11 @@ export async function uploadSong(file) {
   const item = makeElement('li', {}, makeElement('div', { className: 'head' }, makeElement('h2', { textContent: file.name }), line), bar);
   byId('uploads').prepend(item);
   try {
-    const song = await sendFile(file, fraction => {
+    const song = await guardUpload(sendFile(file, fraction => {
       bar.value = 100 * fraction;
       line.textContent = `uploading ${Math.floor(100 * fraction)} %`;
-    });
-    await sendRequest(`/music/${song.music_id}`, { method: 'POST' });
+    }));
+    await sendRequest(`music/${song.music_id}`, { method: 'POST' });
   } catch (error) {
     showRefusal(file.name, error.message);
   }
@@ -54,7 +55,7 @@ export async function uploadSong(file) {
 function sendFile(file, showProgress) {
   return new Promise((done, failed) => {
     const request = new XMLHttpRequest();
-    request.open('POST', `/music?name=${encodeURIComponent(file.name)}`);
+    request.open('POST', `music?name=${encodeURIComponent(file.name)}`);
     request.setRequestHeader('Authorization', `Bearer ${sessionStorage.getItem('token')}`);
     request.setRequestHeader('Content-Type', 'application/octet-stream');
     request.responseType = 'json';
@@ -70,7 +71,7 @@ function sendFile(file, showProgress) {
 
 // Shows the current state of all songs. Returns whether any is being worked on.
 export async function refreshSongs() {
-  const songs = await (await sendRequest('/music?progress=true')).json();
+  const songs = await (await sendRequest('music?progress=true')).json();
   const list = byId('songs');
   const oldItems = new Map([...list.children].map(item => [item.dataset.id, item]));
   const items = songs.map(song => {
@@ -97,7 +98,7 @@ function describeState(song) {
 }
 
 function drawSong(item, song) {
-  const button = (text, method, query = '', question = '') => requestButton(text, method, `/music/${song.music_id}${query}`, question);
+  const button = (text, method, query = '', question = '') => requestButton(text, method, `music/${song.music_id}${query}`, question);
   const about = [song.band, describeState(song)].filter(Boolean).join(' · ');
   const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: song.name || 'untitled song' }), makeElement('p', { textContent: about }));
   const parts = [head];
@@ -142,7 +143,7 @@ class Player {
   }
 
   draw() {
-    const path = (stem, kind) => `/music/${this.song.music_id}/${stem}.${kind}`;
+    const path = (stem, kind) => `music/${this.song.music_id}/${stem}.${kind}`;
     const title = [this.song.band, this.song.name].filter(Boolean).join(' - ');
     this.button = makeElement('button', { className: 'main play', textContent: 'Play' });
     this.button.addEventListener('click', eventHandler(() => (this.playing ? this.stop() : this.play())));
@@ -186,7 +187,7 @@ class Player {
   // Applies the sliders to the sound and to the link for the mix.
   applyMix() {
     const query = STEMS.filter(stem => this.percents[stem]).map(stem => `${stem}=${this.percents[stem]}`).join('&');
-    this.mix.href = `/music/${this.song.music_id}/mix.wav?${query || 'drums=0'}`;
+    this.mix.href = `music/${this.song.music_id}/mix.wav?${query || 'drums=0'}`;
     for (const stem of STEMS) {
       this.soloButtons[stem].ariaPressed = String(this.solo === stem);
       this.gains?.[stem].gain.setTargetAtTime(this.percentOf(stem) / 100, this.context.currentTime, 0.01);
@@ -263,7 +264,7 @@ class Player {
   async startPiece(stem, number, piece) {
     const first = WAV_HEADER_BYTES + number * PIECE_SECONDS * RATE * FRAME_BYTES;
     const headers = { Range: `bytes=${first}-${first + PIECE_SECONDS * RATE * FRAME_BYTES - 1}` };
-    const bytes = await (await sendRequest(`/music/${this.song.music_id}/${stem}.wav`, { headers })).arrayBuffer();
+    const bytes = await (await sendRequest(`music/${this.song.music_id}/${stem}.wav`, { headers })).arrayBuffer();
     // The user has stopped, or moved to another position, while this was loading.
     if (![...this.pieces.values()].includes(piece) || bytes.byteLength < FRAME_BYTES) return;
     const samples = new Int16Array(bytes);

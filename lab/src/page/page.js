@@ -1,9 +1,10 @@
 // The page of the job service: logging in, choosing files and a filter, and keeping the lists up to date.
 
 import { backgroundFile, markBackground, offerBackgrounds, previewWithBackground } from './background.js';
-import { LostService, askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError, showRefusal } from './common.js';
+import { askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
 import { listStyles, markStyle } from './styles.js';
+import { uploadPictures } from './uploads.js';
 import { showWorkers } from './workers.js';
 import { refreshWorkloads } from './workloads.js';
 
@@ -33,21 +34,21 @@ byId('enter').addEventListener('submit', eventHandler(async () => {
   // btoa takes only bytes, so encode the text first: names need not be ASCII.
   const bytes = new TextEncoder().encode(`${byId('user').value}:${byId('password').value}`);
   const pair = btoa(String.fromCharCode(...bytes));
-  const answer = await sendRequest('/login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
+  const answer = await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
   sessionStorage.setItem('token', (await answer.json()).token);
   byId('password').value = '';
   askForRefresh();
 }));
 
 byId('leave').addEventListener('click', eventHandler(async () => {
-  await sendRequest('/logout', { method: 'DELETE' });
+  await sendRequest('logout', { method: 'DELETE' });
   showLogin();
 }));
 
 // Fills the list of filters. Workers that come and go change it.
 async function listFilters() {
   const chosen = byId('filter').value;
-  filters = await loadJson('/filters');
+  filters = await loadJson('filters');
   byId('filter').replaceChildren(...filters.map(filter => makeElement('option', { value: filter.name, textContent: filter.name, title: filter.description })));
   if (filters.some(filter => filter.name === chosen)) byId('filter').value = chosen;
   listStyles(filters.find(filter => filter.name === 'style').choices, recipe => {
@@ -100,12 +101,21 @@ for (const name of ['dragover', 'dragleave', 'drop']) {
   });
 }
 
-// Tries the filter on a small copy of the first picture.
+// Whether a recipe names an algorithm. A filter comes before an algorithm of the same name, in the list as at the service.
+function isAlgorithm(recipe) {
+  const name = recipe.split(':')[0].trim().toLowerCase();
+  return name === 'algorithm' || Boolean(filters.find(filter => filter.name === name)?.algorithm);
+}
+
+// Tries the filter on a small copy of the first picture. An algorithm is not tried, since it may keep a worker busy for minutes.
 const showPreview = eventHandler(async () => {
-  byId('look').hidden = !chosenPictures.length;
+  const hasPreview = !isAlgorithm(byId('recipe').value);
+  byId('no-preview').hidden = hasPreview;
+  byId('look').hidden = !chosenPictures.length || !hasPreview;
   const number = ++lastPreview;
-  if (!chosenPictures.length) return;
+  if (byId('look').hidden) return;
   const picture = await createImageBitmap(chosenPictures[0]).catch(() => null);
+  if (number !== lastPreview) return;
   if (!picture) {
     byId('look').hidden = true;
     return;
@@ -114,11 +124,13 @@ const showPreview = eventHandler(async () => {
   const canvas = makeElement('canvas', { width: Math.max(1, picture.width * scale), height: Math.max(1, picture.height * scale) });
   canvas.getContext('2d').drawImage(picture, 0, 0, canvas.width, canvas.height);
   const small = await new Promise(done => canvas.toBlob(done, 'image/png'));
+  // The recipe may name an algorithm by now.
+  if (number !== lastPreview) return;
   showImage(byId('before'), small);
   byId('after').classList.add('old');
   byId('told').textContent = 'making a preview …';
   try {
-    const makePreview = async recipe => (await sendRequest(`/preview?filter=${encodeURIComponent(recipe)}`, { method: 'POST', body: small })).blob();
+    const makePreview = async recipe => (await sendRequest(`preview?filter=${encodeURIComponent(recipe)}`, { method: 'POST', body: small })).blob();
     const preview = await previewWithBackground(byId('recipe').value, makePreview);
     if (number !== lastPreview) return;
     if (preview) showImage(byId('after'), preview);
@@ -145,29 +157,15 @@ byId('start').addEventListener('click', eventHandler(async () => {
   if (background) order.append('background', background);
   // The files stay chosen if the recipe is refused.
   byId('start').disabled = true;
-  const answer = await sendRequest('/workloads', { method: 'POST', body: order }).finally(() => (byId('start').disabled = false));
+  const answer = await sendRequest('workloads', { method: 'POST', body: order }).finally(() => (byId('start').disabled = false));
   const { workload_id: id } = await answer.json();
   takeFiles([]);
-  let takenCount = 0;
-  for (const file of files) {
-    const form = new FormData();
-    form.append('workload_id', id);
-    form.append('type', 'original');
-    form.append('data', file);
-    try {
-      await sendRequest('/images', { method: 'POST', body: form });
-      if (++takenCount === 1) askForRefresh();
-    } catch (error) {
-      showRefusal(file.name, error instanceof LostService ? 'the service did not answer, or the file is too large' : error.message);
-    }
-  }
-  if (!takenCount) await sendRequest(`/workloads/${id}?forget=true`, { method: 'DELETE' });
-  askForRefresh();
+  await uploadPictures(id, files);
 }));
 
 // Shows the current state. Returns whether any work is going on.
 async function refresh() {
-  const { workers } = await loadJson('/status?ids=false');
+  const { workers } = await loadJson('status?ids=false');
   const algorithms = String([...new Set(workers.flatMap(worker => worker.algorithms))].sort());
   if (algorithms !== listedAlgorithms) await listFilters();
   listedAlgorithms = algorithms;
@@ -186,7 +184,7 @@ async function keepRefreshing() {
     pageEvents.addEventListener('refresh', endPause);
     let isBusy = false;
     if (!document.hidden && sessionStorage.getItem('token')) isBusy = await refresh().catch(reportError);
-    else if (!byId('lost').hidden) await sendRequest('/healthz').catch(reportError);
+    else if (!byId('lost').hidden) await sendRequest('healthz').catch(reportError);
     setTimeout(endPause, isBusy || !byId('lost').hidden ? 500 : 3000);
     await pause;
     pageEvents.removeEventListener('refresh', endPause);

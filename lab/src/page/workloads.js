@@ -2,6 +2,7 @@
 // for files only when a count has changed.
 
 import { byId, loadJson, makeElement, requestButton } from './common.js';
+import { expectedCount, stopUploads, uploadingWorkloads } from './uploads.js';
 
 /**
  * @typedef {object} Workload
@@ -30,8 +31,11 @@ const rows = new Map();
 
 /** Shows the current state of all workloads. Returns whether any is being worked on. */
 export async function refreshWorkloads() {
+  // An upload may end while the list is on its way. The list then lacks that file, which must not be called lost.
+  const uploadingBefore = uploadingWorkloads();
   /** @type {Workload[]} */
-  const workloads = await loadJson('/workloads?ids=false');
+  const workloads = await loadJson('workloads?ids=false');
+  const uploading = new Set([...uploadingBefore, ...uploadingWorkloads()]);
   for (const [id, row] of rows) {
     if (workloads.some(workload => workload.workload_id === id)) continue;
     row.item.remove();
@@ -43,9 +47,9 @@ export async function refreshWorkloads() {
     rows.set(workload.workload_id, row);
     // Moving a row would stop its film.
     if (list.children[index] !== row.item) list.insertBefore(row.item, list.children[index] ?? null);
-    return row.show(workload);
+    return row.show(workload, uploading.has(workload.workload_id));
   }));
-  return workloads.some(isAtWork);
+  return uploading.size > 0 || workloads.some(isAtWork);
 }
 
 /** @param {Workload} workload */
@@ -72,30 +76,41 @@ class Row {
    */
   figures = new Map();
 
-  /** @param {Workload} workload */
-  async show(workload) {
+  /**
+   * @param {Workload} workload
+   * @param {boolean} isUploading whether this page is sending files for it
+   */
+  async show(workload, isUploading) {
     const { done, failed, images, frames, frames_done: framesDone, status, waiting_for: waitingFor } = workload;
-    const path = `/workloads/${workload.workload_id}`;
+    const path = `workloads/${workload.workload_id}`;
+    if (status === 'cancelled') stopUploads(workload.workload_id);
+
+    // The service knows only the files that have arrived.
+    const total = Math.max(images, expectedCount(workload.workload_id));
+    const isBusy = isUploading || isAtWork(workload);
+    const hasDownload = done > 0 && !isUploading;
+
     this.title.textContent = workload.workload_name;
     this.text.textContent = [
       workload.filter,
-      images ? `${done} of ${images} done${failed ? `, ${failed} failed` : ''}` : 'no files yet',
+      total ? `${done} of ${total} done${failed ? `, ${failed} failed` : ''}` : 'no files yet',
+      total > images && `${total - images} ${isUploading ? 'still uploading' : 'not uploaded'}`,
       frames && `${framesDone} of ${frames} frames`,
       status === 'cancelled' && 'cancelled',
       waitingFor && `waiting for ${waitingFor}`,
       workload.retrying_after && `will try again: ${workload.retrying_after}`,
     ].filter(Boolean).join(' · ');
-    this.bar.hidden = !isAtWork(workload);
-    this.bar.value = (done + failed + framesDone / (frames || 1)) / (images || 1);
+    this.bar.hidden = !isBusy;
+    this.bar.value = (done + failed + framesDone / (frames || 1)) / (total || 1);
     this.more.textContent = done > SHOWN_MAX ? `and ${done - SHOWN_MAX} more, which “Download all” has too` : '';
     /** @type {(state: string, count: number, limit: number) => Promise<LabFile[]>} */
     const files = async (state, count, limit) => (count ? loadJson(`${path}/files?status=${state}&limit=${limit}`) : []);
     const canRetry = failed > 0 || (status === 'cancelled' && done < images);
 
-    await this.draw(this.actions, [done > 0, canRetry, isAtWork(workload)], async () => [
-      ...(done ? [makeElement('a', { href: `${path}/zip`, textContent: 'Download all', download: 'calotype.zip' })] : []),
+    await this.draw(this.actions, [hasDownload, canRetry, isBusy], async () => [
+      ...(hasDownload ? [makeElement('a', { href: `${path}/zip`, textContent: 'Download all', download: 'calotype.zip' })] : []),
       ...(canRetry ? [requestButton('Try again', 'POST', `${path}/retry`)] : []),
-      isAtWork(workload)
+      isBusy
         ? requestButton('Cancel', 'DELETE', path)
         : requestButton('Remove', 'DELETE', `${path}?forget=true`, `Remove “${workload.workload_name}” with its files and results?`),
     ]);
@@ -132,7 +147,7 @@ class Row {
 
   /** @param {LabFile} file */
   result({ result_id: id, result_name: name, error }) {
-    const src = `/images/${id}`;
+    const src = `images/${id}`;
     const link = makeElement('a', { href: src, download: name, title: `Download ${name}` });
     const note = error ? ` (${error})` : '';
     return this.figure(src, () => {
@@ -150,7 +165,7 @@ class Row {
    * @param {LabFile} file
    */
   async strip(file) {
-    const path = `/files/${file.file_id}/frames`;
+    const path = `files/${file.file_id}/frames`;
     /** @type {{last: number[]}} */
     const { last } = await loadJson(path);
     const frames = last.map(number => this.figure(`${path}/${number}`, () => {

@@ -65,8 +65,10 @@ pub fn list_files(sql: &mut dyn Sql, account: &str, workload: &str, query: &File
 
 /// All pictures of an account with this name, newest first. Uploads and results both count.
 pub fn list_files_named(sql: &mut dyn Sql, account: &str, name: &str, listed_max: i64) -> Result<Vec<File>> {
-    let select =
-        format!("{SELECT_FILE} WHERE image.account = $1 AND image.name = $2 ORDER BY image.id DESC LIMIT $3");
+    // An id that is derived from an Idempotency-Key does not sort by time.
+    let select = format!(
+        "{SELECT_FILE} WHERE image.account = $1 AND image.name = $2 ORDER BY image.created DESC, image.id DESC LIMIT $3"
+    );
     let rows = sql.query(&select, &[account.into(), name.into(), listed_max.into()])?;
     rows.iter().map(file_from_row).collect()
 }

@@ -3,9 +3,13 @@
 //!
 //! * `workloads.rs`: a *workload* is a recipe, such as `blur:2`, and the pictures that it is applied to.
 //! * `work.rs`: the way of one picture from its upload to its result. That work is a *task* of the job queue.
+//! * `delivery.rs`: results that somebody's own program uploads.
+//! * `abandoned.rs`: removes the workloads that albums have left behind.
 //! * `files.rs`: looks pictures up.
 //! * `frames.rs`: the painted frames of films and clips that are not done yet.
 
+mod abandoned;
+mod delivery;
 mod files;
 mod frames;
 mod work;
@@ -13,17 +17,19 @@ mod workloads;
 
 use jobs::{Db, DbError};
 
+pub use abandoned::forget_abandoned_workloads;
+pub use delivery::add_delivered_result;
 pub use files::{
     FileQuery, StoredPicture, find_file, find_stored_picture, list_files, list_files_named, list_results,
 };
 pub use frames::{FrameProgress, find_frame, frame_progress};
 pub use work::{
-    PictureHeader, Upload, accept_output, add_image, keep_bytes_for_task, record_failure, record_start,
-    retry_file, retry_workload,
+    PictureHeader, Upload, accept_output, add_image, cancel_file, keep_bytes_for_task, record_failure,
+    record_start, retry_file, retry_workload,
 };
 pub use workloads::{
     Background, Ids, NewWorkload, WorkloadState, add_workload, cancel_workload, find_workload,
-    list_workloads, reopen_workload,
+    list_workloads, reopen_workload, why_file_waits,
 };
 
 /// The tables, oldest migration first. A released migration is never changed; a new one is added at the end.

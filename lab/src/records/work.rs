@@ -8,14 +8,14 @@
 //! 2. [`record_start`] notes that a worker has taken a job.
 //! 3. [`accept_output`] takes each job's output. After the last one of a stage it queues the next stage.
 //! 4. After the last stage it records the result, as a second row of `image`. Or [`record_failure`] ends the task.
-//! 5. [`retry_file`] begins anew with a picture that has no result.
+//! 5. [`retry_file`] begins anew with a picture that has no result, and [`cancel_file`] ends the work early.
 
 use jobs::queue::{self, Lease, Stage};
 use jobs::{Sql, Value};
-use lab_client::AlgorithmCall;
+use lab_client::{AlgorithmCall, File};
 use messages::Code;
 
-use super::files::image_not_found;
+use super::files::{find_file, image_not_found};
 use super::workloads::{StoredWorkload, reopen_workload, split_tags, stored_workload};
 use crate::error::{self, Result, internal};
 use crate::kinds::{self, Motion, NextStage, PictureResult, PictureTask, frames};
@@ -61,13 +61,7 @@ pub struct PictureHeader {
 /// Records a picture and queues its first jobs. Repeating the same upload changes nothing.
 pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
     let workload = stored_workload(sql, &upload.account, &upload.workload)?;
-    if workload.is_cancelled {
-        return Err(error::new(
-            Code::Denied,
-            "this workload was cancelled",
-            "POST /workloads creates another",
-        ));
-    }
+    require_open(&workload)?;
     // The memory that a worker needs, estimated: the decoder's planes, the pixels and the result take about four times the pixels.
     let memory = upload.header.decoded_bytes * 4 + upload.size as u64;
     // The file of a filtered clip grows in memory, and can be many times as large as a lossy source.
@@ -98,6 +92,18 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
     } else {
         Ok(())
     }
+}
+
+/// Fails unless the workload takes uploads.
+pub(super) fn require_open(workload: &StoredWorkload) -> Result<()> {
+    if workload.is_cancelled {
+        return Err(error::new(
+            Code::Denied,
+            "this workload was cancelled",
+            "POST /workloads creates another",
+        ));
+    }
+    Ok(())
 }
 
 /// How the frames of a file of this type are shared among workers, if it has several.
@@ -148,8 +154,30 @@ pub fn retry_workload(sql: &mut dyn Sql, account: &str, id: &str) -> Result<()> 
     sql.query(select, &[id.into()])?.iter().try_for_each(|row| retry_file(sql, account, &row.text(0)?))
 }
 
+/// Cancels the work on one uploaded picture, if that has not ended. With `forget`, also removes the picture and its result.
+pub fn cancel_file(sql: &mut dyn Sql, account: &str, id: &str, forget: bool) -> Result<File> {
+    let select = "SELECT 1 FROM image WHERE id = $1 AND account = $2 AND type = 'original'";
+    if sql.query(select, &[id.into(), account.into()])?.is_empty() {
+        let message = format!("you have uploaded no original {id:?}");
+        return Err(error::new(Code::NotFound, message, "GET /workloads/ID/files lists the originals"));
+    }
+
+    delete_task_data(sql, id)?;
+    let set_cancelled =
+        "UPDATE image SET state = 'cancelled' WHERE id = $1 AND state IN ('queued', 'running')";
+    sql.execute(set_cancelled, &[id.into()])?;
+
+    let file = find_file(sql, account, id)?;
+    if forget {
+        for row_id in file.result_id.iter().chain([&file.file_id]) {
+            sql.execute("DELETE FROM image WHERE id = $1", &[Value::from(row_id)])?;
+        }
+    }
+    Ok(file)
+}
+
 /// Adds the row of an uploaded picture. Returns `false` if there is one with this id already.
-fn insert_original(sql: &mut dyn Sql, upload: &Upload, kind: &str, memory: u64) -> Result<bool> {
+pub(super) fn insert_original(sql: &mut dyn Sql, upload: &Upload, kind: &str, memory: u64) -> Result<bool> {
     let header = upload.header;
     let insert = "INSERT INTO image (id, workload, account, type, name, media, hash, size, width, height, memory, kind,
             parts, state, progress, created)
@@ -219,7 +247,9 @@ pub fn accept_output(sql: &mut dyn Sql, lease: &Lease, output: &serde_json::Valu
         }
         NextStage::Done(result) => {
             let name = kinds::result_name(&task.recipe, &original_name, &result);
-            record_result(sql, lease, &account, &name, &result)?;
+            let Lease { workload, task: source, .. } = lease;
+            let new_result = NewResult { id: &new_id(), workload, account: &account, source, name: &name };
+            record_result(sql, &new_result, &result)?;
             Ok(true)
         }
     }
@@ -265,28 +295,36 @@ fn parse_output(text: &str) -> Result<serde_json::Value> {
     serde_json::from_str(text).map_err(|error| internal(format!("a stored output is not JSON: {error}")))
 }
 
+/// Where a result belongs, and what it is called.
+pub(super) struct NewResult<'a> {
+    pub id: &'a str,
+    pub workload: &'a str,
+    pub account: &'a str,
+    /// The id of its original.
+    pub source: &'a str,
+    pub name: &'a str,
+}
+
 /// Records the filtered picture.
-fn record_result(
+pub(super) fn record_result(
     sql: &mut dyn Sql,
-    lease: &Lease,
-    account: &str,
-    name: &str,
+    new_result: &NewResult<'_>,
     result: &PictureResult,
 ) -> Result<()> {
+    let NewResult { id, workload, account, source, name } = *new_result;
     let size = sql.query("SELECT size FROM bytes WHERE hash = $1", &[Value::from(&result.hash)])?;
     let Some(size) = size.first() else {
         return Err(internal(format!("the worker has not stored the bytes {}", result.hash)));
     };
-    let result_id = new_id();
     let insert = "INSERT INTO image (id, workload, account, type, source, name, media, hash, size, width, height, memory,
             kind, parts, version, state, progress, created)
         VALUES ($1, $2, $3, 'filtered', $4, $5, $6, $7, $8, $9, $10, 0, '', 1, $11, 'done', 100, now_ms())";
     let version = result.version.as_ref().map(serde_json::to_string).and_then(std::result::Result::ok);
     let values = [
-        Value::from(&result_id),
-        Value::from(&lease.workload),
+        id.into(),
+        workload.into(),
         account.into(),
-        Value::from(&lease.task),
+        source.into(),
         name.into(),
         Value::from(&result.media),
         Value::from(&result.hash),
@@ -298,8 +336,8 @@ fn record_result(
     sql.execute(insert, &values)?;
     let set_done = "UPDATE image SET state = 'done', progress = 100, result = $2, error = $3 WHERE id = $1";
     let note = result.note.as_deref().map_or(Value::Null, Value::from);
-    sql.execute(set_done, &[Value::from(&lease.task), Value::from(&result_id), note])?;
-    delete_task_data(sql, &lease.task)
+    sql.execute(set_done, &[source.into(), id.into(), note])?;
+    delete_task_data(sql, source)
 }
 
 /// Records that the work on a picture has failed.

@@ -5,7 +5,7 @@
 //! `image`, and its unfinished work is jobs in the queue. Each function runs in the caller's transaction.
 
 use jobs::{DbError, Sql, Value, queue};
-use lab_client::{Workload, WorkloadStatus};
+use lab_client::{WaitReason, Workload, WorkloadStatus};
 use messages::Code;
 use serde::Serialize;
 
@@ -62,10 +62,8 @@ pub struct WorkloadState {
     /// Of the films and clips that are being worked on.
     frames: i64,
     frames_done: i64,
-    /// The worker that its jobs need, if none such is connected.
-    waiting_for: Option<String>,
-    /// The error of a job that waits for another attempt.
-    retrying_after: Option<String>,
+    #[serde(flatten)]
+    reason: WaitReason,
 }
 
 /// Whether a description lists the ids of the results. They can be 100,000.
@@ -143,12 +141,12 @@ fn describe(
     } else {
         WorkloadStatus::Running
     };
-    let mut wanted = Vec::new();
+    let mut reason = WaitReason::default();
     if jobs.waiting > 0 {
-        wanted = queue::waiting_needs(sql, id)?;
+        reason = why_jobs_wait(sql, id, workers)?;
     } else if images == 0 && !is_cancelled {
         let tags = tags.iter().cloned().chain(needs::tag_for_recipe(&recipe)).collect();
-        wanted.push(queue::Needs { memory: 0, tags });
+        reason.waiting_for = needs::missing_worker(&queue::Needs { memory: 0, tags }, workers);
     }
     let workload = Workload {
         workload_id: id.to_owned(),
@@ -163,18 +161,24 @@ fn describe(
         images,
         failed,
     };
+    Ok(WorkloadState { workload, recipe, tags, done, frames: count(4)?, frames_done: count(5)?, reason })
+}
+
+/// What holds up the jobs of a workload that no worker has.
+fn why_jobs_wait(sql: &mut dyn Sql, id: &str, workers: &[WorkerInfo]) -> Result<WaitReason> {
+    let wanted = queue::waiting_needs(sql, id)?;
     let waiting_for = wanted.iter().find_map(|needs| needs::missing_worker(needs, workers));
-    let retrying_after = if jobs.waiting > 0 { queue::error_before_retry(sql, id)? } else { None };
-    Ok(WorkloadState {
-        workload,
-        recipe,
-        tags,
-        done,
-        frames: count(4)?,
-        frames_done: count(5)?,
-        waiting_for,
-        retrying_after,
-    })
+    Ok(WaitReason { waiting_for, retrying_after: queue::error_before_retry(sql, id)? })
+}
+
+/// What holds up the workload of a picture.
+pub fn why_file_waits(sql: &mut dyn Sql, account: &str, id: &str) -> Result<WaitReason> {
+    let select = "SELECT workload FROM image WHERE id = $1 AND account = $2";
+    let rows = sql.query(select, &[id.into(), account.into()])?;
+    let Some(row) = rows.first() else { return Ok(WaitReason::default()) };
+
+    let workers = worker_list::list(sql)?;
+    why_jobs_wait(sql, &row.text(0)?, &workers)
 }
 
 /// Cancels the work that is not done yet. With `forget`, also removes the workload and its pictures.

@@ -12,11 +12,14 @@ use jobs::{DbError, Row, Sql, Value};
 use super::{Storage, UNNAMED_KEPT_MS};
 use crate::error::{Result, explained};
 use crate::objects::Objects;
+use crate::records;
 use crate::state::{Lab, blocking};
 
 impl Lab {
     /// Removes bytes that no picture, no song and no running task needs any more. Returns how many entries were removed.
     pub async fn sweep(&self) -> Result<usize> {
+        self.run(records::forget_abandoned_workloads).await?;
+
         // Held until the files are removed, so that nobody stores one of them again in between.
         let _no_store = match &self.storage {
             Storage::Files(_, sweep_lock) => Some(sweep_lock.write().await),

@@ -162,6 +162,41 @@ async fn everything_works_through_the_nginx_block_of_the_guide() {
     assert_eq!(curl(&[done["final"].as_str().unwrap()]).len(), song.len());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn workers_commands_and_cookies_work_under_the_path_of_the_guide() {
+    if !are_installed(&["nginx", "openssl", "curl"]) {
+        return;
+    }
+    let blocks: Vec<&str> =
+        GUIDE.split("```nginx\n").skip(1).map(|rest| rest.split_once("```").unwrap().0).collect();
+    let block = blocks[0].replace("    location / {\n        proxy_pass http://127.0.0.1:8480;\n", blocks[1]);
+    let service = Service::start(0, &["--trust-local=no"]);
+    make_certificate(service.path(), "lab", "-subj /CN=127.0.0.80");
+    let nginx = Nginx::start(&service, &block).await;
+    let url = format!("http://{}/lab", nginx.address);
+
+    let at = |name: &str| service.path().join(name);
+    std::fs::write(at("password"), "a password").unwrap();
+    user(&service, &["add", "ann", "--password-file", "password"]);
+    std::fs::write(at("login"), "ann:a password").unwrap();
+    std::fs::write(at("token"), user(&service, &["worker-token"])).unwrap();
+    std::fs::write(at("scan.png"), png(&raster(60, 40, 1))).unwrap();
+
+    let _worker = worker(&url, "far", &["--token-file", at("token").to_str().unwrap()]);
+    let words = ["equalize", "scan.png", "--service", &url, "--login-file", "login"];
+    output_of(Command::new(PROGRAM).args(words).current_dir(service.path()));
+
+    // The cookie of the login works under the path, and is not sent to the other sites of the host.
+    let curl = |words: &[&str]| {
+        let options = "-q -sS --fail --noproxy * -b cookies -c cookies";
+        output_of(Command::new("curl").args(options.split(' ')).args(words).current_dir(service.path()))
+    };
+    curl(&["-u", "ann:a password", &format!("{url}/login")]);
+    curl(&[&format!("{url}/workloads")]);
+    let cookies = std::fs::read_to_string(at("cookies")).unwrap();
+    assert!(cookies.contains("\t/lab"), "{cookies}");
+}
+
 /// Through a bare `proxy_pass` a request looks exactly like one from the service's machine.
 #[tokio::test(flavor = "multi_thread")]
 async fn without_local_trust_a_bare_proxy_lets_no_stranger_in_and_own_workers_work() {
