@@ -1,18 +1,25 @@
 //! The command `calotype-lab equalize`, a client of the service: it logs in, uploads a picture, follows the progress of the
 //! work, and writes the result to a file.
 
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
-use lab_client::{Client, File};
+use lab_client::{File, Session, Wait};
 use messages::Code;
+use tokio::signal::unix::{SignalKind, signal};
 
-use crate::error::{self, Error, Result};
+use crate::error::{self, Result};
 use crate::serve::PORT;
+
+/// The exit status by which shells know that Ctrl-C ended a program.
+const INTERRUPTED: i32 = 130;
 
 /// Equalise the histogram of a picture, with all workers together
 ///
-/// The result does not depend on the number of workers. The service keeps a copy, under FILE's name with -EQUALIZED.
+/// The result does not depend on the number of workers. The service keeps a copy, under FILE's name with -EQUALIZED. Ctrl-C
+/// cancels the work, and removes the picture from the service.
 #[derive(Args)]
 #[command(after_help = "Example:
   calotype-lab equalize scan.jpg
@@ -27,7 +34,7 @@ pub struct Equalize {
     /// Address of the service
     #[arg(long, value_name = "URL", default_value_t = format!("http://127.0.0.1:{PORT}"))]
     service: String,
-    /// File with NAME:PASSWORD in its first line (default: an account that is made for you)
+    /// File with NAME:PASSWORD in its first line (default: ~/.config/calotype-lab/login)
     #[arg(long, value_name = "FILE")]
     login_file: Option<PathBuf>,
     /// How many pieces to cut the picture into (default: depends on its size and the workers)
@@ -44,19 +51,20 @@ impl Equalize {
                 "give the path of a picture",
             )
         })?;
-        let client = lab_client::sign_in(&self.service, self.login_file.as_deref()).await?;
-        let name = self.from.file_name().unwrap_or_default().to_string_lossy();
-        let mut path = format!("/equalize?name={}", crate::http::percent_encode(&name));
-        if let Some(parts) = self.parts {
-            path += &format!("&parts={parts}");
-        }
-        let file: File = client.post(&path, "application/octet-stream", &bytes).await?.json().await?;
-        let file = wait_for_result(&client, &file.file_id).await?;
-        let Some(result_name) = &file.result_name else {
-            let why = file.error.unwrap_or_else(|| "it was cancelled".into());
-            return Err(error::new(Code::Damaged, format!("{}: {why}", self.from.display()), ""));
+        let session = Session::open(&self.service, self.login_file.as_deref()).await?;
+
+        let mut interrupt = signal(SignalKind::interrupt())?;
+        let mut picture_id = None;
+        let status = StatusLine::default();
+        let outcome = tokio::select! {
+            outcome = self.request(&session, &bytes, &mut picture_id, &status) => Some(outcome),
+            _ = interrupt.recv() => None,
         };
-        let mut result = client.get(&format!("/files/{}/content", file.file_id)).await?.bytes().await?;
+        status.clear();
+
+        let Some(outcome) = outcome else { exit_after_ctrl_c(&session, picture_id).await };
+        let (file, mut result) = outcome?;
+        let result_name = file.result_name.as_deref().unwrap_or_default();
         let out = self.out.unwrap_or_else(|| default_out(&self.from, result_name));
         if result_name.ends_with(".jpg")
             && out.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("png"))
@@ -73,6 +81,43 @@ impl Equalize {
         }
         Ok(())
     }
+
+    /// Has the service equalise the picture, and returns its record and the result. Sets `picture_id` as soon as the service has it.
+    async fn request(
+        &self,
+        session: &Session,
+        bytes: &[u8],
+        picture_id: &mut Option<String>,
+        status: &StatusLine,
+    ) -> Result<(File, Vec<u8>)> {
+        let name = self.from.file_name().unwrap_or_default().to_string_lossy();
+        let mut query = format!("name={}", crate::http::percent_encode(&name));
+        if let Some(parts) = self.parts {
+            query += &format!("&parts={parts}");
+        }
+
+        let on_wait = |wait: &Wait| status.show(wait);
+        let id = picture_id.insert(session.equalize(&query, bytes, &on_wait).await?);
+        let file = session.wait_for_end(id, &on_wait).await?;
+        if file.result_name.is_none() {
+            let why = file.error.unwrap_or_else(|| "it was cancelled".into());
+            return Err(error::new(Code::Damaged, format!("{}: {why}", self.from.display()), ""));
+        }
+
+        let result = session.fetch_result(id, &on_wait).await?;
+        Ok((file, result))
+    }
+}
+
+/// Removes the picture from the service, if it has arrived there, and ends the program.
+async fn exit_after_ctrl_c(session: &Session, picture_id: Option<String>) -> ! {
+    eprintln!("stopped; nothing was written");
+    if let Some(id) = picture_id
+        && let Err(failure) = session.forget_picture(&id).await
+    {
+        eprintln!("  the service may still have the picture: {}", terminal::clean(&failure.message));
+    }
+    std::process::exit(INTERRUPTED)
 }
 
 /// The service answers a photo with a JPEG, but a file that the user has named `.png` must be a PNG.
@@ -92,30 +137,34 @@ fn default_out(from: &Path, result_name: &str) -> PathBuf {
     format!("{stem}-EQUALIZED.{ending}").into()
 }
 
-/// Waits for the end of the work. On a terminal it shows the progress meanwhile.
-async fn wait_for_result(client: &Client, id: &str) -> Result<File> {
-    use std::io::{IsTerminal as _, Write as _};
-    let mut events = client.get(&format!("/files/{id}/events")).await?;
-    let mut output = std::io::stderr();
-    let is_terminal = output.is_terminal();
-    while let Some(lab_client::Event { name, data }) = events.next_event().await? {
-        let Ok(file) = serde_json::from_str::<File>(&data) else { continue };
-        if is_terminal {
-            let _ = write!(output, "\r{:3} % ", file.progress);
-            let _ = output.flush();
+/// Tells the user what the command waits for. The percentage is shown only on a terminal, where the next one replaces it. Whatever
+/// holds the work up gets a line of its own, so that a log has it too.
+#[derive(Default)]
+struct StatusLine {
+    last_wait: Mutex<Option<Wait>>,
+}
+
+impl StatusLine {
+    fn show(&self, wait: &Wait) {
+        let last_wait = self.last_wait.lock().unwrap_or_else(PoisonError::into_inner).replace(wait.clone());
+        if last_wait.as_ref() == Some(wait) {
+            return;
         }
-        if name == "done" || name == "failed" {
-            if is_terminal {
-                let _ = write!(output, "\r      \r");
-            }
-            return Ok(file);
+
+        self.clear();
+        if !matches!(wait, Wait::Work { .. }) {
+            eprintln!("{}", terminal::clean(&wait.to_string()));
+        } else if std::io::stderr().is_terminal() {
+            eprint!("{wait} ");
         }
     }
-    Err(Error::from(messages::Failure::new(
-        Code::Unreachable,
-        "the connection to the service ended before the result came",
-        "the work goes on as soon as the service is back; try again to get the result",
-    )))
+
+    /// Wipes the percentage away.
+    fn clear(&self) {
+        if std::io::stderr().is_terminal() {
+            eprint!("\r        \r");
+        }
+    }
 }
 
 #[cfg(test)]

@@ -4,14 +4,18 @@
 //! The command calls [`Lab::open`] once, [`Lab::make`] for each image, and [`Lab::leave`] at the end. The first version is
 //! made on this machine as well. Only if both are the same is anything stored that the service made. What an *algorithm*
 //! makes, a program that one of the service's workers offers, nobody can make again or compare.
+//!
+//! Waiting, reconnecting and cleaning up after Ctrl-C are the work of the crate `lab_client`.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use codec::Media;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{Recipe, RecipeError};
-use lab_client::{AlgorithmCall, Client, File, FileStatus};
+use lab_client::{AlgorithmCall, Cleanup, File, OnWait, Session, Wait};
+use messages::Progress;
 use node::together::load_background;
 use tokio::sync::OnceCell;
 
@@ -68,13 +72,26 @@ pub fn names_algorithm(text: &str) -> bool {
 }
 
 /// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.
-#[derive(Clone)]
 pub struct Lab {
-    client: Client,
+    session: Session,
     workload_id: String,
     order: Order,
     /// Set once a version was made here as well, and was the same as the service's.
     comparison: Arc<OnceCell<()>>,
+    /// Removes the workload, also if the command is dropped. Clones have none: they are in tasks, which may outlive the command.
+    cleanup: Option<Cleanup>,
+}
+
+impl Clone for Lab {
+    fn clone(&self) -> Lab {
+        Lab {
+            session: self.session.clone(),
+            workload_id: self.workload_id.clone(),
+            order: self.order.clone(),
+            comparison: Arc::clone(&self.comparison),
+            cleanup: None,
+        }
+    }
 }
 
 impl Lab {
@@ -82,22 +99,23 @@ impl Lab {
     pub async fn open(node: &Handle, url: &str, order: Order) -> Result<Lab> {
         // Without a path, the user's own file with the login is read.
         let login_file = None;
-        let client = lab_client::sign_in(url, login_file).await?;
+        let session = Session::open(url, login_file).await?;
         let filter = match &order {
             Order::Filters(recipe) => recipe.to_string(),
             // Written in short, it is refused unless a worker offers it now. So nobody waits for a mistyped name.
             Order::Algorithm(AlgorithmCall { name, text }) => format!("{name}:{text}"),
         };
         let fields = serde_json::json!({ "filter": filter, "results": "versions", "workload_name": "album" });
-        let response = if let Order::Filters(recipe) = &order
+        let (content_type, form) = if let Order::Filters(recipe) = &order
             && let Some(hash) = recipe.background_file().map(BlobHash)
         {
-            post_with_background(&client, recipe, hash, &read_image_bytes(node, hash).await?).await?
+            form_with_background(recipe, hash, &read_image_bytes(node, hash).await?)
         } else {
-            client.post("/workloads", "application/json", fields.to_string().as_bytes()).await?
+            ("application/json".to_owned(), fields.to_string().into_bytes())
         };
-        let workload_id = response.json::<lab_client::Workload>().await?.workload_id;
-        Ok(Lab { client, workload_id, order, comparison: Arc::default() })
+
+        let (workload_id, cleanup) = session.create_workload(&content_type, &form).await?;
+        Ok(Lab { session, workload_id, order, comparison: Arc::default(), cleanup: Some(cleanup) })
     }
 
     /// Makes a version of an image, as [`crate::editing::versions::make_version`] does; `None` if it was stopped.
@@ -108,9 +126,10 @@ impl Lab {
         progress_sender: &ProgressSender,
     ) -> Result<Option<Image>> {
         let bytes = read_image_bytes(node, source.hash).await?;
+        let on_wait = wait_reporter(progress_sender);
         let Order::Filters(recipe) = &self.order else {
             let version = tokio::select! {
-                version = self.request_from_algorithm(node, source, &bytes) => version?,
+                version = self.request_from_algorithm(node, source, &bytes, &on_wait) => version?,
                 () = progress_sender.closed() => return Ok(None),
             };
             return store_version_as(node, source, self.order.to_string(), version).await.map(Some);
@@ -123,7 +142,7 @@ impl Lab {
             };
         }
         let version = tokio::select! {
-            version = self.request_version(&bytes) => version?,
+            version = self.request_version(&bytes, &on_wait) => version?,
             () = progress_sender.closed() => return Ok(None),
         };
         // `Ok(true)`: both are the same. `Ok(false)`: the user stopped the work first.
@@ -136,7 +155,7 @@ impl Lab {
             }
             let message = format!(
                 "the job service at {} makes other pictures than this calotype does",
-                self.client.address()
+                self.session.address()
             );
             Err(Failure::new(
                 Code::Denied,
@@ -151,30 +170,9 @@ impl Lab {
     }
 
     /// Sends an image to the service, and waits until the work on it has ended.
-    async fn request(&self, bytes: &[u8]) -> Result<File> {
-        let path = format!("/images?workload_id={}", self.workload_id);
-        let response = self.client.post(&path, "application/octet-stream", bytes).await?;
-        let image_id = response.json::<lab_client::Image>().await?.image_id;
-        let mut events = self.client.get(&format!("/files/{image_id}/events")).await?;
-        loop {
-            let Some(event) = events.next_event().await? else {
-                return Err(Failure::new(
-                    Code::Unreachable,
-                    "the job service ended",
-                    "try again when it is back",
-                ));
-            };
-            match serde_json::from_str::<File>(&event.data) {
-                Ok(file) if !matches!(file.status, FileStatus::Queued | FileStatus::Running) => {
-                    return Ok(file);
-                }
-                _ => {}
-            }
-        }
-    }
-
-    async fn fetch_result(&self, id: &str) -> Result<Vec<u8>> {
-        self.client.get(&format!("/files/{id}/content")).await?.bytes().await
+    async fn request(&self, bytes: &[u8], on_wait: OnWait<'_>) -> Result<File> {
+        let picture_id = self.session.upload(&self.workload_id, bytes, on_wait).await?;
+        self.session.wait_for_end(&picture_id, on_wait).await
     }
 
     /// Has an algorithm make a version. All that the album notes about it is found out here, from its file.
@@ -183,14 +181,15 @@ impl Lab {
         node: &Handle,
         source: &Image,
         bytes: &[u8],
+        on_wait: OnWait<'_>,
     ) -> Result<versions::Version> {
-        let file = self.request(bytes).await?;
+        let file = self.request(bytes, on_wait).await?;
         if file.result_id.is_none() {
             let why = file.error.unwrap_or_else(|| "it was cancelled at the job service".into());
             let hint = lab_hints::after_failed_algorithm(&why);
             return Err(Failure::new(Code::Internal, why, hint));
         }
-        let bytes = self.fetch_result(&file.file_id).await?;
+        let bytes = self.session.fetch_result(&file.file_id, on_wait).await?;
         let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure())?;
 
         let source_media = source.shape.as_ref().and_then(|shape| Media::from_mime(&shape.media));
@@ -198,8 +197,8 @@ impl Lab {
     }
 
     /// Has the service's filters make a version.
-    async fn request_version(&self, bytes: &[u8]) -> Result<versions::Version> {
-        let file = self.request(bytes).await?;
+    async fn request_version(&self, bytes: &[u8], on_wait: OnWait<'_>) -> Result<versions::Version> {
+        let file = self.request(bytes, on_wait).await?;
         let Some(version) = file.version else {
             let why = file.error.unwrap_or_else(|| "the job service sent no result".into());
             return Err(Failure::new(Code::Internal, why, "try it without --lab"));
@@ -212,7 +211,7 @@ impl Lab {
             )
         };
         Ok(versions::Version {
-            bytes: self.fetch_result(&file.file_id).await?,
+            bytes: self.session.fetch_result(&file.file_id, on_wait).await?,
             preview: lab_client::decode_base64(&version.preview).ok_or_else(wrong_answer)?,
             pixels: store::unhex(&version.pixels).ok_or_else(wrong_answer)?,
             media: Media::from_mime(&version.media).ok_or_else(wrong_answer)?,
@@ -228,21 +227,32 @@ impl Lab {
 
     /// Deletes at the service everything that this command has left there.
     pub async fn leave(self) {
-        let path = format!("/workloads/{}?forget=true", self.workload_id);
-        let (no_headers, no_body): (&[(&str, &str)], &[u8]) = (&[], &[]);
-        if let Err(failure) = self.client.send("DELETE", &path, no_headers, no_body).await {
+        if let Some(cleanup) = self.cleanup
+            && let Err(failure) = cleanup.run().await
+        {
             tracing::warn!("{failure}");
         }
     }
 }
 
-/// Creates the workload by a multipart form, which has the file of the recipe's background.
-async fn post_with_background(
-    client: &Client,
-    recipe: &Recipe,
-    hash: BlobHash,
-    file: &[u8],
-) -> Result<lab_client::Answer> {
+/// Shows in the line of progress what holds an image up. While nothing does, the command's own progress stays there.
+fn wait_reporter(progress_sender: &ProgressSender) -> impl Fn(&Wait) + Send + Sync {
+    let was_held_up = AtomicBool::new(false);
+
+    move |wait: &Wait| {
+        let is_held_up = !matches!(wait, Wait::Work { .. });
+        let text = match (is_held_up, was_held_up.swap(is_held_up, Ordering::Relaxed)) {
+            (true, _) => wait.to_string(),
+            // The command may not report for a long time, so the old reason has to be replaced here.
+            (false, true) => "the job service is working".to_owned(),
+            (false, false) => return,
+        };
+        let _ = progress_sender.try_send(Progress::new(text, 0, 1, "nothing"));
+    }
+}
+
+/// The multipart form for a workload whose recipe has a file as its background. Returns its Content-Type and its bytes.
+fn form_with_background(recipe: &Recipe, hash: BlobHash, file: &[u8]) -> (String, Vec<u8>) {
     // No file contains its own hash.
     let boundary = hash.hex();
     let part = |name: &str| format!("--{boundary}\r\nContent-Disposition: form-data; name=\"{name}\"");
@@ -250,7 +260,7 @@ async fn post_with_background(
         .map(|(name, text)| format!("{}\r\n\r\n{text}\r\n", part(name)));
     let head = format!("{}{}; filename=\"background\"\r\n\r\n", fields.concat(), part("background"));
     let form = [head.as_bytes(), file, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
-    client.post("/workloads", &format!("multipart/form-data; boundary={boundary}"), &form).await
+    (format!("multipart/form-data; boundary={boundary}"), form)
 }
 
 /// Compares what the service and this machine make, unless that was done before. Returns `false` if `compare` does, which
