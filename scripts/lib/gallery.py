@@ -118,6 +118,12 @@ class Browser:
             time.sleep(0.02)
         print(f"  ok: {what}")
 
+    def reload(self):
+        """Returns when the old page is gone, so that no later check can pass on that."""
+        self.eval("window.isOld = true")
+        self.ask("Page.reload")
+        self.until("the page is loaded again", "!window.isOld")
+
     def place(self, selector):
         """Its middle, where nothing else may lie above it."""
         code = f"""(() => {{ const e = document.querySelector({json.dumps(selector)});

@@ -104,7 +104,7 @@ def removing(it: Browser, shots: str) -> None:
     it.shoot(shots, "question")
     it.key("Enter")
     it.until("Enter keeps it", "!document.querySelector('#ask').open")
-    it.ask("Page.reload")
+    it.reload()
     it.click("#workloads .actions button")
     it.click("#remove")
     it.until("it is removed after a yes", f"!{ROW}")

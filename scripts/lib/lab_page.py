@@ -65,7 +65,7 @@ def listen(it, shots, files, path):
     assert place() >= 19.8, place()
     it.until("nothing wider than the window", NARROW)
     it.shoot(shots, "song")
-    it.ask("Page.reload")
+    it.reload()
     it.until("a reload shows the same", "document.querySelector('.part input')?.valueAsNumber === 60")
     it.width(390, 844, 2)
     it.until("nothing wider than a phone", NARROW)

@@ -8,10 +8,6 @@ import { LostService, askForRefresh, sendRequest, showRefusal } from './common.j
  * @type {Map<string, AbortController>}
  */
 const running = new Map();
-// How many uploads of pictures or songs are running.
-let guardedCount = 0;
-
-addEventListener('beforeunload', event => guardedCount > 0 && event.preventDefault());
 
 /**
  * Has the browser ask before the page is left, until the upload has ended.
@@ -19,8 +15,10 @@ addEventListener('beforeunload', event => guardedCount > 0 && event.preventDefau
  * @param {Promise<T>} upload
  */
 export function guardUpload(upload) {
-  guardedCount++;
-  return upload.finally(() => guardedCount--);
+  // Each upload has its own listener, so that the end of one leaves the others guarded.
+  const askFirst = (/** @type {Event} */ event) => event.preventDefault();
+  addEventListener('beforeunload', askFirst);
+  return upload.finally(() => removeEventListener('beforeunload', askFirst));
 }
 
 /** The ids of the workloads to which this page is sending files. */
