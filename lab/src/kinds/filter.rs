@@ -15,9 +15,10 @@ use filters::{ClipFilter, Recipe};
 use lab_client::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use steadying::SteadyFrames;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
-use versions::clip::{BoundedFile, OpenedClip};
+use versions::clip::{BoundedFile, Frames as _, OpenedClip};
 use versions::person_search::finds_nobody;
 
 use super::{
@@ -197,8 +198,9 @@ fn make_clip_file(
         Media::Gif => Box::new(GifWriter::new(&mut file, info.plays)),
         _ => Box::new(WebpWriter::new(&mut file, info.plays, metadata)),
     };
+    let mut frames = SteadyFrames::new(&mut *frames, &recipe);
     let mut filter = ClipFilter::new(recipe);
-    let filtered = versions::clip::filter_clip(&mut *frames, &mut filter, &mut *writer, &mut |_, _| go_on())?;
+    let filtered = versions::clip::filter_clip(&mut frames, &mut filter, &mut *writer, &mut |_, _| go_on())?;
     writer.finish()?;
     drop(writer);
     let note = frames.damaged().as_deref().map(damage_note);

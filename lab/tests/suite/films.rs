@@ -1,9 +1,12 @@
 //! Films and clips whose frames many workers paint.
 
 use std::collections::HashSet;
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::process::Command;
 
+use codec::{Clip, ClipLimits, Limits};
+use filters::ClipFilter;
 use serde_json::json;
 
 use crate::album::calotype_program;
@@ -60,6 +63,88 @@ async fn a_film_and_a_clip_are_what_apply_makes_for_any_number_of_workers() {
         sound.as_chunks::<2>().0.iter().map(|sample| i16::from_le_bytes(*sample) < 0).collect();
     let waves = signs.windows(2).filter(|pair| pair[0] && !pair[1]).count();
     assert!(waves.abs_diff(2 * 440) < 10, "{waves}");
+}
+
+/// 26 frames of a still scene with noise. The service cuts them into three pieces.
+const NOISY_SCENE: &str = "-f lavfi -i testsrc2=size=64x48,loop=-1:1,eq=contrast=0.6:saturation=0.4,noise=alls=8:allf=t -frames:v 26";
+
+/// How much each frame of [`NOISY_SCENE`] differs from the one before it, as the sum over all samples.
+fn steps_between_frames(folder: &Path, name: &str) -> Vec<u32> {
+    let samples = ffmpeg(folder, &format!("-i {name} -pix_fmt rgb24 -f rawvideo -"));
+    let frames: Vec<&[u8]> = samples.chunks(samples.len() / 26).collect();
+
+    let step =
+        |pair: &[&[u8]]| pair[0].iter().zip(pair[1]).map(|(old, new)| u32::from(old.abs_diff(*new))).sum();
+    frames.windows(2).map(step).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_painted_film_is_steady_in_apply_and_across_the_pieces_of_the_service() {
+    let Some(calotype) = calotype_program().filter(|_| are_installed(&["ffmpeg"])) else { return };
+    let service = Service::start(2, &[]);
+    let (ann, folder) = (service.login("ann").await, service.path());
+    let recipe = "rotate:90+style:starry";
+
+    ffmpeg(folder, &format!("{NOISY_SCENE} -c:v ffv1 in.mkv"));
+    let words = ["apply", "in.mkv", "applied.mp4", recipe];
+    output_of(Command::new(calotype).args(words).current_dir(folder).env("HOME", folder));
+
+    let source_step = steps_between_frames(folder, "in.mkv").into_iter().min().unwrap();
+    let painted_steps = steps_between_frames(folder, "applied.mp4");
+    assert!(
+        painted_steps.iter().all(|step| *step <= source_step * 3 / 2),
+        "{source_step}: {painted_steps:?}"
+    );
+
+    let id = order(&ann, json!({ "filter": recipe })).await;
+    let file = worked_on(&ann, &id, &std::fs::read(folder.join("in.mkv")).unwrap()).await;
+    let result = bytes(&ann, &format!("/files/{}/content", file.file_id)).await;
+    assert!(result == std::fs::read(folder.join("applied.mp4")).unwrap());
+}
+
+/// The pixels of all frames of a GIF or WebP.
+fn frames_of(file: &[u8]) -> Vec<Vec<u8>> {
+    let mut clip = Clip::open(file, &Limits::default(), &ClipLimits::default()).unwrap();
+
+    let mut frames = Vec::new();
+    while clip.next_frame().unwrap().is_some() {
+        frames.push(clip.pixels().to_vec());
+    }
+    frames
+}
+
+/// Other peers verify a version by painting the frames as they are.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_painted_clip_is_steadied_unless_it_is_for_an_album() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let service = Service::start(1, &[]);
+    let ann = service.login("ann").await;
+    let source = ffmpeg(service.path(), &format!("{NOISY_SCENE} -frames:v 3 -pix_fmt gray -f gif -"));
+
+    let mut filter = ClipFilter::new("style:starry".parse().unwrap());
+    let mut paint = |pixels: Vec<u8>| {
+        let frame = codec::clip::frame((64, 48), pixels);
+        codec::clip::rgba(filter.filter_frame(&frame, &mut |_| ControlFlow::Continue(())).unwrap())
+    };
+    let unsteady: Vec<Vec<u8>> = frames_of(&source).into_iter().map(&mut paint).collect();
+
+    let result_of = async |fields, source: &[u8]| {
+        let file = worked_on(&ann, &order(&ann, fields).await, source).await;
+        bytes(&ann, &format!("/files/{}/content", file.file_id)).await
+    };
+    let version = result_of(json!({ "filter": "style:starry", "results": "versions" }), &source).await;
+    assert!(frames_of(&version) == unsteady);
+
+    // A WebP keeps the painted pixels exactly. The first frame has nothing to carry over.
+    let webp = result_of(json!({ "filter": "brightness:0", "results": "versions" }), &source).await;
+    let steady = frames_of(&result_of(json!({ "filter": "style:starry" }), &webp).await);
+    assert!(steady[0] == unsteady[0] && steady[2] != unsteady[2]);
+
+    // One worker paints a preview alone, without cutting it.
+    let preview = ann.post("/preview?filter=style:starry", "image/webp", &webp).await.unwrap();
+    assert!(frames_of(&preview.bytes().await.unwrap()) == steady);
 }
 
 /// The workers that paint have no ffmpeg, and the one that has it comes only to read and to write the film.

@@ -1,7 +1,7 @@
 //! The first job for a film or a clip: reads its frames one by one, stores each at the service, and groups them into pieces.
 //!
 //! The look of a painted frame depends on all frames before it. So this job follows the looks through the whole film, and each
-//! piece gets the one that it begins with.
+//! piece gets the one that it begins with. For the same reason this job steadies the frames, before it stores them.
 
 use std::collections::VecDeque;
 use std::thread::ScopedJoinHandle;
@@ -10,6 +10,7 @@ use codec::Media;
 use codec::clip::ClipInfo;
 use filters::{LookFollower, Recipe};
 use serde_json::Value;
+use steadying::SteadyFrames;
 use versions::clip::{Frames, OpenedClip};
 
 use super::{Cut, Frame, FrameStore, MP4, Piece, Source, fetch_film, on_thread};
@@ -58,6 +59,7 @@ fn cut(
     recipe: Recipe,
     store: &FrameStore,
 ) -> Result<Cut> {
+    let mut frames = SteadyFrames::new(frames, &recipe);
     let mut follower = LookFollower::new(recipe);
     let (mut pieces, mut stored, mut pixels): (Vec<Piece>, Vec<Frame>, u64) = (Vec::new(), Vec::new(), 1);
     std::thread::scope(|threads| {

@@ -1,0 +1,76 @@
+//! Keeps a camera's noise from making a painted film flicker.
+//!
+//! The filter `style` turns faint noise into brush strokes, so a still scene gets other strokes in each frame. [`SteadyFrames`]
+//! therefore carries the last frame over wherever the next one differs from it only by noise. It does so *before* the recipe is
+//! applied, which has three advantages:
+//!
+//! - Each result is the painting of one whole picture, so there are no seams between old and new strokes.
+//! - It does not matter whether the recipe moves pixels or changes their number.
+//! - The job service steadies a film while it cuts it into pieces, so the workers that paint need nothing from each other.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `cells.rs` | compares two frames in small squares, the *cells* |
+//! | `noise.rs` | estimates how much of the difference is noise |
+//! | `verdict.rs` | decides for each cell whether it is kept or renewed |
+//! | `settling.rs` | renews a cell when a slow change has ended |
+//! | `steadier.rs` | makes the steady frame |
+//!
+//! All use integers alone, so every machine gets the same pixels.
+//!
+//! Versions in albums must not be steadied: other peers verify them by applying the recipe to the frames as they are.
+
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+mod cells;
+mod noise;
+mod settling;
+mod steadier;
+#[cfg(test)]
+mod tests;
+mod verdict;
+
+use filters::{Raster, Recipe, Step};
+use versions::VersionError;
+use versions::clip::Frames;
+
+use steadier::Steadier;
+
+/// The frames of a film or a clip, as a recipe should get them: steadied if the recipe paints, and otherwise unchanged.
+pub struct SteadyFrames<'a> {
+    source: &'a mut dyn Frames,
+    /// `None` if the recipe does not paint.
+    steadier: Option<Steadier>,
+}
+
+impl<'a> SteadyFrames<'a> {
+    /// Reads the frames of `source` for `recipe`.
+    pub fn new(source: &'a mut dyn Frames, recipe: &Recipe) -> SteadyFrames<'a> {
+        let is_painted = recipe.steps().iter().any(paints);
+        SteadyFrames { source, steadier: is_painted.then(Steadier::default) }
+    }
+}
+
+impl Frames for SteadyFrames<'_> {
+    fn next(&mut self) -> Result<Option<(&Raster, u32)>, VersionError> {
+        let Some((frame, frame_ms)) = self.source.next()? else { return Ok(None) };
+
+        match &mut self.steadier {
+            Some(steadier) => Ok(Some((steadier.steady(frame), frame_ms))),
+            None => Ok(Some((frame, frame_ms))),
+        }
+    }
+
+    fn damaged(&self) -> Option<String> {
+        self.source.damaged()
+    }
+}
+
+fn paints(step: &Step) -> bool {
+    match step {
+        Step::Style(_) => true,
+        // Only its text tells which filter a backdrop holds.
+        Step::Backdrop(_) => step.to_string().starts_with("backdrop:style:"),
+        _ => false,
+    }
+}
