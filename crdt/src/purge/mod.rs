@@ -227,9 +227,11 @@ impl Album {
         entries.iter().filter(|entry| firsts.contains(&entry.op)).map(|entry| self.adder_of(*entry)).collect()
     }
 
-    /// The first author of an entry. Whoever carried it here stands in for one who was never a member.
+    /// The first author of an entry. Whoever copied it here stands in for one who was never a member. An heir does not: the
+    /// author was a member of the old album, and may have freed the photo because its other members had it.
     fn adder_of(&self, entry: FactPosition) -> UserId {
-        let label = self.believed_label(entry).filter(|label| self.was_named(&label.user));
+        let label =
+            self.believed_label(entry).filter(|label| label.is_inherited() || self.was_named(&label.user));
         label.map_or_else(|| self.graph.author(entry.op), |label| label.user)
     }
 
