@@ -20,6 +20,7 @@ mod log;
 mod marker;
 mod name;
 mod pack;
+mod removal;
 mod salvage;
 mod survey;
 mod writing;

@@ -43,7 +43,8 @@ pub struct Log {
     pub replaces: BTreeSet<Name>,
     /// In a guest's file.
     pub claim: Option<Claim>,
-    /// Tells those who have this link that it is used up or cancelled. Such a file says nothing else.
+    /// Tells those who have this link that it is used up or cancelled, or a member that they were removed (`removal.rs`).
+    /// Such a file says nothing else.
     pub ended_link: Option<PublicKey>,
 }
 

@@ -47,6 +47,10 @@ pub struct Draft {
 }
 
 impl Draft {
+    pub(crate) fn without_ops(log: Log) -> Draft {
+        Draft { log, ops: Vec::new() }
+    }
+
     /// What to note in the catalog once the bytes are in the vault, and these.
     pub fn seal(self, device: &KeyPair, rng: &mut (impl Rng + CryptoRng)) -> (LogFile, Vec<u8>) {
         let (key, bytes) = self.log.seal(&self.ops, device, rng);
