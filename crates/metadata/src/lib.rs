@@ -14,6 +14,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod apple;
+mod authors;
 mod embedded;
 mod google;
 mod immich_go;

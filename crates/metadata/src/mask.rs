@@ -6,12 +6,12 @@ use std::io;
 use std::ops::Range;
 
 use containers::blocks::{Block, Container, Reach};
-use containers::boxes::{boxes_in, find_in, make_box};
-use containers::tiff::Tiff;
-use containers::{Budget, Part, Pieces, Source, jpeg, png, xmp};
+use containers::boxes::{boxes_in, find_box_by_path, find_in, make_box};
+use containers::tiff::{self, Tiff};
+use containers::{Budget, Part, Pieces, Section, Source, jpeg, png, xmp};
 
 use crate::embedded::{WINDOWS_KEYWORDS, film_has_keywords, read_pieces};
-use crate::{Embedded, read_embedded, read_xmp};
+use crate::{Embedded, authors, read_embedded, read_xmp};
 
 /// The properties of XMP that have people or keywords, without their prefixes.
 const PROPERTIES: [&str; 15] = [
@@ -22,10 +22,7 @@ const PROPERTIES: [&str; 15] = [
 /// The properties of XMP that name the photographer or the camera's owner.
 const AUTHOR_PROPERTIES: [&str; 5] =
     ["creator", "CreatorContactInfo", "Artist", "OwnerName", "CameraOwnerName"];
-/// The fields of EXIF that do so: `Artist` and the author of Windows in the first directory, `CameraOwnerName` in that of EXIF.
-const ARTIST: u16 = 0x013b;
-const WINDOWS_AUTHOR: u16 = 0x9c9d;
-const CAMERA_OWNER: u16 = 0xa430;
+const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 /// How the records of IPTC begin that have a keyword, and the photographer (`By-line`). The low byte of the length follows.
 const IPTC_HEADS: [[u8; 4]; 2] = [[0x1c, 2, 25, 0], [0x1c, 2, 80, 0]];
 /// A piece may have to come from another machine.
@@ -99,16 +96,20 @@ impl NameMask {
             png::chunks(file, png::CHUNKS_START).for_each(|chunk| _ = self.cover_chunk(file, &chunk));
             return Some(());
         }
-        let (mut is_in_index, mut is_packed) = (false, false);
+        let (mut is_in_index, mut is_packed, mut is_in_packed_exif) = (false, false, false);
         let searched =
             container.blocks(file, Reach::Whole, |block, content| match (block, content.position()) {
                 (_, Some(start)) => _ = self.cover_block(block, content, start),
                 (Block::FilmIndex, None) => {
-                    is_in_index |= content.whole().is_some_and(|it| film_has_keywords(&it))
+                    is_in_index |= content.whole().is_some_and(|it| film_index_names(&it))
                 }
                 (Block::Xmp, None) => is_packed |= content.whole().is_some_and(|it| xmp_may_name(&it)),
+                (Block::Exif, None) => is_in_packed_exif |= block_names(block, content),
                 _ => {}
             });
+        if container == Container::Boxes {
+            self.cover_canon_boxes(file);
+        }
         if is_in_index {
             let index = boxes_in(file, find_in(file, 0..file.size(), b"moov")?);
             index
@@ -116,10 +117,10 @@ impl NameMask {
                 .for_each(|it| _ = self.cover_box(file, &it));
         }
         if is_packed || searched.is_err() {
-            let is_xmp = |it: &Part| {
-                it.kind == *b"brob" && file.up_to(it.body.start, 4).is_some_and(|it| *it == *b"xml ")
-            };
-            boxes_in(file, 0..file.size()).filter(is_xmp).for_each(|it| _ = self.cover_box(file, &it));
+            self.cover_packed_boxes(file, b"xml ");
+        }
+        if is_in_packed_exif {
+            self.cover_packed_boxes(file, b"Exif");
         }
         if let Container::Jpeg(start) = container { self.cover_extended_xmp(file, start) } else { Some(()) }
     }
@@ -149,35 +150,85 @@ impl NameMask {
             }
             Block::Exif => {
                 let exif = Tiff::with_any_header(content)?;
-                let owner = exif.exif_ifd().and_then(|directory| exif.find(directory, CAMERA_OWNER));
-                let others = [WINDOWS_KEYWORDS, ARTIST, WINDOWS_AUTHOR].map(|tag| exif.find_first(tag));
-
-                for entry in others.into_iter().chain([owner]).flatten() {
-                    // A name of up to three letters lies in the entry itself, and is claimed like any other.
-                    let Some(range) = exif.claimed_range(&entry) else { continue };
-                    let range = range.start as u64..range.end as u64;
-                    if range.end <= content.size() {
-                        self.0.push((start + range.start, zeros(content, range)?));
-                    }
-                }
+                let keywords = exif.find_first(WINDOWS_KEYWORDS).and_then(|entry| exif.claimed_range(&entry));
+                self.cover_ranges(content, start, authors::in_exif(content).into_iter().chain(keywords))?;
             }
             Block::Gps | Block::FilmIndex => {}
         }
         Some(())
     }
 
-    /// A text may be packed, so the chunk becomes an empty one of a kind that readers pass over.
-    fn cover_chunk(&mut self, file: &Pieces<'_>, chunk: &Part) -> Option<()> {
-        let has_metadata = matches!(&chunk.kind, b"iTXt" | b"zTXt" | b"tEXt" | b"eXIf");
-        let bytes = has_metadata.then(|| file.bytes_at(chunk.start..chunk.body.end))??;
-        let alone = [&b"\x89PNG\r\n\x1a\n"[..], &bytes].concat();
-        if may_name(&read_embedded(io::Cursor::new(alone))) {
-            let mut empty = b"voId".to_vec();
-            empty.resize(bytes.len() - 4, 0);
-            empty.extend(crc32fast::hash(&empty).to_be_bytes());
-            self.0.push((chunk.start + 4, empty));
+    /// `start` is the position of the block in its file.
+    fn cover_ranges(
+        &mut self,
+        block: &dyn Source,
+        start: u64,
+        ranges: impl IntoIterator<Item = Range<usize>>,
+    ) -> Option<()> {
+        for range in ranges {
+            let range = range.start as u64..range.end as u64;
+            if range.end <= block.size() {
+                self.0.push((start + range.start, zeros(block, range)?));
+            }
         }
         Some(())
+    }
+
+    fn cover_chunk(&mut self, file: &Pieces<'_>, chunk: &Part) -> Option<()> {
+        if !matches!(&chunk.kind, b"iTXt" | b"zTXt" | b"tEXt" | b"eXIf") {
+            return None;
+        }
+
+        // The chunk's kind and content, which its checksum covers.
+        let stored = file.bytes_at(chunk.start + 4..chunk.body.end)?;
+        let mut masked = stored.to_vec();
+
+        // EXIF also says how the picture is turned, so only its names go.
+        if chunk.kind == *b"eXIf" {
+            let start = (stored.len() - tiff::strip_prefix(&stored[4..]).len()) as u64;
+            let mut mask = NameMask::default();
+            mask.cover_block(Block::Exif, &Section::new(&stored[..], start..u64::MAX), start);
+            mask.apply(0, &mut masked);
+        }
+
+        // A text may be packed, so the chunk becomes an empty one of a kind that readers pass over.
+        if chunk_names(&masked) {
+            masked = b"voId".to_vec();
+            masked.resize(stored.len(), 0);
+        }
+
+        if masked[..] != stored[..] {
+            masked.extend(crc32fast::hash(&masked).to_be_bytes());
+            self.0.push((chunk.start + 4, masked));
+        }
+        Some(())
+    }
+
+    /// Canon's CR3 has the second directory of EXIF and the maker's notes in boxes of their own, behind an id of 16 bytes.
+    fn cover_canon_boxes(&mut self, file: &Pieces<'_>) -> Option<()> {
+        let index = boxes_in(file, find_in(file, 0..file.size(), b"moov")?);
+
+        for outer in index.filter(|part| part.kind == *b"uuid") {
+            for part in boxes_in(file, outer.body.start + 16..outer.body.end) {
+                let block = Section::new(file, part.body.clone());
+                let ranges = match &part.kind {
+                    b"CMT2" => authors::in_exif(&block),
+                    b"CMT3" => authors::in_canon_notes(&block),
+                    _ => continue,
+                };
+                self.cover_ranges(&block, part.body.start, ranges);
+            }
+        }
+        Some(())
+    }
+
+    /// Empties the compressed boxes of a JPEG XL that stand for boxes of this kind.
+    fn cover_packed_boxes(&mut self, file: &Pieces<'_>, kind: &[u8; 4]) {
+        for part in boxes_in(file, 0..file.size()).filter(|part| part.kind == *b"brob") {
+            if file.up_to(part.body.start, 4).is_some_and(|head| head[..] == kind[..]) {
+                self.cover_box(file, &part);
+            }
+        }
     }
 
     fn cover_box(&mut self, file: &Pieces<'_>, part: &Part) -> Option<()> {
@@ -201,6 +252,46 @@ impl NameMask {
         }
         Some(())
     }
+}
+
+/// Whether a block has anything that the mask would overwrite.
+fn block_names(block: Block, content: &dyn Source) -> bool {
+    let mut mask = NameMask::default();
+    mask.cover_block(block, content, 0);
+
+    let differs = |(start, cover): &(u64, Vec<u8>)| {
+        content.up_to(*start, cover.len() as u64).is_none_or(|stored| stored[..] != cover[..])
+    };
+    mask.0.iter().any(differs)
+}
+
+/// The same for all blocks of a small file that is in memory.
+fn file_names(container: Container, file: &[u8]) -> bool {
+    let mut has_name = false;
+    let searched =
+        container.blocks(file, Reach::Whole, |block, content| has_name |= block_names(block, content));
+
+    has_name || searched.is_err()
+}
+
+/// The same for a chunk of a PNG, given by its kind and its content.
+fn chunk_names(chunk: &[u8]) -> bool {
+    let content = &chunk[4..];
+    let keyword = content.split(|byte| *byte == 0).next().unwrap_or_default();
+    let alone = [PNG_SIGNATURE, &(content.len() as u32).to_be_bytes()[..], chunk].concat();
+
+    authors::is_png_keyword(keyword)
+        || file_names(Container::Png, &alone)
+        || may_name(&read_embedded(io::Cursor::new(alone)))
+}
+
+/// The same for the index of a film. Canon puts a small JPEG with all of its EXIF there.
+fn film_index_names(index: &[u8]) -> bool {
+    let thumbnail = find_box_by_path(index, &[b"udta", b"CNTH", b"CNDA"]);
+
+    film_has_keywords(index)
+        || authors::is_in_film_index(index)
+        || thumbnail.is_some_and(|jpeg| file_names(Container::Jpeg(0), jpeg))
 }
 
 /// As many as the range has bytes. It is read, so that the budget bounds them.
