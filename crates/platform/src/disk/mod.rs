@@ -1,6 +1,8 @@
 //! Files and the disks that they are on: room, holes, access at an offset, durable names.
 
 mod cloning;
+mod labels;
+mod moving;
 mod network;
 mod shared_sync;
 #[cfg_attr(unix, path = "unix.rs")]
@@ -9,6 +11,10 @@ mod system;
 
 #[doc(hidden)]
 pub use cloning::clone_into;
+#[doc(hidden)]
+pub use labels::{has_label, set_label};
+#[doc(hidden)]
+pub use moving::move_without_replacing;
 pub use network::network_file_system;
 pub use shared_sync::SharedSync;
 pub use system::*;
@@ -42,6 +48,21 @@ mod tests {
         assert_eq!(id(&moved), first_id);
         assert_eq!(open_file_id(&fs::File::open(&moved).unwrap()).unwrap(), first_id);
         assert_ne!(id(&copy), first_id);
+    }
+
+    #[test]
+    fn a_move_replaces_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let [first, taken, free] = ["first", "taken", "free"].map(|name| dir.path().join(name));
+        fs::write(&first, "first").unwrap();
+        fs::write(&taken, "taken").unwrap();
+
+        let refusal = move_without_replacing(&first, &taken).unwrap_err();
+        assert_eq!(refusal.kind(), std::io::ErrorKind::AlreadyExists);
+        assert_eq!(fs::read(&taken).unwrap(), b"taken");
+
+        move_without_replacing(&first, &free).unwrap();
+        assert_eq!(fs::read(&free).unwrap(), b"first");
     }
 
     #[test]
