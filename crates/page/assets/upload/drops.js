@@ -6,9 +6,11 @@ import { t } from "../core/language.js";
 import { droppedFiles } from "./files.js";
 
 /** @param {Awaited<ReturnType<typeof droppedFiles>>} dropped */
-function tellWhatIsLeftOut({ chosen, unread, hasAppleLibrary, hasThumbnailsOrDeleted }) {
+function tellWhatIsLeftOut({ chosen, unread, hasAppleLibrary, hasThumbnailsOrDeleted, hasOwnFolder }) {
   if (hasAppleLibrary) {
     toast(t("A library of Apple’s Photos was left out, as it also holds hidden and deleted photos. Export from Photos what you want to add."), { kind: "error" });
+  } else if (hasOwnFolder) {
+    toast(t("Folders that calotype wrote were left out, as they may hold photos of other albums."));
   } else if (hasThumbnailsOrDeleted) {
     toast(t("Folders of thumbnails or deleted files were left out."));
   } else if (!chosen.length && !unread.length) {

@@ -1,7 +1,7 @@
 // Which files are photos and films, which belong together, and what is in a folder that was dropped.
 
 import { ENDINGS, FILM_ENDINGS } from "./choose.js";
-import { holdsThumbnailsOrDeleted, isAppleLibrary } from "./folders.js";
+import { holdsThumbnailsOrDeleted, isAppleLibrary, isOwnFolder } from "./folders.js";
 import { Sidecars, isSidecar } from "./sidecars.js";
 
 const endingOf = (/** @type {{name: string}} */ { name }) => name.slice(name.lastIndexOf(".") + 1).toLowerCase();
@@ -50,6 +50,7 @@ export function byShot(items) {
  * @property {string[]} unread The names of files that the browser does not give.
  * @property {boolean} hasAppleLibrary
  * @property {boolean} hasThumbnailsOrDeleted
+ * @property {boolean} hasOwnFolder
  */
 
 /**
@@ -74,6 +75,7 @@ async function search(folder, leftOut) {
     if (!entries?.length) return found.flat();
     for (const entry of entries.filter(({ name }) => !name.startsWith("."))) {
       if (entry.isDirectory && holdsThumbnailsOrDeleted(entry)) leftOut.hasThumbnailsOrDeleted = true;
+      else if (entry.isDirectory && (await isOwnFolder(/** @type {FileSystemDirectoryEntry} */ (entry), folder))) leftOut.hasOwnFolder = true;
       else if (entry.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), leftOut));
       if (!entry.isFile || !(ENDINGS.includes(endingOf(entry)) || isSidecar(entry) || isPart(entry))) continue;
       /** @type {File | null} */
@@ -93,7 +95,7 @@ export async function droppedFiles(transfer) {
   /** @type {Chosen[][]} */
   const found = [];
   /** @type {LeftOut} */
-  const leftOut = { unread: [], hasAppleLibrary: false, hasThumbnailsOrDeleted: false };
+  const leftOut = { unread: [], hasAppleLibrary: false, hasThumbnailsOrDeleted: false, hasOwnFolder: false };
   for (const { entry, file } of items) {
     if (entry?.isDirectory) found.push(await search(/** @type {FileSystemDirectoryEntry} */ (entry), leftOut));
     else if (file) found.push([{ file }]);

@@ -21,5 +21,20 @@ export async function isAppleLibrary(folder) {
   return found.includes(true);
 }
 
+/** Files by which calotype's exports and homes are known. A browser cannot see the label of a plain export. */
+const OWN_MARKS = [".calotype-tree", ".calotype-album", ".calotype-follow", "calotype.db"]; // untranslated
+
+/**
+ * Whether calotype has written a folder, which may then have the photos of other albums.
+ * @param {FileSystemDirectoryEntry} folder
+ * @param {FileSystemDirectoryEntry} parent
+ */
+export async function isOwnFolder(folder, parent) {
+  if (folder.name === "removed" && (await hasFile(parent, ".calotype-follow"))) return true;
+
+  const found = await Promise.all(OWN_MARKS.map((path) => hasFile(folder, path)));
+  return found.includes(true);
+}
+
 /** @param {FileSystemEntry} folder */
 export const holdsThumbnailsOrDeleted = ({ name, fullPath }) => THUMBNAILS_OR_DELETED.test(name) || IMMICH_COPIES.test(fullPath);

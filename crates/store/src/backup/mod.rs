@@ -48,6 +48,12 @@ pub fn is_backup(path: &Path) -> bool {
     find_mark(path).is_ok_and(|mark| mark.is_some())
 }
 
+/// Whether a file of this name marks its folder as a backup.
+#[doc(hidden)]
+pub fn is_mark(name: &std::ffi::OsStr) -> bool {
+    name.as_encoded_bytes().starts_with(MARK_PREFIX.as_bytes())
+}
+
 /// The folder with the blobs of the backup at `path`. For a person's backup that is the household's.
 fn top_of(path: &Path) -> PathBuf {
     // The user may have typed `.`, or a link.

@@ -246,6 +246,9 @@ impl AddedImages {
             if why == node::import::APPLE_LIBRARY {
                 text += &format!("    {}\n", node::import::APPLE_LIBRARY_HINT);
             }
+            if why == node::import::OWN_FOLDER {
+                text += &format!("    {}\n", node::import::OWN_FOLDER_HINT);
+            }
             text
         };
         self.left_out

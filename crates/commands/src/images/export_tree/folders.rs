@@ -12,7 +12,7 @@ use crate::images::file_names::make_portable;
 use crate::images::writing::io_failure;
 use crate::prelude::*;
 
-pub(super) const MARK_NAME: &str = ".calotype-album";
+pub(super) const MARK_NAME: &str = node::import::ALBUM_MARK;
 /// Leaves room for digits of the album's id within the 255 bytes of a name.
 const NAME_BYTES_MAX: usize = 180;
 

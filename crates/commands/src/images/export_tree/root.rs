@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::progress::report_progress;
 
 /// An empty file that marks a folder as a tree.
-const MARK_NAME: &str = ".calotype-tree";
+const MARK_NAME: &str = node::import::TREE_MARK;
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
 /// What has started an export.

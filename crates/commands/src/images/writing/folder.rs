@@ -34,6 +34,18 @@ impl FolderWriter {
         Ok(Self { dir, force, subfolders: BTreeSet::new(), formerly_named: BTreeSet::new() })
     }
 
+    /// As [`FolderWriter::open`], for `export`. A folder that has nothing else gets a label, so that imports leave it out.
+    pub fn open_for_export(dir: PathBuf) -> Result<Self> {
+        let replaces_files = false;
+        let writer = Self::open(dir, replaces_files)?;
+
+        if store::is_empty_folder(&writer.dir).unwrap_or(false) {
+            // Some disks keep no labels.
+            let _ = platform::disk::set_label(&writer.dir, node::import::EXPORT_LABEL);
+        }
+        Ok(writer)
+    }
+
     fn create_folder_of(&mut self, file: &Path) -> Result<()> {
         let folder = file.parent().unwrap_or(&self.dir);
         if folder != self.dir && !self.subfolders.contains(folder) {

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use messages::Code;
 
 use super::libraries::{self, APPLE_LIBRARY, APPLE_LIBRARY_HINT};
+use super::own_folders::{ALBUM_TEXT, OWN_FOLDER, is_own_folder};
 use super::side_files::{
     CAMERA_COPY_ENDINGS, PROGRAM_COPY, UNFINISHED, has_ending, is_side_file, is_unfinished,
     reason_to_pass_over,
@@ -39,7 +40,7 @@ const UNSUPPORTED_ENDINGS: [(&str, &[&str]); 3] = [
 ];
 
 /// How many folders inside each other are searched.
-const DEPTH_MAX: usize = 32;
+pub(super) const DEPTH_MAX: usize = 32;
 
 /// What was found at a path.
 pub enum FoundPath {
@@ -149,6 +150,7 @@ pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, de
             Err(_) => FolderEntry::Guessed(classify_file(path, &[])),
         },
         None if !kind.is_dir() => FolderEntry::Ignored,
+        None if is_own_folder(&path) => FolderEntry::Found(FoundPath::PassedOver(path, OWN_FOLDER)),
         // It would bring all that lies beside the folder, too.
         None if leads_up() => FolderEntry::Found(FoundPath::PassedOver(path, "a link to a folder above it")),
         None if depth < DEPTH_MAX => FolderEntry::Folder(path),
@@ -196,6 +198,11 @@ fn is_named_as_picture(path: &Path) -> bool {
 
 /// What a file in an archive counts as, if a search would leave it or one of its folders out.
 pub(crate) fn judge_by_name(archive: &Path, inside: &Path) -> Option<FoundPath> {
+    // Unpacked, it would make the search leave out its folder, which has been judged already.
+    if inside.ends_with(ALBUM_TEXT) {
+        return Some(FoundPath::OtherFile);
+    }
+
     let reason = inside.ancestors().find_map(|path| reason_to_pass_over(path, path != inside))?;
     Some(match is_named_as_picture(inside) {
         true => FoundPath::PassedOver(archive.join(inside), reason),

@@ -17,6 +17,7 @@ mod film;
 mod finding;
 mod libraries;
 mod name_text;
+mod own_folders;
 mod reading;
 mod side_files;
 
@@ -43,6 +44,12 @@ pub(crate) use libraries::library_around;
 #[doc(hidden)]
 pub use libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT, LIBRARY_WARNING};
 pub use name_text::name_as_text;
+pub(crate) use own_folders::own_folders_among;
+#[doc(hidden)]
+pub use own_folders::{
+    ALBUM_ID_LABEL, ALBUM_MARK, ALBUM_TEXT, EXPORT_LABEL, FOLLOW_LEDGER, OWN_FOLDER, OWN_FOLDER_HINT,
+    REMOVED_FOLDER, TREE_MARK,
+};
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 #[doc(hidden)]
 pub use store::is_left_by_system;

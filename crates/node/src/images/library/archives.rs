@@ -17,7 +17,9 @@ use zip::ZipArchive;
 use super::sidecar_files::is_sidecar;
 use super::{exports, lock, zip_names};
 use crate::ProgressSender;
-use crate::import::{FailedFile, FoundPath, GROUP_FILES, failed_file, judge_by_name};
+use crate::import::{
+    FailedFile, FoundPath, GROUP_FILES, OWN_FOLDER, failed_file, judge_by_name, own_folders_among,
+};
 
 /// Bytes after which a batch takes no further entry.
 const BATCH_BYTES: u64 = 64 << 20;
@@ -114,6 +116,15 @@ impl Archives {
                 hint,
             )));
         }
+
+        let paths: Vec<PathBuf> = listed.iter().map(|data| path_inside(&decode(data.name_raw()))).collect();
+        let own_folders = own_folders_among(&paths);
+        let is_in_own_folder =
+            |path: &Path| path.ancestors().skip(1).any(|folder| own_folders.contains(folder));
+        for folder in own_folders.iter().filter(|folder| !is_in_own_folder(folder)) {
+            self.not_unpacked.push(FoundPath::PassedOver(archive.join(folder), OWN_FOLDER));
+        }
+
         let first = self.entries.len();
         for (index, data) in listed.into_iter().enumerate() {
             let name = decode(data.name_raw());
@@ -122,6 +133,9 @@ impl Archives {
             }
             let entry =
                 Entry { archive: self.zips.len(), index, path: path_inside(&name), size: data.size() };
+            if is_in_own_folder(&entry.path) {
+                continue;
+            }
             let path = archive.join(&entry.path);
             if data.is_symlink() {
                 self.not_unpacked.push(FoundPath::PassedOver(path, "a link in an archive"));
