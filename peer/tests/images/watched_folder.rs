@@ -257,3 +257,18 @@ fn an_existing_setting_gets_the_album_that_has_its_files_or_none() {
     assert_unclear("its files have gone to");
     assert_eq!(alice.run(&["watch-folder", "phone"], "").code, 1);
 }
+
+/// The service reads the setting only at its next start, which may be days later.
+#[test]
+fn a_new_setting_does_not_take_a_shared_album_that_was_entered_since() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    alice.ok(&["config", "set", "watch_folder", "phone"]);
+    world.home("bob").ok(&["register", "bob", "--password-file", "pw"]);
+    alice.ok(&["create-album", "family"]);
+    alice.ok(&["add-user", "bob"]);
+
+    let _up = alice.up(&[]);
+    wait_for("the report", || watch_job(&alice).filter(|job| job["error"]["code"] == "ambiguous"));
+    assert!(names_in(&alice, "family").is_empty());
+}

@@ -8,8 +8,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use super::watch_folder::albums_with_files_of;
+use crate::common::transfers::has_other_members;
 use crate::prelude::*;
-use crate::settings::{Settings, WatchBinding};
+use crate::settings::{FolderBinding, Settings};
+
+const SETTING: &str = "watch_folder";
 
 /// Asks which album a typed `watch-folder` is to feed. The reply has the keys of [`WatchedAlbum`].
 #[doc(hidden)]
@@ -63,7 +66,7 @@ pub async fn bind_watch_folder(
     album_flag: Option<String>,
 ) -> Result<FolderOwner> {
     let home = node.with(|node| node.home.path().to_owned()).await?;
-    let stored = WatchBinding::read(&settings.file)?;
+    let stored = FolderBinding::read(&settings.file, SETTING)?;
     let stored_album = stored.as_ref().and_then(|stored| stored.album_of(dir));
     let by_files = |named, fallback| album_by_files(node, dir.to_owned(), named, fallback);
 
@@ -89,16 +92,16 @@ pub async fn bind_watch_folder(
     );
     let album = found.map_err(|failure| Failure { hint, ..failure })?;
 
-    let binding = WatchBinding { folder: dir.to_owned(), home, album: Some(album.album_id.clone()) };
+    let binding = FolderBinding { folder: dir.to_owned(), home, album: Some(album.album_id.clone()) };
     note_binding(&binding, stored.as_ref(), &settings.file)?;
     Ok(FolderOwner::ThisHome(album))
 }
 
-fn note_binding(binding: &WatchBinding, stored: Option<&WatchBinding>, config_file: &Path) -> Result<()> {
+fn note_binding(binding: &FolderBinding, stored: Option<&FolderBinding>, config_file: &Path) -> Result<()> {
     let written = match stored {
         Some(stored) if stored == binding => return Ok(()),
-        Some(_) => binding.replace(config_file),
-        None => binding.create(config_file),
+        Some(_) => binding.replace(config_file, SETTING),
+        None => binding.create(config_file, SETTING),
     };
 
     match written {
@@ -121,7 +124,8 @@ fn note_binding(binding: &WatchBinding, stored: Option<&WatchBinding>, config_fi
 enum Fallback {
     /// A person is typing the command just now.
     Current,
-    /// The setting was made for this home. An album of somebody else has to be named.
+    /// The setting was made for this home. The user may have entered another album since, so a shared one has to be named, unless
+    /// it is the only one.
     CurrentIfOwn,
     /// Nobody knows when the setting was made, or which album was current then.
     OnlyAlbumIfOwn,
@@ -167,6 +171,9 @@ async fn album_by_files(
 
 fn choose_without_files(node: &Snapshot, named: Option<AlbumId>, fallback: Fallback) -> Result<AlbumId> {
     let is_own = |id: AlbumId| node.engine.album(&id).is_some_and(|album| album.owner() == node.user());
+    let is_private =
+        |id: AlbumId| node.engine.album(&id).is_some_and(|album| !has_other_members(node, album));
+    let is_only_album = node.engine.albums().count() == 1;
 
     let guess = match (fallback, named) {
         (Fallback::NoneBecauseOf(home), _) => {
@@ -174,9 +181,11 @@ fn choose_without_files(node: &Snapshot, named: Option<AlbumId>, fallback: Fallb
         }
         (_, Some(named)) => Some(named),
         (Fallback::Current, None) => Some(node.album_id(None)?),
-        (Fallback::CurrentIfOwn, None) => Some(node.album_id(None)?).filter(|id| is_own(*id)),
+        (Fallback::CurrentIfOwn, None) => {
+            Some(node.album_id(None)?).filter(|id| is_own(*id) && (is_only_album || is_private(*id)))
+        }
         (Fallback::OnlyAlbumIfOwn, None) => {
-            Some(node.album_id(None)?).filter(|id| is_own(*id) && node.engine.albums().count() == 1)
+            Some(node.album_id(None)?).filter(|id| is_own(*id) && is_only_album)
         }
     };
     guess.ok_or_else(|| unclear("none has been chosen for it"))

@@ -13,8 +13,8 @@ use terminal::clean;
 use toml::de::DeTable;
 
 use super::file::{ConfigFile, read_text};
+use super::folder_binding::{self, BOUND_SETTINGS, FolderBinding};
 use super::read::without_own_variables;
-use super::watch_binding::{self, WatchBinding};
 use super::{Origin, Settings};
 use crate::arguments::check::did_you_mean;
 use crate::arguments::context::Context;
@@ -32,8 +32,8 @@ pub struct SettingChange {
     value: Option<String>,
     /// The flag or variable that goes before the file.
     overridden_by: Option<String>,
-    /// For `watch_folder`: the home and the album for which it was typed.
-    watch_binding: Option<WatchBinding>,
+    /// For `watch_folder` and `export_folder`: the home and the album for which it was typed.
+    folder_binding: Option<FolderBinding>,
 }
 
 /// The reply to a change.
@@ -68,15 +68,15 @@ impl SettingChange {
         let is_overridden = weak_origins.iter().all(|origin| origin.to_string() != setting.origin);
 
         let value = toml_value(setting.key, words, context)?;
-        let mut watch_binding = None;
-        if setting.key == "watch_folder" && value.is_some() {
+        let mut folder_binding = None;
+        if BOUND_SETTINGS.contains(&setting.key) && value.is_some() {
             let folder = paths::make_absolute(Path::new(&words.join(" ")), context);
-            watch_binding = WatchBinding::typed(folder, context);
+            folder_binding = FolderBinding::typed(setting.key, folder, context);
         }
 
         Ok(Self {
             value,
-            watch_binding,
+            folder_binding,
             overridden_by: is_overridden.then(|| setting.origin.clone()),
             key: setting.key,
             file,
@@ -99,8 +99,8 @@ impl SettingChange {
                 Failure::new(Code::Usage, message, "make it and its folder writable; nothing was changed")
             })?;
         }
-        if self.key == "watch_folder" {
-            has_changed |= self.write_watch_binding()?;
+        if BOUND_SETTINGS.contains(&self.key) {
+            has_changed |= self.write_folder_binding()?;
         }
 
         Ok(ChangedSetting {
@@ -114,18 +114,20 @@ impl SettingChange {
     }
 
     /// Returns whether that has changed anything.
-    fn write_watch_binding(&self) -> Result<bool> {
-        if WatchBinding::read(&self.file).is_ok_and(|stored| stored == self.watch_binding) {
+    fn write_folder_binding(&self) -> Result<bool> {
+        if FolderBinding::read(&self.file, self.key).is_ok_and(|stored| stored == self.folder_binding) {
             return Ok(false);
         }
 
-        let written = match &self.watch_binding {
-            Some(binding) => binding.replace(&self.file),
-            None => WatchBinding::remove(&self.file),
+        let written = match &self.folder_binding {
+            Some(binding) => binding.replace(&self.file, self.key),
+            None => FolderBinding::remove(&self.file, self.key),
         };
         written.map(|()| true).map_err(|error| {
-            let message =
-                format!("cannot write {}: {error}", watch_binding::path_beside(&self.file).display());
+            let message = format!(
+                "cannot write {}: {error}",
+                folder_binding::path_beside(&self.file, self.key).display()
+            );
             Failure::new(Code::Usage, message, "make its folder writable, and type the command again")
         })
     }

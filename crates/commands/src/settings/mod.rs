@@ -7,10 +7,10 @@
 mod change;
 mod checks;
 mod file;
+mod folder_binding;
 mod origin;
 mod rates;
 mod read;
-mod watch_binding;
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU64;
@@ -26,8 +26,8 @@ use terminal::Color;
 
 pub use self::change::{ChangedSetting, SettingChange};
 pub(crate) use self::file::fits_any_machine;
+pub(crate) use self::folder_binding::FolderBinding;
 pub use self::origin::{Origin, WithOrigin};
-pub(crate) use self::watch_binding::WatchBinding;
 use crate::arguments::flags::Replication;
 use crate::arguments::period;
 

@@ -30,25 +30,33 @@ pub fn keep_export_folder(node: &Handle, settings: &Settings) {
     let Some(dir) = settings.export_folder() else { return };
     let job = Job { name: dir.display().to_string(), ..Job::new(JobKind::Export, EXPORT_FOLDER_JOB) };
 
-    if settings.watch_folder.value.as_ref().is_some_and(|watched| dir.starts_with(watched)) {
-        let why = "it lies inside watch_folder, so the photos of all albums would be added to one";
-        let hint = "choose another with /config set export_folder DIR, and restart calotype";
-        node.jobs().report(job, JobHealth::failed(Failure::new(Code::Usage, why, hint)));
-        return;
-    }
-
+    let config_file = settings.file.clone();
     let node = node.clone();
     platform::tasks::spawn(async move {
         tokio::select! {
             // It fails only when the node ends.
-            _ = Box::pin(keep_current(&node, &dir, &job)) => {}
+            _ = Box::pin(keep_current(&node, &config_file, &dir, &job)) => {}
             () = node.ended() => {}
         }
     });
 }
 
-async fn keep_current(node: &Handle, dir: &Path, job: &Job) -> Result<()> {
+async fn keep_current(node: &Handle, config_file: &Path, dir: &Path, job: &Job) -> Result<()> {
     node.wait_for_whole_home().await?;
+
+    // A home without an account must not take the setting away from another.
+    while node.with(|node| node.user().is_none()).await? {
+        node::run::rest::sleep_or_rest(REST_MIN).await;
+    }
+    match super::owner::claim(node, config_file, dir).await {
+        Ok(true) => {}
+        Ok(false) => return Ok(()),
+        Err(failure) => {
+            node.jobs().still_runs(job.clone());
+            node.jobs().report(job.clone(), JobHealth::failed(failure));
+            return Ok(());
+        }
+    }
 
     // Nobody reads the progress. But the receiver is dropped with this future, which stops the thread that writes.
     let (progress_sender, _receiver) = tokio::sync::mpsc::channel(1);

@@ -5,6 +5,7 @@
 //! DIR/trip/.calotype-album           which album the folder belongs to          folders.rs
 //! DIR/trip/album.txt                 description, members, comments and chat    album_text.rs
 //! DIR/trip/2024/07/a.jpg, a.jpg.xmp  written as by `export --follow`            one_album.rs
+//! DIR/trip/removed/2024/07/b.jpg     what has left the album                    ../writing/followed/leftovers.rs
 //! ```
 //!
 //! The folders themselves say all that is needed to go on, so a tree can be moved, or written by another computer.
@@ -15,6 +16,7 @@ pub(crate) mod keeping;
 mod listing;
 mod memory;
 mod one_album;
+mod owner;
 mod report;
 mod root;
 mod wanted;

@@ -1,4 +1,4 @@
-//! Notes to which home and which album the setting `watch_folder` belongs.
+//! Notes to which home the settings `watch_folder` and `export_folder` belong, and which album the first one feeds.
 //!
 //! All homes of a user read the same config.toml, so the note is a file beside it. It is not a key of config.toml, because released
 //! versions refuse a key that they do not know.
@@ -12,31 +12,37 @@ use serde::{Deserialize, Serialize};
 use crate::arguments::context::Context;
 use crate::command::Result;
 
-const FILE_NAME: &str = "watch_folder.json";
+/// The settings that have a binding.
+pub(super) const BOUND_SETTINGS: [&str; 2] = ["watch_folder", "export_folder"];
 
-/// The home and the album that a watched folder feeds.
+/// The home and the album to which a setting's folder belongs.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct WatchBinding {
+pub(crate) struct FolderBinding {
     pub folder: PathBuf,
     /// Its path without links.
     pub home: PathBuf,
-    /// The album's id. Until the folder is first watched, it is the name that was typed, if there was one.
+    /// The album's id. Until the folder is first watched, it is the name that was typed, if there was one. An exported folder has none.
     pub album: Option<String>,
 }
 
-impl WatchBinding {
-    /// The binding that `config set watch_folder` makes. `None` if it was typed for a home that will not watch the folder.
-    pub(super) fn typed(folder: PathBuf, context: &Context<'_>) -> Option<Self> {
+impl FolderBinding {
+    /// The binding that `config set` makes. `None` if it was typed for a home that will not use the folder.
+    pub(super) fn typed(setting: &str, folder: PathBuf, context: &Context<'_>) -> Option<Self> {
         let home = platform::dirs::canonical(&context.settings.home.value).ok()?;
         if !node::has_account(&home) || node::household::Household::person_of(&home).is_some() {
             return None;
         }
 
+        if setting != "watch_folder" {
+            return Some(FolderBinding { folder, home, album: None });
+        }
+
         // If the same setting is typed again, only `--album` changes its album.
-        let stored = Self::read(&context.settings.file).ok().flatten().filter(|stored| stored.home == home);
+        let stored =
+            Self::read(&context.settings.file, setting).ok().flatten().filter(|stored| stored.home == home);
         let stored_album = stored.and_then(|stored| stored.album_of(&folder));
         let album = context.album_flag().or(stored_album).or_else(|| context.album());
-        Some(WatchBinding { folder, home, album })
+        Some(FolderBinding { folder, home, album })
     }
 
     /// The album, unless somebody has written another folder into config.toml since.
@@ -45,8 +51,8 @@ impl WatchBinding {
     }
 
     /// `config_file` is the path of config.toml, here and below.
-    pub(crate) fn read(config_file: &Path) -> Result<Option<Self>> {
-        let path = path_beside(config_file);
+    pub(crate) fn read(config_file: &Path, setting: &str) -> Result<Option<Self>> {
+        let path = path_beside(config_file, setting);
         let parsed = match std::fs::read(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) => Err(error),
@@ -55,21 +61,21 @@ impl WatchBinding {
 
         parsed.map(Some).map_err(|error| {
             let message = format!("cannot read {}: {error}", path.display());
-            Failure::new(Code::Damaged, message, "/config set watch_folder DIR --album NAME writes it anew")
+            Failure::new(Code::Damaged, message, format!("/config set {setting} DIR writes it anew"))
         })
     }
 
-    pub(crate) fn replace(&self, config_file: &Path) -> io::Result<()> {
-        platform::disk::persist(self.to_temp_file(config_file)?, &path_beside(config_file))
+    pub(crate) fn replace(&self, config_file: &Path, setting: &str) -> io::Result<()> {
+        platform::disk::persist(self.to_temp_file(config_file)?, &path_beside(config_file, setting))
     }
 
     /// Fails with `AlreadyExists` if another home has been quicker.
-    pub(crate) fn create(&self, config_file: &Path) -> io::Result<()> {
-        store::rename_without_replacing(self.to_temp_file(config_file)?, &path_beside(config_file))
+    pub(crate) fn create(&self, config_file: &Path, setting: &str) -> io::Result<()> {
+        store::rename_without_replacing(self.to_temp_file(config_file)?, &path_beside(config_file, setting))
     }
 
-    pub(super) fn remove(config_file: &Path) -> io::Result<()> {
-        match platform::scratch::remove_file(path_beside(config_file)) {
+    pub(super) fn remove(config_file: &Path, setting: &str) -> io::Result<()> {
+        match platform::scratch::remove_file(path_beside(config_file, setting)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             result => result,
         }
@@ -86,6 +92,6 @@ impl WatchBinding {
     }
 }
 
-pub(super) fn path_beside(config_file: &Path) -> PathBuf {
-    config_file.with_file_name(FILE_NAME)
+pub(super) fn path_beside(config_file: &Path, setting: &str) -> PathBuf {
+    config_file.with_file_name(format!("{setting}.json"))
 }
