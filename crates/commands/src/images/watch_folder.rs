@@ -20,8 +20,8 @@ const ADDED_FILES_SPACE: &str = "taken";
 ///
 /// Pictures that are there already come first. A file is added when it has not changed for some seconds, so that it is
 /// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.
-/// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped. The setting watch_folder does
-/// the same for calotype up.
+/// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped, and so are the exports and
+/// backups of calotype. The setting watch_folder does the same for calotype up.
 ///
 /// The album is chosen once, at the start. Without --album it is the album that has the folder's files already, or else
 /// the current one.
@@ -135,8 +135,8 @@ struct NewFile {
     stamp: Option<Vec<u8>>,
 }
 
-/// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder
-/// give the file up. Any other cause may pass, such as a read error or a full disk.
+/// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder,
+/// a connection or a published link give the file up. Any other cause may pass, such as a read error or a full disk.
 #[doc(hidden)]
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {

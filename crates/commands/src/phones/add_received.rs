@@ -3,7 +3,7 @@
 
 use crdt::note::{Field, Note};
 use dav::{Fate, StagedFile};
-use node::import::{FoundPath, find_files};
+use node::import::{FoundPath, OWN_FOLDER, find_files};
 
 use super::received::again;
 use super::received::warnings::WITHOUT_PLACE_MAX;
@@ -11,6 +11,7 @@ use super::sent_files::album_with;
 use crate::entrances::shared_album::shared_album;
 use crate::images::add_image::stated::Stated;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
+use crate::images::watch_folder::is_fault_of_file;
 use crate::prelude::*;
 use crate::selection::camera_facts;
 
@@ -49,6 +50,12 @@ fn sort_out(folder: PathBuf, files: &[StagedFile]) -> (Vec<PathBuf>, BTreeMap<Pa
         FoundPath::File(path) => pictures.extend(fates.remove_entry(&path).map(|(path, _)| path)),
         FoundPath::Unsupported(path, kind) => {
             _ = fates.insert(path, Fate::Refused(format!("not supported: {kind}")))
+        }
+        // They may be photos, so they are kept and reported.
+        FoundPath::PassedOver(left_out, OWN_FOLDER) => {
+            for (_, fate) in fates.iter_mut().filter(|(path, _)| path.starts_with(&left_out)) {
+                *fate = Fate::Refused(format!("it is from {OWN_FOLDER}"));
+            }
         }
         FoundPath::Failed(failed) if folder != std::path::Path::new(&failed.path) => {
             fates.retain(|path, _| !path.starts_with(&failed.path))
@@ -152,11 +159,10 @@ impl AddReceived {
             fates.extend(paths.iter().map(|path| (PathBuf::from(path), Fate::Refused(reason.clone()))));
         }
         for failed in &report.failed {
-            match failed.code {
-                Code::DiskFull | Code::Busy | Code::Denied | Code::Unreachable => {
-                    outcome.problem = Some(failed.message.clone())
-                }
-                _ => _ = fates.insert(PathBuf::from(&failed.path), Fate::Refused(failed.message.clone())),
+            if is_fault_of_file(failed) {
+                fates.insert(PathBuf::from(&failed.path), Fate::Refused(failed.message.clone()));
+            } else {
+                outcome.problem = Some(failed.message.clone());
             }
         }
         Ok(report)

@@ -17,6 +17,7 @@ use crate::entrances::shared_album::shared_album;
 use crate::guests::guest_talk::{GuestDeed, Speaker, checked_name};
 use crate::images::add_image::stated::Stated;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
+use crate::images::watch_folder::is_fault_of_file;
 use crate::notes::writing::checked_words;
 use crate::outsiders::OutgoingPhoto;
 use crate::prelude::*;
@@ -231,7 +232,7 @@ fn deed_of(
 fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, String>) -> Result<Outcome> {
     if let Some(failed) = report.failed.iter().find(|failed| failed.path == path) {
         return match failed.code {
-            Code::DiskFull | Code::Busy | Code::Denied | Code::Unreachable | Code::Internal => {
+            _ if !is_fault_of_file(failed) => {
                 Err(Failure::new(failed.code, failed.message.clone(), failed.hint.clone()))
             }
             Code::TooLarge => Ok(Outcome::TooLarge),
