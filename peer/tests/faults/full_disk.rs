@@ -174,3 +174,22 @@ fn a_film_that_does_not_fit_hinders_nothing_else() {
         bob.ok(&["say", "still here"]);
     });
 }
+
+#[test]
+fn all_albums_are_exported_from_a_full_disk() {
+    with_small_disk(|world| {
+        let bob = world.home("bob");
+        bob.ok(&["register", "bob", "--password-file", "pw"]);
+        bob.ok(&["create-album", "trip"]);
+        photos(world, 2);
+        bob.ok(&["add-image", "photos"]);
+
+        let up = bob.up(&[]);
+        fill(world, 0);
+        assert_eq!(bob.json(&["export", "first", "--all-albums"])["albums"][0]["written"], 2);
+
+        up.end();
+        fill(world, 0);
+        assert_eq!(bob.json(&["export", "second", "--all-albums"])["albums"][0]["written"], 2);
+    });
+}

@@ -40,9 +40,17 @@ impl Memory {
     /// Writes only if something has changed.
     pub async fn store(&mut self, node: &Handle, dir: &Path) -> Result<()> {
         let bytes = serde_json::to_vec(self).expect("plain data has a JSON text");
-        if bytes != self.stored {
-            node.keep_json(SPACE, &key_of(dir), &*self).await?;
-            self.stored = bytes;
+        if bytes == self.stored {
+            return Ok(());
+        }
+
+        match node.keep_json(SPACE, &key_of(dir), &*self).await {
+            Ok(()) => self.stored = bytes,
+            // People export in order to make room, and the tree itself says all that is needed to go on.
+            Err(failure) if failure.code == Code::DiskFull => {
+                tracing::info!("the export to {} is not remembered: {failure}", dir.display());
+            }
+            Err(failure) => return Err(failure),
         }
         Ok(())
     }
