@@ -69,7 +69,7 @@ async fn follow(
         let Some(followed) = report.follow.clone() else { break };
         let seconds_max = if report.missing.is_empty() { IDLE_SECONDS } else { IDLE_SECONDS_WHILE_MISSING };
         let troubles = [&report.missing[..], &report.clashes, &followed.cleared.waiting].concat();
-        let changes = report.written + report.sidecars + followed.cleared.deleted;
+        let changes = report.written + report.sidecars + followed.cleared.changes();
         job.report(health_after(&report), round.is_first || changes > 0).await;
         if round.is_first {
             ui.print_reply(&Reply::Exported(report))?;

@@ -1,6 +1,6 @@
 //! `export --follow`: the folder follows the album, and what people do in it is never lost.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
@@ -21,9 +21,15 @@ fn round(peer: &Up, dir: &Path, run: u32, is_first: bool) -> Result<ExportReport
 fn files_in(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let names = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     names
-        .filter(|name| name != LEDGER)
+        .filter(|name| name != LEDGER && name != "removed")
         .map(|name| (name.clone(), fs::read(dir.join(name)).unwrap()))
         .collect()
+}
+
+/// The bytes of all files, also of those in `removed/`.
+fn contents(dir: &Path) -> BTreeSet<Vec<u8>> {
+    let folders = [dir.to_owned(), dir.join("removed")].into_iter().filter(|folder| folder.exists());
+    folders.flat_map(|folder| files_in(&folder).into_values()).collect()
 }
 
 /// `FOLLOW_SEED` tries another story.
@@ -34,7 +40,7 @@ fn random_changes_on_both_sides_agree_with_a_plain_model() {
     let mut random = StdRng::seed_from_u64(seed);
     // The model: the folder has what people wrote, and under all other names what the album has.
     let [mut album, mut of_people] = [(); 2].map(|()| BTreeMap::<String, Vec<u8>>::new());
-    let (mut deleted, mut kept, mut clashes) = (0, 0, 0);
+    let (mut removed, mut kept, mut clashes) = (0, 0, 0);
     round(&peers[0], &dir, 1, true).unwrap();
     for step in 0..250 {
         let [name, other] = [(); 2].map(|()| format!("{}.bmp", random.gen_range(0..6)));
@@ -83,15 +89,18 @@ fn random_changes_on_both_sides_agree_with_a_plain_model() {
             _ => continue,
         }
         if random.gen_bool(0.6) {
+            let before = contents(&dir);
             let report = round(&peers[0], &dir, 1, random.gen_bool(0.2)).unwrap();
+            assert!(contents(&dir).is_superset(&before), "seed {seed}, step {step} loses a file: {report:?}");
             let expected = album.clone().into_iter().chain(of_people.clone()).collect();
             assert!(files_in(&dir) == expected, "seed {seed}, step {step}: {report:?}");
             let cleared = report.follow.unwrap().cleared;
-            (deleted, kept, clashes) =
-                (deleted + cleared.deleted, kept + cleared.kept.len(), clashes + report.clashes.len());
+            removed += cleared.removed.len();
+            kept += cleared.kept.len();
+            clashes += report.clashes.len();
         }
     }
-    assert!(deleted > 0 && kept > 0 && clashes > 0, "{deleted} deleted, {kept} kept, {clashes} clashes");
+    assert!(removed > 0 && kept > 0 && clashes > 0, "{removed} removed, {kept} kept, {clashes} clashes");
 }
 
 #[test]
@@ -132,6 +141,7 @@ fn the_command_follows_other_members_with_dates_and_sidecars() {
     });
     bob.ok(&["remove-image", "a.bmp"]);
     wait_until("1965", false);
+    assert_eq!(fs::read(path("removed/1965/03/a.bmp")).unwrap(), bmp(1));
 }
 
 #[test]
@@ -174,4 +184,43 @@ fn last_copies_links_and_other_folders_are_left_alone() {
             .err
             .contains("follows another album")
     );
+}
+
+#[test]
+fn the_folder_follows_an_album_to_its_successor() {
+    let world = World::new();
+    let (_peers, bob) = (world.trip(&["alice", "bob"]), world.home("bob"));
+    let mut command = bob.command(&["export", "out", "--follow"]);
+    let _following = Up::not_ready(command.capture_output().spawn().unwrap());
+    wait_for("the first round", || world.path("out").join(LEDGER).exists().then_some(()));
+
+    bob.ok(&["continue-album"]);
+    world.image("a.bmp", 1);
+    bob.ok(&["add-image", "a.bmp"]);
+    wait_for("the photo", || world.path("out/a.bmp").exists().then_some(()));
+}
+
+#[test]
+fn a_photo_that_leaves_the_selection_is_deleted_only_if_its_original_is_good() {
+    let world = World::new();
+    let (peers, alice, dir) = (world.trip(&["alice"]), world.home("alice"), world.path("out"));
+    for seed in [1, 2] {
+        world.image(&format!("{seed}.bmp"), seed);
+        alice.ok(&["add-image", &format!("{seed}.bmp")]);
+    }
+    round(&peers[0], &dir, 1, true).unwrap();
+
+    let hash = blake3::hash(&bmp(2)).to_string();
+    let original = world.path("alice/blobs").join(&hash[..2]).join(&hash);
+    platform::scratch::remove_file(&original).unwrap();
+    fs::write(&original, bmp(3)).unwrap();
+
+    let mut command = alice.command(&["export", "out", "--follow", "--min-rating", "4"]);
+    let _following = Up::not_ready(command.capture_output().spawn().unwrap());
+    wait_for("the round", || {
+        let is_done = !dir.join("2.bmp").exists() && !dir.join("removed/1.bmp").exists();
+        is_done.then_some(())
+    });
+    assert!(files_in(&dir).is_empty());
+    assert_eq!(files_in(&dir.join("removed")), [("2.bmp".to_owned(), bmp(2))].into());
 }

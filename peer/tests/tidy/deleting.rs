@@ -9,7 +9,7 @@ const MAKERS_OF_PERMITS: &[&str] = &[
     "answers/src/mailbox/mod.rs",
     "answers/src/mailbox/taking.rs",
     "commands/src/images/export_web/folder.rs",
-    "commands/src/images/writing/followed/mod.rs",
+    "commands/src/images/writing/followed/leftovers.rs",
     "commands/src/keep/delete_set_aside.rs",
     "commands/src/phones/sent_files.rs",
     "commands/src/published/answering/intake.rs",

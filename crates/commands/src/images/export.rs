@@ -6,7 +6,7 @@ use node::stacks::Reach;
 
 use crate::command::run_boxed;
 use crate::images::cut_warning::CutWarning;
-use crate::images::export_follow::Followed;
+use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};
 use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
@@ -33,8 +33,8 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// files. The manual explains how to embed the sidecars in the exported files with exiftool.
 ///
 /// --follow keeps the folder up to date until you stop the command: new images are added, renamed images are moved, and
-/// removed images are deleted. A file that somebody has changed or added in the folder is never overwritten or deleted.
-/// Changes in the folder never affect the album.
+/// removed or purged images go into its subfolder removed/. A file that somebody has changed or added in the folder is
+/// never overwritten or deleted. Changes in the folder never affect the album.
 ///
 /// --all-albums exports each album on this computer to its own folder, sorted by date and with sidecars. Each folder also
 /// gets a file album.txt with the album's description, members, comments and chat. Run the same command again to update the
@@ -200,8 +200,8 @@ impl Command for Export {
     takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let (dir, replace_files) = (self.dir.clone(), false);
-        let open = move || FolderWriter::open(dir, replace_files);
+        let dir = self.dir.clone();
+        let open = move || FolderWriter::open_for_export(dir);
         export(node, progress_sender, (self.album, self.select, self.layout), self.dir, open).await
     }
 }
@@ -283,8 +283,18 @@ async fn export<W: ImageWriter>(
         Ok::<_, Failure>((album.name().to_owned(), images, warning))
     };
     let (album, images, warning) = node.read_snapshot(find_images).await??;
+    if images.is_empty() && W::IS_ARCHIVE {
+        return Err(nothing_to_pack(&album));
+    }
+
     let report = ExportReport { album, dir: path.display().to_string(), ..ExportReport::default() };
     warning.add_to(write_images(node, progress_sender, images, open, report).await)
+}
+
+/// An empty archive would pass for a copy of the photos, and its name could not be used for the next try.
+pub(super) fn nothing_to_pack(album: &str) -> Failure {
+    let message = format!("no image of {album} matches, so no archive is written");
+    Failure::new(Code::NotFound, message, "/getImages shows which images the same flags select")
 }
 
 pub(crate) fn chosen_images(
@@ -311,7 +321,9 @@ impl Show for ExportReport {
         let cleared = self.follow.as_ref().map(|it| it.cleared.clone()).unwrap_or_default();
         let count =
             |count: u64, what: &str| if count == 0 { String::new() } else { format!(", {count} {what}") };
-        let others = count(self.already, "already there") + &count(cleared.deleted, "deleted");
+        let others = count(self.already, "already there")
+            + &count(cleared.moved.len() as u64, "moved")
+            + &count(cleared.deleted, "deleted");
         let note = |names: &[String], reason: &str| match names.len() {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
@@ -322,10 +334,9 @@ impl Show for ExportReport {
                 &cleared.kept,
                 "no longer exported, but somebody changed it or put it there, so it stays",
             )
-            + &note(
-                &cleared.waiting,
-                "no longer exported, but it may be the last copy, or cannot be deleted now",
-            )
+            + &note(&cleared.waiting, WAITING_REMARK)
+            + &note(&cleared.removed, REMOVED_REMARK)
+            + &note(&cleared.recovered, RECOVERED_REMARK)
             + &crate::images::save::turned_note(self.turned);
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }

@@ -4,10 +4,20 @@ use crdt::story::Undos;
 
 use crate::common::transfers::is_within_reach;
 use crate::images::export::{Export, ExportReport, chosen_images};
-use crate::images::writing::{Cleared, FollowedFolder, ImageToWrite, Leftover, write_and_fetch};
+use crate::images::writing::{
+    Cleared, FollowedFolder, ImageToWrite, Leftover, Standing, lost_originals, recover_originals,
+    write_and_fetch,
+};
 use crate::prelude::*;
 
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// What reports say before the names in [`Cleared`].
+pub(super) const WAITING_REMARK: &str =
+    "no longer exported, but it may be the last copy, or cannot be moved now";
+pub(super) const REMOVED_REMARK: &str = "no longer exported, so moved to where you can delete it";
+pub(super) const RECOVERED_REMARK: &str =
+    "missing or damaged on this computer, and copied back from the export";
 
 /// Brings the folder up to date once.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -28,7 +38,7 @@ pub struct Followed {
     pub cleared: Cleared,
 }
 
-/// Is answered when an album has another number of ops, or after some seconds.
+/// Is answered when an album has another number of ops or has been continued, or after some seconds.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AwaitChange {
     pub album_id: String,
@@ -46,19 +56,28 @@ impl Command for ExportRound {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { export: Export { album, dir, select, layout }, run, is_first } = self;
         let choose = move |node: &Snapshot| {
-            let album = node.album(album.as_deref())?;
+            // The album may have been continued since the last round.
+            let album = album_here(node, node.followed(node.album(album.as_deref())?.id()))?;
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.id(), album.name().to_owned(), album.received(), images))
         };
         let (id, album, ops, images) = node.read_snapshot(choose).await??;
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
-        let folder = blocking(move || FollowedFolder::open(dir, id, run, is_first)).await?;
+
+        let former = node.with(move |node| former_albums(node, id)).await?;
+        let folder = blocking(move || FollowedFolder::open(dir, id, &former, run, is_first)).await?;
+        let lost = lost_originals(node, id).await?;
 
         let RoundOutcome { mut report, cleared, .. } =
-            bring_up_to_date(node, id, folder, images, report, progress_sender).await?;
+            bring_up_to_date(node, id, folder, images, lost, report, progress_sender).await?;
         report.follow = Some(Box::new(Followed { album_id: id.hex(), ops, cleared }));
         Ok(Reply::Exported(report))
     }
+}
+
+/// The albums whose place an album has taken.
+fn former_albums(node: &Snapshot, album: AlbumId) -> Vec<AlbumId> {
+    node.engine.shelves().map(|(id, _)| id).filter(|id| node.followed(*id) == album).collect()
 }
 
 pub(super) struct RoundOutcome {
@@ -68,20 +87,22 @@ pub(super) struct RoundOutcome {
     pub hint: Option<String>,
 }
 
-/// Deletes from a folder what is no longer wanted, and writes these images. What is missing or clashes is in the report, and is no error.
+/// Brings the `lost` originals back from a folder, moves what is no longer wanted under its name, and writes these images. What is
+/// missing or clashes is in the report, and is no error.
 pub(super) async fn bring_up_to_date(
     node: &Handle,
     album: AlbumId,
-    folder: FollowedFolder,
+    mut folder: FollowedFolder,
     mut images: Vec<ImageToWrite>,
+    lost: BTreeSet<BlobHash>,
     report: ExportReport,
     progress_sender: &ProgressSender,
 ) -> Result<RoundOutcome> {
     images.iter_mut().for_each(|image| folder.adopt(image));
+    let recovered = recover_originals(node, album, &mut folder, &images, &lost, progress_sender).await?;
 
     let (leftovers, mut folder, images) = blocking(move || (folder.leftovers(&images), folder, images)).await;
-    let (spare, leftovers) =
-        node.read_snapshot(move |node| (spare_among(node, album, &leftovers), leftovers)).await?;
+    let leftovers = node.read_snapshot(move |node| with_standing(node, album, leftovers)).await??;
 
     let find_coming = move |node: &Snapshot| {
         let absent = images.iter().map(|image| image.hash).filter(|file| !node.engine.is_here(file));
@@ -90,35 +111,44 @@ pub(super) async fn bring_up_to_date(
     };
     let (coming, images) = node.read_snapshot(find_coming).await?;
 
-    let (spare, blobs) = (spare?, node.blobs.clone());
-    let clear = move || {
-        let cleared = folder.clear(&blobs, leftovers, &spare);
-        folder.announce(&blobs, &images, &coming).map(|()| (cleared, folder, images))
+    let blobs = node.blobs.clone();
+    let rearrange = move || {
+        let cleared = folder.rearrange(&blobs, leftovers, &images, coming)?;
+        Ok::<_, Failure>((cleared, folder, images))
     };
-    let (cleared, folder, images) = blocking(clear).await?;
+    let (cleared, folder, images) = blocking(rearrange).await?;
 
-    let (report, hint) = write_and_fetch(node, progress_sender, images, || Ok(folder), report).await?;
-    Ok(RoundOutcome { report, cleared, hint })
+    let (mut report, hint) = write_and_fetch(node, progress_sender, images, || Ok(folder), report).await?;
+    // The writer has found the moved files in their new places.
+    report.already = report.already.saturating_sub(cleared.moved.len() as u64);
+    Ok(RoundOutcome { report, cleared: Cleared { recovered, ..cleared }, hint })
 }
 
-/// The images that were purged, or that the album or its trash can give again. After a restored backup the album may not know an
-/// image at all, and the folder has its last copy.
-fn spare_among(node: &Snapshot, album: AlbumId, leftovers: &[Leftover]) -> Result<BTreeSet<BlobHash>> {
+/// Adds to each leftover what the album knows of its bytes.
+fn with_standing(
+    node: &Snapshot,
+    album: AlbumId,
+    leftovers: Vec<Leftover>,
+) -> Result<Vec<(Leftover, Standing)>> {
     if leftovers.is_empty() {
-        return Ok(BTreeSet::new());
+        return Ok(Vec::new());
     }
     let album = album_here(node, album)?;
     let removed = album.removed_files(Undos::Count);
     let purged: BTreeSet<BlobHash> =
         album.purged_by(&album.purges()).iter().map(|entry| entry.image.hash).collect();
-    let is_spare = |file: &BlobHash| {
-        let can_be_had = node.engine.is_here(file) || node::keep::is_holder_near(node, file);
-        match album.glances_of(file).next() {
-            Some(_) => can_be_had,
-            None => purged.contains(file) || removed.contains(file) && can_be_had,
-        }
+
+    let add_standing = |leftover: Leftover| {
+        let standing = if album.glances_of(&leftover.hash).next().is_some() {
+            Standing::InAlbum
+        } else if purged.contains(&leftover.hash) || removed.contains(&leftover.hash) {
+            Standing::Left
+        } else {
+            Standing::Unknown
+        };
+        (leftover, standing)
     };
-    Ok(leftovers.iter().map(|leftover| leftover.hash).filter(is_spare).collect())
+    Ok(leftovers.into_iter().map(add_standing).collect())
 }
 
 impl Command for AwaitChange {
@@ -129,9 +159,14 @@ impl Command for AwaitChange {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let id = node.with(move |node| node.album_id(Some(&self.album_id))).await??;
         let deadline = std::time::Instant::now() + Duration::from_secs(self.seconds_max.into());
+        let ops = self.ops;
+        let is_unchanged = move |node: &mut Node| {
+            Ok::<_, Failure>(node.followed(id) == id && album_here(node, id)?.received() == ops)
+        };
+
         while std::time::Instant::now() < deadline
             && !progress_sender.is_closed()
-            && node.with(move |node| album_here(node, id).map(Album::received)).await?? == self.ops
+            && node.with(is_unchanged).await??
         {
             tokio::time::sleep(LOOK_INTERVAL).await;
         }

@@ -3,7 +3,7 @@
 use node::blobs::discard_if_damaged;
 
 use super::cut_warning::CutWarning;
-use super::export::{Export, ExportLayout, ExportReport, ExportZip};
+use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FinishedFile, Finishing};
 use super::writing::shown::{FinishedWriter, finished_images};
@@ -42,11 +42,13 @@ impl Command for ExportShown {
         let listing = node.read_snapshot(move |node| self.list(node)).await??;
 
         if is_archive {
+            if listing.images.is_empty() && listing.refused.is_empty() {
+                return Err(nothing_to_pack(&listing.report.album));
+            }
             let writer = blocking(move || ArchiveWriter::open(path)).await?;
             Box::pin(write(node, writer, listing, progress_sender)).await
         } else {
-            let replaces_files = false;
-            let writer = blocking(move || FolderWriter::open(path, replaces_files)).await?;
+            let writer = blocking(move || FolderWriter::open_for_export(path)).await?;
             Box::pin(write(node, writer, listing, progress_sender)).await
         }
     }

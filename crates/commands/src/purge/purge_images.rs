@@ -597,7 +597,8 @@ impl PurgedImages {
             notes += &format!("{nobody} is known to have {count}: that cannot be called back\n");
         }
         notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \
-                  changed program keep the files. Names, dates and hashes stay in the album's log\n";
+                  changed program keep the files. An export that is kept current moves them into its folder removed/. Names, \
+                  dates and hashes stay in the album's log\n";
         let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
         let chosen: BTreeSet<_> = self.purged.iter().filter(|it| !it.is_version).map(|it| &it.hash).collect();
         let next = match self.devices.len() > 1 && self.delay > 0 && self.last_copies < chosen.len() as u64 {

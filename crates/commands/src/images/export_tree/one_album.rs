@@ -1,4 +1,5 @@
-//! Brings the folder of one album up to date. If neither the album nor a file has changed, that takes only a listing of the folder.
+//! Brings the folder of one album up to date. If neither the album nor a file has changed, and no original is lost, that takes only
+//! a listing of the folder.
 
 use super::album_text;
 use super::folders::{AlbumFolder, Settled};
@@ -7,7 +8,7 @@ use super::report::AlbumReport;
 use super::wanted::WantedAlbum;
 use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::export_follow::bring_up_to_date;
-use crate::images::writing::{FollowedFolder, ImageToWrite, images_to_write};
+use crate::images::writing::{FollowedFolder, ImageToWrite, images_to_write, lost_originals};
 use crate::prelude::*;
 
 const LAYOUT: ExportLayout = ExportLayout { sidecars: true, lightroom: false, by_date: true };
@@ -22,7 +23,10 @@ pub(super) async fn write(
 
     let (path, state) = (folder.path.clone(), album.state.clone());
     let fingerprint = blocking(move || Listing::tidy_and_read(&path).fingerprint(&state)).await;
-    if let Some(settled) = folder.settled().filter(|settled| settled.fingerprint == fingerprint) {
+    let lost = lost_originals(node, album.id).await?;
+    if lost.is_empty()
+        && let Some(settled) = folder.settled().filter(|settled| settled.fingerprint == fingerprint)
+    {
         return Ok(AlbumReport { already: settled.images, edited: settled.edited.clone(), ..report });
     }
 
@@ -37,7 +41,7 @@ pub(super) async fn write(
     let path = folder.path.clone();
     let followed = blocking(move || FollowedFolder::open_in_tree(path, id)).await?;
     let round =
-        bring_up_to_date(node, id, followed, images, ExportReport::default(), progress_sender).await?;
+        bring_up_to_date(node, id, followed, images, lost, ExportReport::default(), progress_sender).await?;
     report.add(round, &paths);
 
     if report.is_settled() && !progress_sender.is_closed() {

@@ -1,7 +1,7 @@
 //! What an export of all albums has done, and what of that counts as a failure.
 
 use super::wanted::WantedAlbum;
-use crate::images::export_follow::RoundOutcome;
+use crate::images::export_follow::{RECOVERED_REMARK, REMOVED_REMARK, RoundOutcome, WAITING_REMARK};
 use crate::prelude::*;
 
 /// Most files that a line names.
@@ -26,8 +26,17 @@ pub(super) struct AlbumReport {
     pub written: u64,
     pub already: u64,
     pub sidecars: u64,
-    /// Unchanged copies of images that the album no longer has under that name and date.
+    /// Second copies of images that the folder still has under another name.
     pub deleted: u64,
+    /// The new paths of the files that have got another name or date, or have come back from `removed/`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub moved: Vec<String>,
+    /// The new paths of the files that have gone into `removed/`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<String>,
+    /// The files from which this computer has got a lost or damaged original back.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recovered: Vec<String>,
     /// Images whose originals could not be fetched, and what to do about that.
     pub missing: Vec<String>,
     pub missing_hint: Option<String>,
@@ -62,6 +71,9 @@ impl AlbumReport {
         }
 
         self.deleted = cleared.deleted;
+        self.moved = cleared.moved;
+        self.removed = cleared.removed;
+        self.recovered = cleared.recovered;
         self.kept = cleared.kept;
         self.waiting = cleared.waiting;
     }
@@ -93,6 +105,8 @@ impl AlbumReport {
         let counts = [
             (self.written, "written"),
             (self.already, "already there"),
+            (self.moved.len() as u64, "moved"),
+            (self.removed.len() as u64, "moved to removed/"),
             (self.deleted, "deleted"),
             ((self.missing.len() + self.clashes.len()) as u64, "not written"),
         ];
@@ -110,7 +124,9 @@ impl AlbumReport {
         let remarks = [
             (&self.edited, "changed by somebody, so not brought up to date"),
             (&self.kept, "no longer exported, but somebody changed it or put it there, so it stays"),
-            (&self.waiting, "no longer exported, but it may be the last copy, or cannot be deleted now"),
+            (&self.waiting, WAITING_REMARK),
+            (&self.removed, REMOVED_REMARK),
+            (&self.recovered, RECOVERED_REMARK),
         ];
 
         let mut notes =

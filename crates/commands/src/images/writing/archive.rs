@@ -122,6 +122,8 @@ impl FinishedWriter for ArchiveWriter {
 }
 
 impl ImageWriter for ArchiveWriter {
+    const IS_ARCHIVE: bool = true;
+
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
         images.iter().map(|image| self.add_image(blobs, image)).collect()
     }

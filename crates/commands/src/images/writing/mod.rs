@@ -21,7 +21,7 @@ pub use self::archive::{ArchiveWriter, archive_time};
 pub(super) use self::folder::io_failure;
 pub use self::folder::{FolderWriter, create_folder, file_time};
 pub(super) use self::followed::LEDGER_NAME;
-pub use self::followed::{Cleared, FollowedFolder, Leftover};
+pub use self::followed::{Cleared, FollowedFolder, Leftover, Standing, lost_originals, recover_originals};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::common::holders::holders_hint;
 use crate::common::transfers;
@@ -151,6 +151,9 @@ pub enum WriteOutcome {
 
 /// Writes images to one destination.
 pub trait ImageWriter: Send + Sized + 'static {
+    /// Whether it makes one new file of all images.
+    const IS_ARCHIVE: bool = false;
+
     /// Writes these images. Returns what became of each, in their order.
     /// Errors: only those that would happen to all other images as well, such as a full disk.
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>>;

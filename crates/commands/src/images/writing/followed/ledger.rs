@@ -6,7 +6,7 @@ use std::time::UNIX_EPOCH;
 
 use crate::prelude::*;
 
-pub const LEDGER_NAME: &str = ".calotype-follow";
+pub const LEDGER_NAME: &str = node::import::FOLLOW_LEDGER;
 /// Enough for a million files.
 const BYTES_MAX: u64 = 256 << 20;
 
@@ -17,6 +17,9 @@ pub struct Ledger {
     pub run: u32,
     /// By their paths in the folder.
     pub files: BTreeMap<String, Entry>,
+    /// The hashes of the files that the export has moved into `removed/`, by their paths in the folder.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub removed: BTreeMap<String, String>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -31,7 +34,7 @@ pub struct Entry {
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Origin {
-    /// The export wrote it. No other file is ever deleted.
+    /// The export wrote it. No other file is ever moved or deleted.
     Written,
     /// It has the image's bytes, but was there before.
     Found,
@@ -39,7 +42,7 @@ pub enum Origin {
     Foreign,
 }
 
-/// Length and time. It only saves reading: a file is deleted by its bytes.
+/// Length and time. It only saves reading: a file is moved or deleted by its bytes.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Stamp(u64, u128);
 
@@ -60,7 +63,8 @@ impl Ledger {
         let read = || -> io::Result<Self> {
             let file = platform::private::open_untrusted(&path)?;
             let ledger: Self = serde_json::from_reader(io::BufReader::new(file.take(BYTES_MAX)))?;
-            let mut parts = ledger.files.keys().flat_map(|name| Path::new(name).components());
+            let names = ledger.files.keys().chain(ledger.removed.keys());
+            let mut parts = names.flat_map(|name| Path::new(name).components());
             match parts.all(|part| matches!(part, Component::Normal(_))) {
                 true => Ok(ledger),
                 false => Err(io::Error::other("it names a file outside the folder")),

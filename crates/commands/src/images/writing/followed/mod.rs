@@ -1,22 +1,19 @@
-//! The folder of `export --follow`. It is written like any other, which overwrites nothing. Beyond that it loses the files that the
-//! album no longer has under their names, if the export wrote them and they still have the same bytes.
+//! The folder of `export --follow`. It is written like any other, which overwrites nothing. Beyond that, the files that the export
+//! wrote follow their images to other names or into `removed/` (`leftovers.rs`), and give lost originals back (`recovery.rs`).
 
 mod ledger;
+mod leftovers;
+mod recovery;
 
-use std::path::Path;
-
-use platform::deleting::{Permit, Reason};
 use store::Blobs;
 
 pub use self::ledger::LEDGER_NAME;
 use self::ledger::{Entry, Ledger, Origin, Stamp};
-use super::folder::{io_failure, read_sidecar};
-use super::sidecars::is_of_earlier_export;
+pub use self::leftovers::{Cleared, Leftover, Standing};
+pub use self::recovery::{lost_originals, recover_originals};
+use super::folder::io_failure;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
 use crate::prelude::*;
-
-/// For files that the export has written, and that nobody has changed.
-const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
 
 pub struct FollowedFolder {
     dir: PathBuf,
@@ -26,27 +23,20 @@ pub struct FollowedFolder {
     stored: Option<Ledger>,
 }
 
-/// A file that the ledger has under a name that is not wanted for it any more.
-pub struct Leftover {
-    name: String,
-    pub hash: BlobHash,
-}
-
-/// What became of the leftovers.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Cleared {
-    pub deleted: u64,
-    /// Those that somebody has changed or put there. They are that person's from now on.
-    pub kept: Vec<String>,
-    /// Those that may be the last copies, or could not be deleted. They are looked at again.
-    pub waiting: Vec<String>,
-}
-
 impl FollowedFolder {
     /// The first round of a run takes the folder over. A later one must find it as its own, so that it neither fills the place of
-    /// a disk that was taken out, nor works against a run with other flags.
-    pub fn open(dir: PathBuf, album: AlbumId, run: u32, is_first_round: bool) -> Result<Self> {
+    /// a disk that was taken out, nor works against a run with other flags. `former` has the albums whose place this one has taken.
+    pub fn open(
+        dir: PathBuf,
+        album: AlbumId,
+        former: &[AlbumId],
+        run: u32,
+        is_first_round: bool,
+    ) -> Result<Self> {
         let stored = Ledger::read(&dir)?;
+        let first_album = stored.as_ref().and_then(|ledger| AlbumId::from_hex(&ledger.album));
+        let album = first_album.filter(|first| former.contains(first)).unwrap_or(album);
+
         let refuse =
             |code, why: &str, hint| Err(Failure::new(code, format!("{} {why}", dir.display()), hint));
         match &stored {
@@ -79,8 +69,10 @@ impl FollowedFolder {
 
     fn with_ledger(dir: PathBuf, album: AlbumId, run: u32, stored: Option<Ledger>) -> Result<Self> {
         let files = stored.as_ref().map(|ledger| ledger.files.clone()).unwrap_or_default();
-        let (writer, ledger) =
-            (FolderWriter::open(dir.clone(), false)?, Ledger { album: album.hex(), run, files });
+        let removed = stored.as_ref().map(|ledger| ledger.removed.clone()).unwrap_or_default();
+        let ledger = Ledger { album: album.hex(), run, files, removed };
+
+        let writer = FolderWriter::open(dir.clone(), false)?;
         Ok(Self { dir, album, writer, ledger, stored })
     }
 
@@ -90,50 +82,9 @@ impl FollowedFolder {
         image.album = self.album;
     }
 
-    pub fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
-        let wanted: BTreeSet<_> = wanted.iter().map(|image| (&image.file.name, image.hash)).collect();
-        let all = self
-            .ledger
-            .files
-            .iter()
-            .filter_map(|(name, entry)| Some((name, BlobHash::from_hex(&entry.hash)?)));
-        all.filter(|file| !wanted.contains(file))
-            .map(|(name, hash)| Leftover { name: name.clone(), hash })
-            .collect()
-    }
-
-    /// Deletes leftovers. `spare` has the images of which no copy is needed here.
-    pub fn clear(&mut self, blobs: &Blobs, leftovers: Vec<Leftover>, spare: &BTreeSet<BlobHash>) -> Cleared {
-        let mut cleared = Cleared::default();
-        for Leftover { name, hash } in leftovers {
-            let (path, is_written) =
-                (self.dir.join(&name), self.ledger.files[&name].origin == Origin::Written);
-            let stamp = Stamp::of(&path);
-            // Somebody may save the file while it is read.
-            let is_unchanged = || {
-                self.is_plain_file(&path)
-                    && blobs.read_copy_in_pieces(&path, &hash.0, &mut |_| Ok(())).is_ok()
-                    && Stamp::of(&path) == stamp
-            };
-            if stamp.is_none() {
-                self.clear_around(&path, &hash);
-            } else if !is_written || spare.contains(&hash) && !is_unchanged() {
-                cleared.kept.push(name.clone());
-            } else if spare.contains(&hash) && ONLY_A_COPY.remove_file(&path).is_ok() {
-                cleared.deleted += 1;
-                self.clear_around(&path, &hash);
-            } else {
-                cleared.waiting.push(name);
-                continue;
-            }
-            self.ledger.files.remove(&name);
-        }
-        cleared
-    }
-
     /// Lists the files that are about to be written, so that they are known as the export's after a crash too.
     /// `coming` has the originals that will be fetched for it.
-    pub fn announce(
+    fn announce(
         &mut self,
         blobs: &Blobs,
         wanted: &[ImageToWrite],
@@ -156,24 +107,6 @@ impl FollowedFolder {
             self.stored = Some(ledger);
         }
         Ok(())
-    }
-
-    /// What is behind a link was put there by somebody.
-    fn is_plain_file(&self, path: &Path) -> bool {
-        path.is_file() && !path.ancestors().take_while(|it| *it != self.dir).any(Path::is_symlink)
-    }
-
-    /// Deletes the unchanged sidecar of a file that is gone, and its folders if they are empty now. If that fails, no harm is done.
-    fn clear_around(&self, path: &Path, hash: &BlobHash) {
-        for sidecar in [path.with_added_extension("xmp"), path.with_extension("xmp")] {
-            if self.is_plain_file(&sidecar)
-                && read_sidecar(&sidecar).is_some_and(|bytes| is_of_earlier_export(&self.album, hash, &bytes))
-            {
-                let _ = ONLY_A_COPY.remove_file(sidecar);
-            }
-        }
-        let mut folders = path.ancestors().skip(1).take_while(|it| *it != self.dir && !it.is_symlink());
-        let _ = folders.try_for_each(std::fs::remove_dir);
     }
 
     fn entry_of(&self, image: &ImageToWrite) -> Option<&Entry> {
