@@ -78,7 +78,7 @@ use replica::Replica;
 #[doc(hidden)]
 pub use shelves::Shelf;
 pub use status::MissingBlob;
-pub use sync::{Lag, Standing};
+pub use sync::{Lag, Reception, Standing};
 use tell::Followers;
 pub use traffic::{Flow, Kind, Traffic};
 use transfer::Transfer;

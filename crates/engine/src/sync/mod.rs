@@ -39,7 +39,7 @@ use lag::DifferingSeqs;
 pub use lag::Lag;
 use pull::Pull;
 pub(crate) use pull::Reach;
-pub use standing::Standing;
+pub use standing::{Reception, Standing};
 
 /// The state of the rounds with one peer about one album. All times are in the milliseconds of `Engine::handle`.
 #[derive(Default, Clone)]

@@ -18,7 +18,38 @@ pub enum Standing {
     Unsure,
 }
 
+/// Whether this device has received a linked peer's changes to an album. Unlike [`Standing`], it says nothing about the other
+/// direction.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Reception {
+    /// The comparison has not begun, or is still bringing changes.
+    UnderWay,
+    /// A comparison has ended, and has left nothing to fetch.
+    Complete,
+    /// The peer has refused, as it does if it lacks the album, or this device cannot store changes now.
+    Failed,
+}
+
 impl Engine {
+    /// How far the changes of each linked member of an album have been received.
+    #[doc(hidden)]
+    pub fn receptions(&self, id: &AlbumId) -> Vec<Reception> {
+        let reception_from = |peer: &PublicKey| {
+            let Some(round) = self.links.round_state(peer, id) else { return Reception::UnderWay };
+            let is_idle = round.request.is_none();
+            if self.is_receiving_paused || (round.failures > 0 && is_idle) {
+                return Reception::Failed;
+            }
+
+            // The albums still differ after a round that brought nothing, if the peer lacks changes that are here.
+            let Some(last_roots) = round.last_difference else { return Reception::UnderWay };
+            let has_all = last_roots.ours == last_roots.theirs || (is_idle && round.new_ops == 0);
+            if has_all && !round.needs_comparison { Reception::Complete } else { Reception::UnderWay }
+        };
+        self.linked_members(id).iter().map(reception_from).collect()
+    }
+
     /// Where this device stands with each linked member of an album.
     pub fn standing(&self, id: &AlbumId) -> Vec<(PublicKey, Standing)> {
         let Some(replica) = self.albums.get(id) else { return Vec::new() };
