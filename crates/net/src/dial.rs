@@ -49,6 +49,7 @@ async fn dial_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
                     shared.peers.set_trying(&peer, true);
                     dial_all(shared, peer, addresses).await;
                     shared.peers.set_trying(&peer, false);
+                    shared.peers.set_tried(&peer, revision);
                     schedule.next_attempt = Instant::now() + schedule.backoff.next_wait();
                     continue;
                 }
@@ -150,8 +151,13 @@ async fn connect_and_greet(
     address: SocketAddr,
 ) -> Result<EstablishedLink, DialError> {
     let deadline = Instant::now() + shared.times.handshake;
+    shared.peers.set_answering(&peer, false);
     let tcp = connect_until(deadline, shared, address).await?;
-    greet_until(deadline, shared, tcp, peer, address).await
+
+    shared.peers.set_answering(&peer, true);
+    let greeted = greet_until(deadline, shared, tcp, peer, address).await;
+    shared.peers.set_answering(&peer, greeted.is_ok());
+    greeted
 }
 
 /// Exchanges hellos on a connection that this side has made.

@@ -25,6 +25,10 @@ pub(super) struct DialState {
     link_came_up: bool,
     /// Whether one of the addresses is being tried right now.
     is_trying: bool,
+    /// The revision of the last list of addresses that was tried to its end.
+    tried_revision: u64,
+    /// Whether the last attempt got a connection, and has not failed since.
+    is_answering: bool,
     /// Ends the task that dials this peer.
     cancel: CancellationToken,
 }
@@ -71,6 +75,8 @@ impl Peers {
                 revision,
                 link_came_up: false,
                 is_trying: false,
+                tried_revision: 0,
+                is_answering: false,
                 cancel: cancel.clone(),
             };
             table.dials.insert(peer, dial);
@@ -122,6 +128,20 @@ impl Peers {
     pub(crate) fn set_trying(&self, peer: &PublicKey, is_trying: bool) {
         if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
             dial.is_trying = is_trying;
+        }
+    }
+
+    /// Notes that all addresses of this revision were tried.
+    pub(crate) fn set_tried(&self, peer: &PublicKey, revision: u64) {
+        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+            dial.tried_revision = revision;
+        }
+    }
+
+    /// Notes whether something has accepted the connection at the peer's address, for [`Net::is_answering`].
+    pub(crate) fn set_answering(&self, peer: &PublicKey, is_answering: bool) {
+        if let Some(dial) = lock(&self.0.table).dials.get_mut(peer) {
+            dial.is_answering = is_answering;
         }
     }
 
@@ -189,6 +209,20 @@ impl Net {
             // The tasks that call through relays begin with their shortest wait whenever the relays are said to have changed.
             self.shared.relays.send_modify(|_| {});
         }
+    }
+
+    /// Whether the first attempt at a wanted peer's present addresses has not ended yet.
+    #[doc(hidden)]
+    pub fn has_untried_addresses(&self, peer: &PublicKey) -> bool {
+        let is_untried =
+            |dial: &DialState| !dial.addresses.is_empty() && dial.tried_revision != dial.revision;
+        self.shared.peers.read_table(|table| table.dials.get(peer).is_some_and(is_untried))
+    }
+
+    /// Whether a computer at a wanted peer's address has accepted the connection, so that a link is likely to follow.
+    #[doc(hidden)]
+    pub fn is_answering(&self, peer: &PublicKey) -> bool {
+        self.shared.peers.read_table(|table| table.dials.get(peer).is_some_and(|dial| dial.is_answering))
     }
 
     /// The wanted peers without a link whose addresses are being tried right now. A peer is missing here between two
