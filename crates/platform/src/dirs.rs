@@ -16,7 +16,7 @@ pub struct UserFolders<'a>(pub &'a dyn Fn(&str) -> Option<OsString>);
 
 impl UserFolders<'_> {
     /// Those of this process's environment.
-    pub const OWN: UserFolders<'static> = UserFolders(&|name| std::env::var_os(name));
+    pub const OWN: UserFolders<'static> = UserFolders(&own_variable);
 
     /// The folder that `~` stands for.
     pub fn home(self) -> Option<PathBuf> {
@@ -44,6 +44,22 @@ impl UserFolders<'_> {
         let usual = if cfg!(windows) { named(on_windows) } else { None };
         named(variable).or(usual).or_else(|| Some(self.home()?.join(default)))
     }
+}
+
+/// Reads a variable of this process's environment. Services often start without `HOME`, so that one then comes from the system's
+/// list of users.
+#[doc(hidden)]
+pub fn own_variable(name: &str) -> Option<OsString> {
+    let value = std::env::var_os(name);
+    if cfg!(windows) || name != HOME || value.as_ref().is_some_and(|home| !home.is_empty()) {
+        return value;
+    }
+
+    // Older versions used the root folder without `HOME`, and what they have stored there must still be found.
+    if ["/.local/share/calotype", "/.config/calotype"].iter().any(|folder| Path::new(folder).exists()) {
+        return value;
+    }
+    std::env::home_dir().map(PathBuf::into_os_string)
 }
 
 /// Where the system has put other disks, such as USB drives.

@@ -239,7 +239,7 @@ impl HomeService {
 /// of their path's hash after it.
 fn name_for(home: &Path) -> String {
     // Variables can make any folder the default, and the name must belong to one.
-    let without_xdg = |name: &str| std::env::var_os(name).filter(|_| !name.starts_with("XDG"));
+    let without_xdg = |name: &str| platform::dirs::own_variable(name).filter(|_| !name.starts_with("XDG"));
     match UserFolders(&without_xdg).data() {
         Some(data) if without_links(&data.join("calotype/home")) == home => "calotype".to_owned(),
         _ => format!("calotype-{}", &blake3::hash(home.as_os_str().as_encoded_bytes()).to_hex()[..8]),

@@ -147,7 +147,7 @@ impl Settings {
 
 /// Reads a variable of the environment, unless it is one of calotype's own.
 pub(super) fn without_own_variables(name: &str) -> Option<OsString> {
-    std::env::var_os(name).filter(|_| !name.starts_with("CALOTYPE_"))
+    platform::dirs::own_variable(name).filter(|_| !name.starts_with("CALOTYPE_"))
 }
 
 fn config_path(var: &dyn Fn(&str) -> Option<OsString>) -> PathBuf {
