@@ -135,7 +135,8 @@ fn ten_thousand_collisions_in_one_sync_give_one_notice() {
     assert_eq!(bob.run(&[], &"/say hello\n".repeat(100)).code, 0);
     bob.ok(&["caption", "*", "Dusk"]);
     alice.ok(&["online"]);
-    let expected = "10,000 of your changes in trip do not show; calotype log --album=trip lists them";
+    let expected =
+        "10,000 of your changes in trip do not show; calotype log --overruled --album=trip lists them";
     assert_eq!(answer(&server, 200).1, expected);
 
     // Notices keep their order, so a second one about the captions would come before this.

@@ -101,6 +101,37 @@ fn the_prompt_tells_once_and_does_not_call_a_photo_removed_that_stays() {
 }
 
 #[test]
+fn lost_changes_are_named_and_can_be_listed_alone() {
+    let world = World::new();
+    let (alice, bob, _nodes) = trip(&world);
+    types(&bob, "/offline\n/caption a.bmp Dusk\n/rateImage b.bmp 3");
+    types(&alice, &("/say hello\n".repeat(12) + "/caption a.bmp Dawn"));
+
+    let summary = bob.ok(&["online"]);
+    let marked: Vec<&str> = summary.lines().filter(|line| line.contains("overruled")).collect();
+    assert!(marked.len() == 1 && marked[0].contains("went") && marked[0].contains("a.bmp"), "{summary}");
+
+    let status = bob.ok(&["status"]);
+    assert!(status.contains("does not show; see calotype info --album=trip a.bmp"), "{status}");
+    assert!(bob.ok(&["info", "--album=trip", "a.bmp"]).contains("Dusk"));
+
+    let listed = bob.ok(&["log", "--overruled"]);
+    assert!(listed.lines().count() == 1 && listed.contains("overruled"), "{listed}");
+    assert_eq!(bob.ok(&["log", "--overruled", "--image", "b.bmp"]), "");
+
+    // A fourth photo is one too many to name.
+    world.image("d.bmp", 4);
+    alice.ok(&["add-image", "d.bmp"]);
+    world.sync(BOTH);
+    let captions = |text: &str| ["b", "c", "d"].map(|name| format!("/caption {name}.bmp {text}\n")).concat();
+    apart(&world, &captions("Dawn"), &captions("Dusk"));
+
+    let status = bob.ok(&["status"]);
+    assert!(status.contains("calotype log --overruled --album=trip lists them"), "{status}");
+    assert_eq!(bob.ok(&["log", "--overruled", "--album=trip"]).lines().count(), 4);
+}
+
+#[test]
 fn equal_and_imported_values_trouble_nobody() {
     let world = World::new();
     let (_alice, bob, _nodes) = trip(&world);

@@ -18,6 +18,7 @@ use crate::selection::select::{parse_count, users_named};
 /// back. Times are by the clock of whoever did it. A ~ marks the time at which it arrived here, where no other is
 /// known. Nothing stands below what its author had seen before doing it. Chat is in /chat.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(args = arguments_of::<LogFlags>())]
 #[command(after_help = "Example:
   calotype log --limit 20
   calotype log --by bob --image sunset.jpg
@@ -55,6 +56,16 @@ pub struct History {
     pub more: bool,
 }
 
+/// The added flags of `log`.
+#[derive(Clone, Copy, Default, Args, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LogFlags {
+    /// Only changes that do not show, because they lost a conflict or are on hold
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    overruled: bool,
+}
+
 /// The added keys of `log`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -78,6 +89,7 @@ impl Command for Log {
     const GIVES_KEYS_TO_GALLERY: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(image, AlbumAndTrash);
+    takes_flags!();
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {
         match reply {
@@ -88,14 +100,32 @@ impl Command for Log {
         }
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_with_flags(LogFlags::default(), node, progress_sender).await
+    }
+}
+
+impl TakesFlags for Log {
+    type Flags = LogFlags;
+
+    fn typed_flags(line: &ParsedLine) -> Option<LogFlags> {
+        line.read("log")
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: LogFlags,
+        node: &Handle,
+        _progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let ReadHistory { album, mut history, overruled, mut skipped, mut inherited, .. } =
-            self.clone().read(node).await?;
+            self.clone().read(flags, node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
         for archive in node.with(move |node| node.predecessors_of(album)).await? {
-            if history.more {
+            // A conflict in an earlier album cannot be settled any more.
+            if history.more || flags.overruled {
                 break;
             }
             let limit = self.limit.map(|limit| limit - history.entries.len());
@@ -103,7 +133,7 @@ impl Command for Log {
                 Log { album: Some(archive.hex()), limit, offset: self.offset - skipped, ..self.clone() };
 
             // The member or the image may have come later.
-            let Ok(earlier) = rest.read(node).await else { break };
+            let Ok(earlier) = rest.read(flags, node).await else { break };
             skipped += earlier.skipped;
             inherited.extend(earlier.inherited);
             history.entries.extend(earlier.history.entries);
@@ -134,8 +164,8 @@ impl Log {
     }
 
     /// Reads a page of one album's history, with the times of arrival.
-    async fn read(self, node: &Handle) -> Result<ReadHistory> {
-        let mut read = node.read_snapshot(move |node| self.read_history(node)).await??;
+    async fn read(self, flags: LogFlags, node: &Handle) -> Result<ReadHistory> {
+        let mut read = node.read_snapshot(move |node| self.read_history(flags, node)).await??;
         summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
 
         let entries_without_time = read.history.entries.iter_mut().filter(|entry| entry.at.is_none());
@@ -144,7 +174,7 @@ impl Log {
         Ok(read)
     }
 
-    fn read_history(self, node: &Snapshot) -> Result<ReadHistory> {
+    fn read_history(self, flags: LogFlags, node: &Snapshot) -> Result<ReadHistory> {
         let album = node.album(self.album.as_deref())?;
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;
@@ -154,8 +184,14 @@ impl Log {
         });
         let author = author.transpose()?;
         let files = self.image.map(|name| find_past_image(album, &name)).transpose()?.map(|(_, file)| [file]);
+        let overruled_commands: Option<BTreeSet<CommandId>> = flags.overruled.then(|| {
+            let mut found = album.overruled();
+            found.retain(|work| files.is_none_or(|[file]| work.file == Some(file)));
+            found.iter().map(|work| work.command).collect()
+        });
         let is_wanted = |command: &history::Command| {
             author.as_ref().is_none_or(|users| users.contains(&command.user))
+                && overruled_commands.as_ref().is_none_or(|ids| ids.contains(&command.id))
                 && files.as_ref().is_none_or(|files| album.concerns(command, files))
         };
         let limit = self.limit.unwrap_or(usize::MAX);

@@ -248,7 +248,9 @@ pub async fn recent(handle: &Handle) -> Result<Vec<NotShown>, Failure> {
 fn summary(node: &mut Node, id: AlbumId) -> Option<NotShown> {
     let name = node.engine.album(&id)?.name().to_owned();
     let is_name_enough = node.album_id(Some(&name)).is_ok_and(|found| found == id);
-    let label = if is_name_enough { name.clone() } else { id.hex() };
+    let label = if is_name_enough { name } else { id.hex() };
 
-    record_of(node, id).summary(name, label)
+    // This reads the record from the database, if that has not happened yet.
+    record_of(node, id);
+    node.overruled.records.get(&id)?.summary(node.engine.album(&id)?, label)
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crdt::id::UserId;
+use crdt::id::{BlobHash, UserId};
 use crdt::overruled::Cause;
 use crdt::{Album, FactId};
 use serde::{Deserialize, Serialize};
@@ -10,6 +10,10 @@ use terminal::{human, shorten};
 
 /// How long `status` mentions work that nobody settles.
 const MENTIONED_MS: u64 = 14 * 24 * 3600 * 1000;
+/// Most photos that a notice names.
+const NAMED_MAX: usize = 3;
+/// A longer name would fill the notice, and a shortened one could not be typed.
+const NAME_CHARS_MAX: usize = 60;
 
 /// A way to tell the user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -33,19 +37,29 @@ pub struct NotShown {
     pub count: u64,
     /// How many of them are on hold.
     pub on_hold: u64,
+    /// The names of the photos that they are about, if those are few and all in the album.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<String>,
 }
 
 impl NotShown {
     /// One line, in which `prefix` stands before the command. The gallery knows this news by its first words.
     pub fn text(&self, prefix: &str) -> String {
         let (verb, them) = if self.count == 1 { ("does", "it") } else { ("do", "them") };
-        let command = if self.count == self.on_hold { "held" } else { "log" };
-        format!(
-            "{} of your changes in {} {verb} not show; {prefix}{command} --album={} lists {them}",
-            human::group_digits(self.count),
-            shorten(&self.album, 60),
-            terminal::quote_if_needed(&self.label)
-        )
+        let album_flag = format!("--album={}", terminal::quote_if_needed(&self.label));
+
+        let advice = if self.count == self.on_hold {
+            format!("{prefix}held {album_flag} lists {them}")
+        } else if self.images.is_empty() {
+            format!("{prefix}log --overruled {album_flag} lists {them}")
+        } else {
+            let offer = |name: &String| format!("{prefix}info {album_flag} {}", terminal::as_argument(name));
+            let offers: Vec<String> = self.images.iter().map(offer).collect();
+            format!("see {}", offers.join(" and "))
+        };
+
+        let count = human::group_digits(self.count);
+        format!("{count} of your changes in {} {verb} not show; {advice}", shorten(&self.album, 60))
     }
 }
 
@@ -57,6 +71,9 @@ pub(super) struct Findings {
     /// A fingerprint of each overruled fact.
     facts: BTreeSet<u64>,
     on_hold: u64,
+    /// The hashes of their files in hex. It is empty if there are too many to name, or if a fact is about no file.
+    #[serde(default)]
+    files: BTreeSet<String>,
 }
 
 impl Findings {
@@ -65,7 +82,11 @@ impl Findings {
             |id: &FactId| u64::from_le_bytes(std::array::from_fn(|index| id.header.0[index])) ^ id.seq;
         let overruled = album.overruled_of(user);
 
+        let files: Option<BTreeSet<BlobHash>> = overruled.iter().map(|work| work.file).collect();
+        let files = files.filter(|files| files.len() <= NAMED_MAX).unwrap_or_default();
+
         Findings {
+            files: files.iter().map(|file| file.hex()).collect(),
             op_count: album.received(),
             facts: overruled.iter().map(|work| fingerprint(&work.id)).collect(),
             on_hold: overruled.iter().filter(|work| work.cause == Cause::Held).count() as u64,
@@ -122,9 +143,27 @@ impl Record {
         is_shown && !self.findings.facts.is_empty() && op_count != self.findings.op_count
     }
 
-    pub(super) fn summary(&self, album: String, label: String) -> Option<NotShown> {
+    pub(super) fn summary(&self, album: &Album, label: String) -> Option<NotShown> {
         let count = self.findings.facts.len() as u64;
-        (count > 0).then_some(NotShown { album, label, count, on_hold: self.findings.on_hold })
+        if count == 0 {
+            return None;
+        }
+
+        let name_of = |hash: &String| {
+            let view = album.images_of_blob(&BlobHash::from_hex(hash)?).into_iter().next()?;
+            (view.name.chars().count() <= NAME_CHARS_MAX).then_some(view.name)
+        };
+        let names: Option<Vec<String>> = self.findings.files.iter().map(name_of).collect();
+        let mut images = names.unwrap_or_default();
+        images.sort();
+
+        Some(NotShown {
+            album: album.name().to_owned(),
+            label,
+            count,
+            on_hold: self.findings.on_hold,
+            images,
+        })
     }
 }
 

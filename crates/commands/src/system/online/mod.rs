@@ -70,8 +70,8 @@ impl Command for Online {
             Box::pin(keeper::catch_up(node, album, time_left, progress_sender)).await?;
         }
 
-        let albums = node.read_snapshot(move |node| before.compare(node, &vaults)).await?;
-        Ok(Reply::Online(OnlineReport { was_offline: true, albums }))
+        let (albums, keys) = node.read_snapshot(move |node| before.compare(node, &vaults)).await?;
+        Ok(Reply::Online(OnlineReport { was_offline: true, albums }).with_keys(&keys))
     }
 }
 

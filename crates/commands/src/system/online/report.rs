@@ -6,6 +6,7 @@ use node::vaults::{VaultState, VaultStatus};
 
 use crate::changes::effects::LogEntry;
 use crate::changes::history_reader::HistoryReader;
+use crate::changes::overruled::{OverruledKeys, OverruledWork};
 use crate::history::log::entry_text;
 use crate::prelude::*;
 use crate::system::offline::Marks;
@@ -81,14 +82,18 @@ impl ChangeList {
         self.count == 0 && self.chat_lines == 0
     }
 
-    fn lines(&self) -> Vec<String> {
+    fn lines(&self, overruled: &[OverruledWork]) -> Vec<String> {
         let mut lines = Vec::new();
 
         let unlisted = self.count.saturating_sub(self.entries.len() as u64);
         if unlisted > 0 {
             lines.push(human::count(unlisted, "earlier change", "earlier changes"));
         }
-        lines.extend(self.entries.iter().map(entry_text));
+        for entry in &self.entries {
+            let work = overruled.iter().find(|work| work.command == entry.id);
+            let mark = work.map(|work| format!(" ({})", work.mark())).unwrap_or_default();
+            lines.push(entry_text(entry) + &mark);
+        }
         if self.chat_lines > 0 {
             lines.push(human::count(self.chat_lines, "chat line", "chat lines"));
         }
@@ -128,13 +133,14 @@ impl BeforeSync {
         self.0.keys().copied().collect()
     }
 
-    /// What has come and gone since.
+    /// What has come and gone since, and which of the listed changes have lost a conflict.
     pub fn compare(
         mut self,
         node: &Snapshot,
         vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>,
-    ) -> Vec<AlbumExchange> {
+    ) -> (Vec<AlbumExchange>, OverruledKeys) {
         let mut exchanges = Vec::new();
+        let mut keys = OverruledKeys::default();
 
         for album in node.engine.albums() {
             let before = self.0.remove(&album.id()).unwrap_or_default();
@@ -145,6 +151,9 @@ impl BeforeSync {
             if came.is_empty() && before.done_offline.is_empty() {
                 continue;
             }
+
+            let listed = came.entries.iter().chain(&before.done_offline.entries);
+            keys.overruled.extend(overruled_among(node, album, listed));
 
             let mut synced_with = members_in_sync(node, album);
             let own_vaults = vaults.get(&album.id()).into_iter().flatten();
@@ -166,8 +175,22 @@ impl BeforeSync {
         }
 
         exchanges.sort_by(|one, other| one.album.cmp(&other.album));
-        exchanges
+        (exchanges, keys)
     }
+}
+
+/// Entries that are on hold are left out, since they have a mark of their own.
+fn overruled_among<'a>(
+    node: &Snapshot,
+    album: &Album,
+    entries: impl Iterator<Item = &'a LogEntry>,
+) -> Vec<OverruledWork> {
+    let ids: BTreeSet<&str> =
+        entries.filter(|entry| entry.held.is_none()).map(|entry| entry.id.as_str()).collect();
+
+    let mut found = album.overruled();
+    found.retain(|work| ids.contains(work.command.hex().as_str()));
+    OverruledWork::first_of_each(node, album, &found, |work| work.command)
 }
 
 fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
@@ -180,6 +203,16 @@ fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
 
 impl Show for OnlineReport {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.render(&OverruledKeys::default(), paint)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read()?, paint))
+    }
+}
+
+impl OnlineReport {
+    fn render(&self, keys: &OverruledKeys, paint: Paint) -> Page {
         if !self.was_offline {
             return page_with_next("this peer is online already".to_owned(), "/peers shows who else is");
         }
@@ -198,7 +231,7 @@ impl Show for OnlineReport {
 
             let lists = [("came", &exchange.came), ("went", &exchange.went), ("waits", &exchange.waiting)];
             for (label, list) in lists {
-                for line in list.lines() {
+                for line in list.lines(&keys.overruled) {
                     out.push_str(&format!("  {}  {}\n", paint.dim(label), clean(&line)));
                 }
             }
