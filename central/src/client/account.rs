@@ -38,6 +38,18 @@ impl Client {
         self.0.send_request_in_turn::<SessionOk>(ask).await.map(drop)
     }
 
+    /// Fails as [`Client::register`] would for this name, and creates nothing. It is the first half of a registration, so older
+    /// servers answer it too.
+    #[doc(hidden)]
+    pub async fn check_new_name(&self, name: &str) -> Result<(), ClientError> {
+        let name = normal_user_name(name)?;
+        let (_, request) = Registering::start(&name, "no password").map_err(password_failure)?;
+
+        let ask = Ask::RegisterStart { name, request: Bytes(request) };
+        let _exclusive_turn = self.0.turn.write().await;
+        self.0.send_request_in_turn::<StartOk>(ask).await.map(drop)
+    }
+
     /// Proves the account's password and makes this connection `device`'s session. A wrong password or an unknown name
     /// is [`Code::Auth`], too many failed attempts are [`Code::Busy`] with `retry_after_ms`. Failed attempts of others
     /// do not lock out a device that the account knows.

@@ -47,8 +47,8 @@ pub(crate) fn stand_in(settings: &Settings) -> Result<(TempDir, Settings)> {
 
     let mut stand_in = settings.clone();
     stand_in.home.value = folder.path().join("home");
-    // The folder of the built-in central server may be on the same disk.
-    if is_missing(&settings.central_dir.value) {
+    // The folder of the built-in central server may be on the same disk. One that cannot be made stays, so that the cause is reported.
+    if is_missing(&settings.central_dir.value) && !cannot_be_made(&settings.central_dir.value) {
         stand_in.central_dir.value = folder.path().join("central");
     }
     Ok((folder, stand_in))

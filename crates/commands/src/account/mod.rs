@@ -14,6 +14,7 @@ pub(crate) mod link;
 pub(crate) mod login;
 pub(crate) mod logout;
 pub(crate) mod new_device;
+mod new_name;
 pub(crate) mod recover;
 pub(crate) mod recovering;
 mod recovering_people;

@@ -7,7 +7,7 @@
 use ::central::{Client, ClientError, names, proto};
 use node::account::Account;
 
-use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account};
+use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, new_name};
 use crate::prelude::*;
 
 /// Shortest password that may be set, in characters.
@@ -128,9 +128,7 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
             node.with(node::forget_account).await??;
             let mut failure = central::client_failure(error);
             if failure.code == Code::Exists {
-                failure.hint =
-                    "choose another name; if the account is yours, /login works on the machine that has it"
-                        .to_owned();
+                failure.hint = new_name::hint_for_taken(node, user).await?;
             }
             Ok(failure)
         }
@@ -142,9 +140,26 @@ impl Command for Register {
     // The server may have the account already, and the reply has its recovery words.
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.make_account(node, progress_sender).await.map(Reply::Session)
+    }
+}
+
+impl TakesFlags for Register {
+    type Flags = new_name::RegisterFlags;
+
+    async fn run_with_flags(
+        self,
+        flags: new_name::RegisterFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if flags.only_check_name {
+            return new_name::check(node, &self.user).await;
+        }
+        self.run(node, progress_sender).await
     }
 }
 

@@ -12,6 +12,7 @@ pub mod completions;
 pub mod man;
 pub mod names;
 pub(crate) mod parse;
+mod password_in_line;
 pub(crate) mod plain_words;
 pub(crate) mod properties;
 mod suggest;

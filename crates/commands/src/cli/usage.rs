@@ -11,6 +11,10 @@ use crate::cli::parse::parser_for;
 
 /// As [`failure`], with a better hint where the whole line shows what was meant. `words` are those after the program's name.
 pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling) -> Failure {
+    if let Some(failure) = super::password_in_line::failure(error, words, spelling) {
+        return failure;
+    }
+
     let mut failure = failure(error, spelling);
     let parser = parser_for(spelling);
 

@@ -21,6 +21,7 @@ use commands::api::{
     ApproveDevice, Begin, ChangeLink, ChangePassword, Code, CutOff, EscrowOn, Failure, Login, Publish,
     Recover, RecoveryWords, Register, Request, Result, RevokeDevice, RootKeySource, Secret,
 };
+use commands::ui::Ui;
 use commands::{DoorTask, Newcomer, OwnerProof, PasswordCommand, PasswordSource};
 
 /// Longest password, and longest text with recovery words, in bytes.
@@ -45,20 +46,48 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
     complete_task_from(task, &mut read_stdin)
 }
 
+/// The name to check with the central server, before a person is asked for the password of an account that `home` lacks.
+pub fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
+    let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = task else { return None };
+    let (PasswordCommand::Register(user) | PasswordCommand::Login(user)) = command else { return None };
+
+    commands::new_user_name(user).ok().filter(|_| !node::has_account(home))
+}
+
 /// As [`complete_task`], for a command that a person may have typed. If it is a login and `home` has no account, they are first
-/// offered a new one.
-pub fn complete_typed_task(mut task: DoorTask, home: &Path) -> Result<DoorTask, NoPassword> {
-    if let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = &mut task
-        && let PasswordCommand::Login(user) = command
-        && !node::has_account(home)
-        && let Ok(name) = commands::new_user_name(user)
-    {
-        let text =
-            format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
-        let question = format!("Make the account {}? [Y/n] ", commands::ui::clean(&name));
-        if offer(&text, &question).ok_or(NoPassword::Cancelled)? {
-            *command = PasswordCommand::Register(name);
+/// offered a new one. `name_check` is the central server's answer about the name of [`new_name_of`], if there is such a name.
+pub fn complete_typed_task(
+    mut task: DoorTask,
+    home: &Path,
+    name_check: Result<()>,
+    ui: &Ui,
+) -> Result<DoorTask, NoPassword> {
+    let name = new_name_of(&task, home);
+    let (Some(name), DoorTask::NeedsPassword { command, .. }) = (name, &mut task) else {
+        return complete_task(task);
+    };
+    let is_login = matches!(command, PasswordCommand::Login(_));
+
+    match name_check {
+        // The login may still work, if the central server keeps the account's key.
+        Err(failure) if failure.code == Code::Exists && is_login => {
+            print_line(&format!("{}, but not in this home.", commands::ui::clean(&failure.message)));
+            print_line(&format!("Press Ctrl-C and {}.", ui.spell_offers(&failure.hint)));
+            print_line("The password alone is enough only if you have turned on escrow.");
         }
+        Err(failure) if matches!(failure.code, Code::Exists | Code::Unreachable) => {
+            return Err(failure.into());
+        }
+        // Any other failure is left to the command itself. An older node cannot check names, for example.
+        _ if is_login => {
+            let text =
+                format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
+            let question = format!("Make the account {}? [Y/n] ", commands::ui::clean(&name));
+            if offer(&text, &question).ok_or(NoPassword::Cancelled)? {
+                *command = PasswordCommand::Register(name);
+            }
+        }
+        _ => {}
     }
 
     complete_task(task)

@@ -14,6 +14,7 @@ use crate::doors::service::offer;
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Say};
 use commands::command_line::{self, TypedLine};
+use commands::control::was_ending;
 use commands::extension::ParsedLine;
 use commands::ui::{Screen, Ui, offers};
 use tokio_util::sync::CancellationToken;
@@ -175,10 +176,20 @@ impl Prompt<'_> {
         if password::source_of(&task).is_none() {
             return Ok(task);
         }
-        self.news.use_terminal(TerminalUse::Exclusive);
+
         let home = self.invocation.settings.home.value.clone();
-        let completed_task =
-            tokio::task::spawn_blocking(move || password::complete_typed_task(task, &home)).await;
+        let name_check = match password::new_name_of(&task, &home) {
+            Some(user) => self.host.control.check_new_name(&user).await,
+            None => Ok(()),
+        };
+        // A node that has just ended is replaced before the command runs.
+        let name_check =
+            name_check.or_else(|failure| if was_ending(&failure) { Ok(()) } else { Err(failure) });
+
+        self.news.use_terminal(TerminalUse::Exclusive);
+        let ui = self.ui;
+        let complete = move || password::complete_typed_task(task, &home, name_check, &ui);
+        let completed_task = tokio::task::spawn_blocking(complete).await;
         self.news.use_terminal(TerminalUse::Command);
         completed_task.unwrap_or(Err(NoPassword::Cancelled))
     }

@@ -7,6 +7,7 @@ use central::{Client, ClientError};
 use messages::{Code, Failure};
 
 use super::machine_off_message;
+use crate::CentralChoice;
 use crate::run::{Handle, Node};
 
 /// Interval between two checks for a connection, while a command waits for one.
@@ -30,11 +31,23 @@ pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Clien
                 let message = error
                     .or(machine_off.await?)
                     .unwrap_or_else(|| "the central server has not answered yet".into());
-                let hint =
-                    "is the central server running? /status shows its address; your albums work without it";
+                let hint = handle.with(|node| hint_without_connection(&node.config.central)).await?;
                 return Err(Failure::new(Code::Unreachable, message, hint));
             }
             _ => tokio::time::sleep(CLIENT_CHECK_INTERVAL).await,
+        }
+    }
+}
+
+fn hint_without_connection(choice: &CentralChoice) -> String {
+    match choice {
+        // Nobody has to start the built-in central, so the usual cause is its folder.
+        CentralChoice::Embedded { dir } => format!(
+            "the built-in central server has to write to {}; if it cannot, set CALOTYPE_CENTRAL_DIR to another folder",
+            terminal::quote_if_needed(&dir.to_string_lossy())
+        ),
+        CentralChoice::Address(_) => {
+            "is the central server running? /status shows its address; your albums work without it".to_owned()
         }
     }
 }
