@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::drawing::{self, PreviewOutput};
 use super::interrupt::Interrupt;
+use super::lasting_news::LastingNews;
 use super::recipe_names::{is_list_without_hashes, with_image_names};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
@@ -182,11 +183,16 @@ async fn run_door_task(
             let (result, drawing) = compare::compare(shown, out, width, *ui).await?;
             show_result(Reply::Compared(Box::new(result)), drawing.as_deref(), ui)?;
         }
-        DoorTask::Watch => {
+        DoorTask::Watch if ui.json => {
             let mut notices = control.watch().await?;
             while let Some(notice) = notices.next().await? {
-                let notice = if ui.json { notice } else { with_image_names(notice, control).await };
                 ui.print_notice(&notice)?;
+            }
+        }
+        DoorTask::Watch => {
+            let mut notices = LastingNews::new(control.watch().await?);
+            while let Some(notice) = notices.next().await? {
+                ui.print_notice(&with_image_names(notice, control).await)?;
             }
         }
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,

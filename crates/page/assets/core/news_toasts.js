@@ -10,6 +10,15 @@ import { markUnread } from "./navigation.js";
 /** These lines of chat are for older programs. The page has notes of its own, in the user's language. */
 const SUCCESSION_LINE = /^(I hand this album over to |This album goes on as )/;
 
+/** How long a computer has to stay before it is announced. Another member's single command connects only for a moment. */
+const STAY_MIN_MS = 5000;
+
+/**
+ * The timers of the arrivals that are not announced yet, by user.
+ * @type {Map<string, ReturnType<typeof setTimeout>>}
+ */
+const arrivals = new Map();
+
 /** @type {Record<string, (notice: Notice) => string | false>} */
 const TEXTS = {
   "image-added": ({ author, name }) => t("{who} added {name}", { who: nameOf(author), name }),
@@ -48,5 +57,11 @@ export function tellNews(notice, me) {
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;
   if (notice.kind === "chat") markUnread();
   const text = TEXTS[notice.kind]?.(notice);
-  if (text) toast(text, { kind: "news" });
+
+  if (notice.kind === "peer-joined" || notice.kind === "peer-left") {
+    clearTimeout(arrivals.get(notice.user));
+    if (text) arrivals.set(notice.user, setTimeout(() => toast(text, { kind: "news" }), STAY_MIN_MS));
+  } else if (text) {
+    toast(text, { kind: "news" });
+  }
 }

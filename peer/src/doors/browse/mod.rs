@@ -401,7 +401,8 @@ fn window_size() -> Cells {
     Cells { columns: columns.max(1), rows: rows.max(1) }
 }
 
-async fn forward_news(mut news: NewsStream, control: Control, event_sender: mpsc::Sender<Event>) {
+async fn forward_news(news: NewsStream, control: Control, event_sender: mpsc::Sender<Event>) {
+    let mut news = super::lasting_news::LastingNews::new(news);
     while let Ok(Some(first)) = news.next().await {
         let mut notices = vec![first];
         let deadline = tokio::time::Instant::now() + NEWS_COLLECT_TIME;

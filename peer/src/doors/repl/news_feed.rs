@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 
 use super::news::Output;
 use super::result;
+use crate::doors::lasting_news::LastingNews;
 use crate::doors::recipe_names::with_image_names;
 use commands::api::{self, Notice};
 use commands::control::Control;
@@ -36,13 +37,9 @@ impl NewsFeed {
     /// Passes on the news of a node until that node ends.
     pub async fn run(self, control: Control) {
         // If the node cannot be reached, the prompt finds that out when it next checks the state, as it does regularly.
-        let Ok(mut news_stream) = control.watch().await else { return };
-        while let Ok(Some(first)) = news_stream.next().await {
-            let mut notices = vec![first];
-            let deadline = tokio::time::Instant::now() + COLLECT_TIME;
-            while let Ok(Ok(Some(notice))) = tokio::time::timeout_at(deadline, news_stream.next()).await {
-                notices.push(notice);
-            }
+        let Ok(stream) = control.watch().await else { return };
+        let mut news = LastingNews::new(stream).waking(self.news_arrived.clone());
+        while let Some(mut notices) = collect_notices(&mut news).await {
             let user = self.own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
             notices.retain(|notice| !is_own_action(notice, user.as_deref()) && !is_left_out(notice));
             let album = self.own_album.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -76,6 +73,17 @@ impl NewsFeed {
             }
         });
     }
+}
+
+/// The next notice, with those that follow within a moment. `None` when the node has ended.
+pub async fn collect_notices(news: &mut LastingNews) -> Option<Vec<Notice>> {
+    let mut notices = vec![news.next().await.ok()??];
+
+    let deadline = tokio::time::Instant::now() + COLLECT_TIME;
+    while let Ok(Ok(Some(notice))) = tokio::time::timeout_at(deadline, news.next()).await {
+        notices.push(notice);
+    }
+    Some(notices)
 }
 
 /// Whether people at a prompt are not told this: how much of the stage's result is made, as the prompt shows that, and which device
