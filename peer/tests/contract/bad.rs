@@ -119,7 +119,9 @@ fn an_error_in_the_middle_of_a_script() {
         (4, "rated a.bmp 3 stars in trip; average 3.00 of 1 rating\n"),
         "{run:?}"
     );
-    assert!(run.err.ends_with("in line 2 of the script\n"), "{run:?}");
+    let ending =
+        "in line 2 of the script\nthe script ends here; with --keep-going it goes on after an error\n";
+    assert!(run.err.ends_with(ending), "{run:?}");
     let run = home.run(&["--keep-going"], script);
     assert_eq!(run.code, 4, "of the first that failed");
     assert_eq!(

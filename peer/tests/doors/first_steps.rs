@@ -13,9 +13,8 @@ const PASSWORD: &str = "a password of tests";
 fn a_login_offers_an_account_in_an_empty_home_and_another_home_in_a_taken_one() {
     let world = World::new();
     let home = world.home("alice");
-    for script in ["/login alice\n".to_owned(), format!("/login alice\n{PASSWORD}\n")] {
-        let run = home.run(&[], &script);
-        assert!(run.code == 3 && run.err.contains("/register alice makes one"), "{run:?}");
+    for run in [home.run(&["login", "alice"], ""), home.run(&[], &format!("/login alice\n{PASSWORD}\n"))] {
+        assert!(run.code == 3 && run.err.contains("register alice makes one"), "{run:?}");
     }
 
     let mut alice = Person::start(&home.command(&[]), 120, 60);

@@ -23,7 +23,11 @@ impl Script<'_> {
     /// Whether several entries may go to the node in one request. With `--keep-going` the lines after a failed one still run, so
     /// each line goes alone.
     pub(super) fn may_group_entries(&self) -> bool {
-        self.host.is_some() && !self.invocation.keep_going
+        let Some(host) = &self.host else { return false };
+
+        // The first line goes alone if it has to wait for the changes of other members.
+        let is_up_to_date = self.has_taken_in_changes || self.invocation.no_sync || !host.is_own();
+        is_up_to_date && !self.invocation.keep_going
     }
 
     /// Adds the entry of the current line, and those of the lines that follow it. Returns the exit code of the last line done.

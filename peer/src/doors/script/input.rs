@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};
+use std::time::Duration;
 
 use tokio::sync::mpsc;
 
@@ -14,6 +15,8 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 const READ_BYTES: usize = 64 << 10;
 /// How many such reads may wait.
 const READS_AHEAD: usize = 4;
+/// How long after the last line the input may take to be closed.
+const END_WAIT: Duration = Duration::from_millis(500);
 
 /// A line that cannot be read.
 #[derive(Debug)]
@@ -56,6 +59,17 @@ impl Lines {
             self.ready = self.reads.recv().await?;
         }
         self.ready.pop_front()
+    }
+
+    /// Whether the next line has not been written yet, and the input is still open.
+    pub fn is_waiting(&self) -> bool {
+        self.ready.is_empty() && self.reads.is_empty() && !self.reads.is_closed()
+    }
+
+    /// Whether further lines have come, or still may. The end of the input gets a moment to show.
+    pub async fn may_have_more(&mut self) -> bool {
+        let is_open = tokio::time::timeout(END_WAIT, self.wait_for_next()).await.is_err();
+        is_open || !self.ready.is_empty()
     }
 
     /// Waits until the next line has been read, or the input has ended.

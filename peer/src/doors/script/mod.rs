@@ -4,16 +4,21 @@
 //! `--keep-going`, to the end). Lines that only add entries go out in [`groups`]. [`passwords`] takes a password from the line
 //! after its command, and [`first_run`] lets new peers wait for each other.
 //!
-//! The first command that needs the node (the running peer) connects to it, or starts one in this process. Such a node ends with
-//! the script, so the script first gives it a moment to pass its changes on to other members.
+//! The first command that needs the node (the running peer) connects to it, or starts one in this process. Such a node first takes
+//! in the changes of other members. It ends with the script, which gives it a moment to pass its own changes on. [`waiting`] keeps
+//! the node running between lines that come slowly.
 
 mod first_run;
 mod groups;
 mod input;
 mod line;
 mod passwords;
+mod waiting;
 
+use std::ops::ControlFlow;
 use std::time::Instant;
+
+use tokio_util::task::AbortOnDropHandle;
 
 use self::input::Lines;
 use self::line::{LineMeaning, read_line};
@@ -50,6 +55,10 @@ struct Script<'a> {
     line_number: usize,
     /// The connection to the node. `None` until a command needs it.
     host: Option<Host>,
+    /// The task that prints news, once the script has had to wait for a line.
+    news: Option<AbortOnDropHandle<()>>,
+    /// Whether the script has waited for the changes of other members, which it does once.
+    has_taken_in_changes: bool,
     /// The request to wait for other members at the end, if a line has changed something.
     sync: Option<Request>,
     interrupt: Interrupt,
@@ -67,6 +76,8 @@ impl<'a> Script<'a> {
             lines: Lines::of_stdin(),
             line_number: 0,
             host: None,
+            news: None,
+            has_taken_in_changes: false,
             sync: None,
             interrupt: Interrupt::listen()?,
             answer_lines: 0,
@@ -79,9 +90,9 @@ impl<'a> Script<'a> {
     async fn run_lines(&mut self, ui: &Ui) -> u8 {
         let mut first_failure = None;
         loop {
-            let line = tokio::select! {
-                line = self.lines.next() => line,
-                () = self.interrupt.pressed() => return CANCELLED,
+            let line = match self.next_line(ui).await {
+                ControlFlow::Continue(line) => line,
+                ControlFlow::Break(code) => return code,
             };
             let Some(line) = line else { break };
             self.line_number += 1 + std::mem::take(&mut self.answer_lines);
@@ -94,6 +105,10 @@ impl<'a> Script<'a> {
             }
             if code != CANCELLED && !ui.json {
                 ui.print_message(&format!("in line {} of the script\n", self.line_number));
+
+                if !self.invocation.keep_going && self.lines.may_have_more().await {
+                    ui.print_message("the script ends here; with --keep-going it goes on after an error\n");
+                }
             }
             first_failure = first_failure.or(Some(code));
             if !self.invocation.keep_going || code == CANCELLED {
@@ -203,6 +218,16 @@ impl<'a> Script<'a> {
                 },
             };
 
+            if !self.has_taken_in_changes && !self.invocation.no_sync && task.needs_first_sync() {
+                self.has_taken_in_changes = host.is_own();
+
+                let album = offers::Scope::of_line().album.or_else(|| self.invocation.flags.album.clone());
+                tokio::select! {
+                    () = Box::pin(host.take_in_all_changes(parsed_line, album, ui)) => {}
+                    () = self.interrupt.pressed() => return CANCELLED,
+                }
+            }
+
             // The homes end with this line, which is too early for a command that gives them something to send.
             let mut people = household::Gathering::default();
             if matches!(task, DoorTask::Ask(Request::Status | Request::Doctor)) {
@@ -247,6 +272,8 @@ impl<'a> Script<'a> {
 
     /// Leaves the node. Before that it waits for other members to get the changes, unless `--no-sync` or Ctrl-C says otherwise.
     async fn close(mut self, exit_code: u8, ui: &Ui) {
+        drop(self.news);
+
         if let Some(host) = self.host {
             if self.is_first_run && exit_code == 0 && host.is_own() && !self.invocation.no_sync {
                 tokio::select! {

@@ -1,11 +1,13 @@
 //! Passwords in a script that names no password file.
 //!
 //! The line after the command answers the question, as it would at the prompt, unless that line is a command, a comment or empty.
-//! If `/register` gets no answer, the home keeps a generated password.
+//! If `/register` gets no answer, the home keeps a generated password. In a home without an account, `/login` with a free name then
+//! does the same, since the prompt would offer that account.
 //!
 //! A line without a slash is otherwise chat. Any such line after a question may be a password, so there is no chat until the next
 //! valid command.
 
+use std::path::Path;
 use std::time::Duration;
 
 use household::FirstPassword;
@@ -17,7 +19,7 @@ use commands::api::wording::PASSWORD_FILE;
 use commands::api::{Code, Failure, PromptFacts, Register, Request, Result, Secret};
 use commands::command_line::TypedLine;
 use commands::extension::ParsedLine;
-use commands::ui::Ui;
+use commands::ui::{Ui, clean};
 use commands::{
     DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
     command_line,
@@ -104,6 +106,16 @@ impl Question {
             _ => None,
         }
     }
+
+    /// The name, if the line is a `/login` that names no source of a password, in a home without an account.
+    fn login_without_account(&self, home: &Path) -> Option<String> {
+        match (&self.if_answered, &self.otherwise) {
+            (Ok(DoorTask::NeedsPassword { command: PasswordCommand::Login(user), .. }), Err(_)) => {
+                commands::new_user_name(user).ok().filter(|_| !node::has_account(home))
+            }
+            _ => None,
+        }
+    }
 }
 
 /// What the lines after a question mean, if they are no commands.
@@ -143,12 +155,16 @@ impl Script<'_> {
         }
 
         let new_user = question.new_user();
+        let free_login_name = match Box::pin(self.check_unknown_login(&mut question)).await {
+            Ok(name) => name,
+            Err(failure) => return report_failure(ui, &failure),
+        };
         let may_generate = match &new_user {
             Some(user) => match self.uses_built_in_central(user).await {
                 Ok(is_built_in) => is_built_in,
                 Err(failure) => return report_failure(ui, &failure),
             },
-            None => false,
+            None => free_login_name.is_some(),
         };
         let has_generated =
             matches!(question.otherwise.as_ref().map(password::source_of), Ok(Some(PasswordSource::File(_))));
@@ -172,6 +188,13 @@ impl Script<'_> {
         }
 
         let has_new_password = question.asks_for_new() && answers.len() == question.answer_count();
+        // A password means that the script expects an account, so its name is then more likely mistyped than new.
+        let free_login_name = free_login_name.filter(|_| answers.is_empty());
+        if let Some(user) = &free_login_name {
+            ui.print_message(&format!("there is no account {} yet, so it is made now\n", clean(user)));
+        }
+        let new_user = new_user.or(free_login_name);
+
         let code = match (answers.last(), &new_user) {
             (Some(answer), _) if has_new_password => {
                 let task = self.confirm_new_password(answer, ui).await.and(question.if_answered);
@@ -256,6 +279,32 @@ impl Script<'_> {
 
         let facts: PromptFacts = control.get(Request::Prompt).await?;
         Ok(facts.central_name.as_deref() == Some(node::account::EMBEDDED))
+    }
+
+    /// For a `/login` in a home without an account: returns the name if the built-in central lacks it, so that it can be registered.
+    /// If the name is taken, the question gets a failure that says what to do, for the case that no password follows.
+    async fn check_unknown_login(&mut self, question: &mut Question) -> Result<Option<String>> {
+        let Some(user) = question.login_without_account(&self.invocation.settings.home.value) else {
+            return Ok(None);
+        };
+
+        if !self.uses_built_in_central(&user).await? {
+            return Ok(None);
+        }
+
+        // The line above has opened the home.
+        let Some(host) = &self.host else { return Ok(None) };
+        match host.control.check_new_name(&user).await {
+            Ok(()) => return Ok(Some(user)),
+            Err(failure) if failure.code == Code::Exists => {
+                let message = format!("{}, but not in this home", failure.message);
+                question.otherwise = Err(Failure::new(Code::Auth, message, failure.hint));
+            }
+            Err(failure) if failure.code == Code::Unreachable => return Err(failure),
+            // An older node cannot check names.
+            Err(_) => {}
+        }
+        Ok(None)
     }
 
     async fn register_with_generated_password(&mut self, user: String, ui: &Ui) -> u8 {
