@@ -10,11 +10,16 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::cli::names::Spelling;
+use crate::cli::properties::album_in_hints;
+use crate::command::AlbumInHints;
 use crate::control::{Control, suspended_failure};
+use crate::extension::ParsedLine;
 use crate::missing_home;
 use crate::printing::page::render_reply;
 use crate::registry::DoorTask;
 use crate::settings::{Origin, Settings};
+use crate::system::first_sync::FirstSync;
+use crate::system::lost_changes;
 use crate::system::notices::JobNotices;
 use crate::ui::Ui;
 use node::loading::OneAlbum;
@@ -156,6 +161,26 @@ impl Host {
         }
     }
 
+    /// Before a single command. A node of this process has only just started, so it first takes in the changes of the members that
+    /// it can reach. The user is told if the album may be out of date. `album` is what `--album` names.
+    #[doc(hidden)]
+    pub async fn take_in_changes(&self, task: &DoorTask, line: &ParsedLine, album: Option<String>, ui: &Ui) {
+        let Some(running) = self.own_node.as_ref().filter(|_| task.needs_first_sync()) else { return };
+
+        let is_edit = !matches!(task, DoorTask::Ask(request) if request.only_looks());
+        let sync = FirstSync { album, is_one_album: task.reads_one_album(line), is_edit };
+        run_first_sync(running, sync, line, ui).await;
+    }
+
+    /// As [`Host::take_in_changes`], before a line of a script. Later lines may read and edit any album.
+    #[doc(hidden)]
+    pub async fn take_in_all_changes(&self, line: &ParsedLine, album: Option<String>, ui: &Ui) {
+        if let Some(running) = &self.own_node {
+            let sync = FirstSync { album, is_one_album: false, is_edit: true };
+            run_first_sync(running, sync, line, ui).await;
+        }
+    }
+
     /// Before [`Host::close`], after a command that has changed an album. A node in this process is about to end, so it first
     /// gets `sync`: the request that waits until other members have the change. The wait ends early at Ctrl-C, if nobody is
     /// online, or at the timeout in the request (`SYNC_MS`). Then the user is told of new files that nobody has. A node of another
@@ -178,6 +203,7 @@ impl Host {
                 reply = self.control.ask(sync, tell_of_wait) => {
                     timeout_ms = CONFIRM_MS;
                     warn_of_vaults(reply, ui);
+                    self.warn_of_lost_changes(ui).await;
                 }
                 () = ctrl_c => {}
             }
@@ -189,6 +215,17 @@ impl Host {
     pub async fn leave(self, ui: &Ui) {
         self.warn_of_unsent(Unsent { only_new: false, timeout_ms: LEAVE_MS }, ui).await;
         self.close().await;
+    }
+
+    async fn warn_of_lost_changes(&self, ui: &Ui) {
+        let Some(running) = &self.own_node else { return };
+
+        let op_counts = running.stored_op_counts().to_vec();
+        let read = move |node: &node::run::Snapshot| lost_changes::lines(node, &op_counts);
+        if let Ok((statements, offers)) = running.handle().read_snapshot(read).await {
+            ui.print_message(&statements);
+            ui.print_message(&ui.spell_offers(&offers));
+        }
     }
 
     async fn warn_of_unsent(&self, request: Unsent, ui: &Ui) {
@@ -283,6 +320,16 @@ async fn start_node_for(
         );
     }
     start.await
+}
+
+async fn run_first_sync(running: &RunningNode, sync: FirstSync, line: &ParsedLine, ui: &Ui) {
+    // It fails only if the node has ended, which the command reports.
+    let Ok(Some(warning)) = Box::pin(sync.run(running.handle())).await else { return };
+
+    let is_about_album = album_in_hints(line.command()) != AlbumInHints::Never;
+    if is_about_album {
+        ui.print_message(&warning);
+    }
 }
 
 fn warn_of_vaults(synced: Result<crate::api::Reply>, ui: &Ui) {

@@ -49,6 +49,7 @@ mod gallery;
 mod image_file;
 mod interrupt;
 mod join;
+mod lasting_news;
 mod man_pages;
 mod new_file;
 mod oneshot;
@@ -82,7 +83,7 @@ struct Invocation {
     user_home: Option<PathBuf>,
     /// Whether a script goes on after a line that failed.
     keep_going: bool,
-    /// Whether a command ends without waiting until other members have its change.
+    /// Whether a command neither waits for the changes of other members, nor until they have its own.
     no_sync: bool,
     /// Whether replies come with their details.
     is_verbose: bool,
@@ -215,7 +216,7 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
         },
         _ => cli.node.clone(),
     };
-    let settings = Settings::read(&cli.process, &node_flags, &cwd, &|name| std::env::var_os(name))?;
+    let settings = Settings::read(&cli.process, &node_flags, &cwd, &platform::dirs::own_variable)?;
     let is_service = match &cli.command {
         Some(ShellCommand::Up(_)) => true,
         Some(ShellCommand::Household(arguments)) => matches!(arguments.action, Some(HouseholdAction::Run)),

@@ -2,8 +2,9 @@
 //!
 //! 1. It reads the password, if the command needs one.
 //! 2. It connects to the node (the running peer), or starts one in this process if none runs.
-//! 3. It carries out the command, and prints the answer.
-//! 4. A node of its own ends with the process, so it first waits a moment until other members have the change.
+//! 3. A node of its own first takes in the changes of the members that it can reach.
+//! 4. It carries out the command, and prints the answer.
+//! 5. A node of its own ends with the process, so it first waits a moment until other members have the change.
 //!
 //! The second half of the file turns the ways in which a command or the node can end into exit codes. Scripts, the prompt and the
 //! gallery use these too.
@@ -15,7 +16,6 @@ use super::password::{self, NoPassword};
 use super::perform::{CommandError, run_until_interrupt};
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
-use commands::api::wording::is_no_image;
 use commands::api::{Code, Failure, Request, Result, Sync};
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
@@ -29,8 +29,22 @@ pub const SYNC_MS: u64 = 2_000;
 /// Runs the task of a command. Returns the exit code.
 pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
     let ui = invocation.ui();
+    let task = task?;
+
     let home = &invocation.settings.home.value;
-    match task.map_err(NoPassword::from).and_then(|task| password::complete_typed_task(task, home)) {
+    let mut name_check = Ok(());
+    if let Some(user) = password::new_name_of(&task, home) {
+        let check = async {
+            // This task makes no home, so none is left behind if the person gives up.
+            let host = Host::open_for(&DoorTask::Ask(Request::Status), &invocation.settings).await?;
+            name_check = host.control.check_new_name(&user).await;
+            host.close().await;
+            Ok(0)
+        };
+        block_on(check)?;
+    }
+
+    match password::complete_typed_task(task, home, name_check, &ui) {
         Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_local_answer(&local))),
         Ok(DoorTask::ChangeSetting(change)) => block_on(async {
             let is_calotype_running = Control::attach(&invocation.settings.home.value).await.is_some();
@@ -57,6 +71,14 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             people = Box::pin(Gathering::for_task(&task, &invocation.settings)) => people,
             () = interrupt.pressed() => break (host, Gathering::default(), CANCELLED),
         };
+        if !invocation.no_sync {
+            let album = invocation.flags.album.clone();
+            tokio::select! {
+                () = Box::pin(host.take_in_changes(&task, &invocation.parsed_line, album, ui)) => {}
+                () = interrupt.pressed() => break (host, people, CANCELLED),
+            }
+        }
+
         let control = host.control.with_flags(&invocation.parsed_line);
         let code = tokio::select! {
             // An answer that has arrived counts, even if the node has ended.
@@ -64,12 +86,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             result = run_until_interrupt(task.clone(), &control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
-                Some(mut result) => {
-                    if host.is_own() && !ui.json {
-                        suggest_sync(&mut result);
-                    }
-                    exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui)
-                }
+                Some(result) => exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui),
                 None => CANCELLED,
             },
             ended = host.ended() => exit_code_of_ended_task(&task, ended, ui),
@@ -96,17 +113,6 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
     people.leave().await;
     host.close().await;
     Ok(code)
-}
-
-/// A node that was started for one command answers before it has heard which images the others have added.
-fn suggest_sync(result: &mut Result<(), CommandError>) {
-    if let Err(CommandError::Failure(failure)) = result
-        && failure.code == Code::NotFound
-        && is_no_image(&failure.message)
-    {
-        let separator = if failure.hint.ends_with('?') { "" } else { ";" };
-        failure.hint = format!("{}{separator} /sync fetches what is new on other computers", failure.hint);
-    }
 }
 
 /// The request to wait for other members, for commands that change something.

@@ -9,6 +9,7 @@ mod demo;
 mod demo_gallery;
 mod everyday;
 mod first_steps;
+mod first_sync;
 mod follow;
 mod gallery;
 mod help;
@@ -17,6 +18,8 @@ mod names;
 #[cfg(target_os = "linux")]
 mod notices;
 mod one_album;
+mod open_pipe;
 mod service;
 mod slips;
 mod sockets;
+mod starting_over;

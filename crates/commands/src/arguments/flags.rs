@@ -54,7 +54,7 @@ pub struct ProcessFlags {
     /// What your other devices call this one (default: the host's name) [env: CALOTYPE_DEVICE_NAME]
     #[arg(long, global = true, value_name = "NAME")]
     pub device_name: Option<String>,
-    /// Do not wait for other members after a change
+    /// Do not wait for other members before or after a command
     #[arg(long, global = true)]
     pub no_sync: bool,
 }

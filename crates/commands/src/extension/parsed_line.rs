@@ -35,6 +35,11 @@ impl ParsedLine {
         T::from_arg_matches(&self.matches).ok()
     }
 
+    /// The command's name as the shell spells it; empty if the line has none.
+    pub(crate) fn command(&self) -> &str {
+        &self.command
+    }
+
     /// Whether this command was typed with `--yes`.
     pub(crate) fn says_yes_to(&self, command: &str) -> bool {
         self.command == command && self.matches.get_flag("yes")

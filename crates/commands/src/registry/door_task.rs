@@ -184,6 +184,23 @@ pub enum LocalAnswer {
 }
 
 impl DoorTask {
+    /// Whether a node that was started for this task first takes in the members' changes.
+    #[doc(hidden)]
+    pub fn needs_first_sync(&self) -> bool {
+        match self {
+            // These are meant to stop the exchange with somebody.
+            DoorTask::Ask(Request::Offline | Request::Block(_) | Request::Logout | Request::Shutdown) => {
+                false
+            }
+            // These begin an exchange of their own, or show it while it happens.
+            DoorTask::Ask(
+                Request::Sync(_) | Request::Online(_) | Request::Login(_) | Request::Register(_),
+            )
+            | DoorTask::Watch => false,
+            _ => true,
+        }
+    }
+
     /// Has a typed command take twins as one image, unless a script reads its JSON.
     pub(crate) fn with_twins_for(mut self, context: &Context<'_>) -> Self {
         if let DoorTask::Ask(request) = &mut self

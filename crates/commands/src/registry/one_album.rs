@@ -4,6 +4,7 @@
 use node::loading::OneAlbum;
 
 use super::{DoorTask, Request};
+use crate::extension::ParsedLine;
 
 impl Request {
     pub(super) fn only_album(&self) -> Option<OneAlbum> {
@@ -23,6 +24,17 @@ impl Request {
 }
 
 impl DoorTask {
+    /// Whether one album is enough, even with the added flags of the typed line.
+    pub(crate) fn reads_one_album(&self, line: &ParsedLine) -> bool {
+        let (DoorTask::Ask(request) | DoorTask::Open(request) | DoorTask::Show { request, .. }) = self else {
+            return false;
+        };
+
+        let mut request = request.clone();
+        let (flags, _) = request.take_typed_flags(line);
+        request.with_flags(flags).only_album().is_some()
+    }
+
     pub(crate) fn only_album(&self) -> Option<OneAlbum> {
         match self {
             DoorTask::Ask(request) | DoorTask::Open(request) | DoorTask::Show { request, .. } => {

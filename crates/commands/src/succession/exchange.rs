@@ -67,7 +67,7 @@ pub(crate) async fn catch_up(node: &Handle, wait: Duration) -> Result<bool> {
 }
 
 /// The albums that take part in a succession, each with its number of ops.
-fn op_counts(node: &mut Node) -> BTreeMap<AlbumId, usize> {
+pub(crate) fn op_counts(node: &mut Node) -> BTreeMap<AlbumId, usize> {
     let takes_part = |album: &&Album| {
         (album.knows_succession() || node.engine.shelf(&album.id()).is_some())
             && !node::albums::has_quit(node, &album.id())

@@ -9,6 +9,7 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 
+use crate::common::DEVICES_MAX;
 use crate::run::{Handle, Node};
 
 /// Asks the central where the members of an album are, and dials them.
@@ -44,7 +45,13 @@ pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
         }
         let addresses = peer.addresses.iter().filter_map(|address| address.parse().ok()).collect();
         let name = Some(peer.name).filter(|name| !name.is_empty());
-        node.learn_device(peer.cert.device, peer.cert, name, addresses);
+        let device = peer.cert.device;
+        node.learn_device(device, peer.cert, name, addresses);
+
+        // A central gives addresses only for devices that are online. One that lies must not fill the memory.
+        if !peer.addresses.is_empty() && node.central.devices_called_online.len() < DEVICES_MAX {
+            node.central.devices_called_online.insert(device);
+        }
     }
     node.dial_known_devices();
 }

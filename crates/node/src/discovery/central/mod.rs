@@ -28,12 +28,12 @@ mod session;
 mod trouble;
 mod uninvited;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use central::Client;
 use central::client::Fingerprint;
-use crdt::id::AlbumId;
+use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::{Certificate, KeyPair};
 use tokio::sync::{Notify, watch};
 
@@ -96,6 +96,10 @@ pub struct CentralState {
     name_owner: NameOwner,
     /// Whether the connection is new and this device has still to log in on it.
     is_logging_in: bool,
+    /// Whether the central has been asked for the members' addresses since the node started.
+    has_asked_for_members: bool,
+    /// The known devices that a central has called online since the node started.
+    devices_called_online: BTreeSet<PublicKey>,
     /// Albums from which this user was removed according to the central, with who did it. Nothing but the central's
     /// word confirms that: see [`Node::uninvited`].
     uninvited: BTreeMap<AlbumId, String>,
@@ -114,6 +118,18 @@ impl CentralState {
     /// Makes the task update the lists, because members, the account or the albums have changed.
     pub fn request_update(&self) {
         self.update_request.notify_one();
+    }
+
+    /// Whether the central is connected, and has yet to say where the members are.
+    #[doc(hidden)]
+    pub fn is_about_to_name_members(&self) -> bool {
+        self.client.is_some() && self.session_error.is_none() && !self.has_asked_for_members
+    }
+
+    /// Whether a central has called this device online since the node started.
+    #[doc(hidden)]
+    pub fn has_called_online(&self, device: &PublicKey) -> bool {
+        self.devices_called_online.contains(device)
     }
 
     /// Takes the answer of [`fetch_listed_albums`].

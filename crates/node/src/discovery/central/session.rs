@@ -142,6 +142,7 @@ async fn update_session(
         compare_devices(handle, client).await?;
     }
     let is_complete = albums.exchange(handle, client, &identity, is_regular).await?;
+    handle.enqueue(move |node| node.central.has_asked_for_members |= is_complete);
     albums.update_listing(handle, client, &identity.certificate.user(), is_regular).await?;
     Ok(is_complete)
 }
