@@ -2,7 +2,8 @@
 //!
 //! From the moment that anybody is told "added" or "stored", a file leaves only by a proof from another place, or by the word of a
 //! person who was told what would go. So age, a quota and a change of role are no [`Reason`]s. Without a reason, set the file aside
-//! (`store::Aside`). Files that hold nothing of a user's go by [`crate::scratch`], and `clippy.toml` forbids every other way.
+//! (`store::Aside`). A permit to delete "only a copy" of an original is made after reading the copy that stays, so it is never a
+//! constant. Files that hold nothing of a user's go by [`crate::scratch`], and `clippy.toml` forbids every other way.
 
 use std::io;
 use std::path::Path;
@@ -15,7 +16,8 @@ pub enum Reason {
     Proved,
     /// A person who may decide about them was told what would go, and has said so.
     Chosen,
-    /// They are a copy that was made from an original, or a part of a file that was never called stored.
+    /// They are not the bytes of an original: a picture that was made of one, a damaged copy, or a part of a file that was never
+    /// called stored.
     NoOriginal,
 }
 

@@ -8,8 +8,8 @@ use remote::{Address, Deletion, Options, Served, Store};
 use super::link::{Link, LinkFiles};
 use crate::prelude::*;
 
-/// What a link shows was made of the album's photos.
-const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
+/// What a link shows was made for its visitors. It never counts as a copy of a photo, and what was taken off the link must go.
+const MADE_FOR_VISITORS: Permit = Permit::because(Reason::NoOriginal);
 
 const ROOT_BYTES_MAX: u64 = 16 << 20;
 /// Short, as a command waits this long when the machine is offline. The keeper tries again.
@@ -99,7 +99,7 @@ impl Space for WebSpace {
     }
 
     async fn delete(&self, name: String) -> Result<()> {
-        self.store.delete_with(ONLY_A_COPY, &self.path(&name)).await
+        self.store.delete_with(MADE_FOR_VISITORS, &self.path(&name)).await
     }
 
     async fn keep_ledger(&self, json: Vec<u8>) -> Result<()> {

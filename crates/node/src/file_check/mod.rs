@@ -138,6 +138,8 @@ struct Round {
 
 impl Round {
     fn resume(blobs: Blobs, place: Place) -> Self {
+        blobs.remove_old_copies();
+
         let listed =
             blobs.list().inspect_err(|error| tracing::warn!("cannot list the stored files: {error}"));
         let hashes = listed.unwrap_or_default().into_iter().map(|(hash, _)| hash);

@@ -33,7 +33,10 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>, _: WholeHome) -> Delet
     let reason = if permit.is_chosen() { Reason::Chosen } else { Reason::Proved };
 
     if permit.takes_copies()
-        && let Err(error) = store.remove_copies(&permit.blobs().iter().map(|blob| blob.0).collect())
+        && let Err(error) = store.remove_copies_with(
+            deleting::Permit::because(reason),
+            &permit.blobs().iter().map(|blob| blob.0).collect(),
+        )
     {
         (deleted.has_copies_left, deleted.error) = (true, Some(error.into()));
     }

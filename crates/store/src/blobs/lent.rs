@@ -8,6 +8,9 @@
 //! time is set to now, and the file's to exactly [`TIMES_APART`] before. If a program writes to the file, or puts another
 //! in its place, one of the two times changes. Such a folder is left alone, and the next copy gets a new one,
 //! `opened/KEY-2`.
+//!
+//! An unused copy is read before it is removed, and so is its blob. If the blob is damaged or has vanished, the copy takes its
+//! place. A blob that is deleted with a permit leaves the empty file `opened/KEY.given-up`, so that it does not come back like that.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -21,11 +24,12 @@ use platform::disk;
 
 use crate::Hash;
 use crate::blobs::paths::{BlobPaths, read_error, write_error};
-use crate::blobs::{BLOB_BYTES_MAX, BlobError, Blobs};
+use crate::blobs::verify::verify;
+use crate::blobs::{Aside, BLOB_BYTES_MAX, BlobError, Blobs};
 use crate::files::{self, hex, private_dir, unhex};
 
-/// For copies of blobs that nobody has changed.
-const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
+/// The ending of the file beside a copy's folder which says that the blob was deleted with a permit.
+const GIVEN_UP_ENDING: &str = "given-up";
 
 /// How long an unchanged copy is kept after it was last handed out.
 const COPY_LIFETIME: Duration = Duration::from_secs(24 * 60 * 60);
@@ -51,13 +55,12 @@ impl Blobs {
     fn lend_file(&self, hash: &Hash, name: &str, made: Option<&[u8]>) -> Result<PathBuf, BlobError> {
         // Only one call at a time works in the folder.
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
-        let paths = &self.paths;
         if Path::new(name).file_name() != Some(name.as_ref()) {
             return Err(BlobError::Io { path: name.into(), source: io::ErrorKind::InvalidFilename.into() });
         }
-        remove_unused_copies(paths, COPY_LIFETIME);
+        remove_unused_copies(self, COPY_LIFETIME, BLOB_BYTES_MAX);
         match find_or_make_copy(self, hash, name, made) {
-            Err(BlobError::DiskFull { .. }) if remove_unused_copies(paths, OPENING_TIME) > 0 => {
+            Err(BlobError::DiskFull { .. }) if remove_unused_copies(self, OPENING_TIME, u64::MAX) > 0 => {
                 find_or_make_copy(self, hash, name, made)
             }
             copied => copied,
@@ -93,19 +96,41 @@ impl Blobs {
     /// for playing, damaged files that were set aside, and broken-off uploads. A copy that somebody has changed is their work, and
     /// stays. Call this before the blobs are removed, as uploads are compared with them.
     pub fn remove_copies(&self, hashes: &BTreeSet<Hash>) -> io::Result<()> {
+        self.remove_copies_with(Permit::because(Reason::Chosen), hashes)
+    }
+
+    /// As [`Blobs::remove_copies`], with the permit for the blobs themselves.
+    #[doc(hidden)]
+    pub fn remove_copies_with(&self, permit: Permit, hashes: &BTreeSet<Hash>) -> io::Result<()> {
         let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
         for copy in self.unchanged_copies().filter(|copy| hashes.iter().any(|hash| is_copy_of(copy, hash))) {
-            copy.parent().map_or(Ok(()), |folder| ONLY_A_COPY.remove_folder(folder))?;
+            copy.parent().map_or(Ok(()), |folder| remove_copy(permit, folder))?;
         }
         for hash in hashes {
             files::remove_if_there(&self.playing_copy_path(hash))?;
         }
         for file in entries(&self.paths.bad_folder()) {
             if file.file_name().to_str().and_then(unhex).is_some_and(|hash| hashes.contains(&hash)) {
-                ONLY_A_COPY.remove_file(file.path())?;
+                permit.remove_file(file.path())?;
             }
         }
         self.remove_uploads_of(hashes)
+    }
+
+    /// Notes beside each copy of a blob that the blob is deleted on purpose. If that fails, the blob only comes back later.
+    pub(super) fn note_given_up(&self, hash: &Hash) {
+        for copy in self.unchanged_copies().filter(|copy| is_copy_of(copy, hash)) {
+            if let Some(folder) = copy.parent() {
+                let _ = File::create(folder.with_extension(GIVEN_UP_ENDING));
+            }
+        }
+    }
+
+    /// Removes the copies that were not handed out for a day, also those of long films, which take long to read.
+    #[doc(hidden)]
+    pub fn remove_old_copies(&self) {
+        let _lending = self.lending.lock().unwrap_or_else(PoisonError::into_inner);
+        remove_unused_copies(self, COPY_LIFETIME, u64::MAX);
     }
 }
 
@@ -118,20 +143,20 @@ fn is_copy_of(copy: &Path, hash: &Hash) -> bool {
     names.next().zip(names.next()).is_some_and(|(name, folder)| folder.starts_with(&copy_key(hash, &name)))
 }
 
-/// Removes unchanged copies that were not handed out for this long. Returns their number.
-fn remove_unused_copies(paths: &BlobPaths, unused_for: Duration) -> usize {
-    // If the folder is missing, no copy was ever made.
-    let folders = fs::read_dir(paths.opened()).into_iter().flatten().flatten();
+/// Removes unchanged copies that were not handed out for this long, and have at most `bytes_max`. Returns their number.
+fn remove_unused_copies(blobs: &Blobs, unused_for: Duration, bytes_max: u64) -> usize {
     let is_unused = |folder: &Path| {
         let time = fs::metadata(folder).and_then(|about| about.modified());
         // A time in the future means that the clock was set back. Such a copy is kept until the time has come.
         time.is_ok_and(|time| time.elapsed().is_ok_and(|unused| unused >= unused_for))
     };
     let mut removed_count = 0;
-    for folder in folders.map(|entry| entry.path()) {
+    for folder in entries(&blobs.paths.opened()).map(|entry| entry.path()) {
         if is_unused(&folder)
-            && unchanged_copy(&folder).is_some()
-            && ONLY_A_COPY.remove_folder(&folder).is_ok()
+            && let Some(copy) = unchanged_copy(&folder)
+            && copy.metadata().is_ok_and(|about| about.len() <= bytes_max)
+            && let Some(permit) = permit_for_copy(blobs, &folder, &copy)
+            && remove_copy(permit, &folder).is_ok()
         {
             removed_count += 1;
         }
@@ -139,9 +164,38 @@ fn remove_unused_copies(paths: &BlobPaths, unused_for: Duration) -> usize {
     removed_count
 }
 
+/// Finds out why an unchanged copy may go. `None` if it has to stay.
+fn permit_for_copy(blobs: &Blobs, folder: &Path, copy: &Path) -> Option<Permit> {
+    if folder.with_extension(GIVEN_UP_ENDING).exists() {
+        return Some(Permit::because(Reason::Proved));
+    }
+
+    // With other bytes than those of its blob, it was made of the blob, or it is damaged itself.
+    let hash = Aside::hash_of(copy).ok()?;
+    if !is_copy_of(copy, &hash) {
+        return Some(Permit::because(Reason::NoOriginal));
+    }
+
+    let is_stored = verify(&blobs.paths.blob(&hash), &hash).is_ok() || store_copy(blobs, copy) == Some(hash);
+    is_stored.then_some(Permit::because(Reason::Proved))
+}
+
+/// Stores the bytes of a copy durably, and returns their hash.
+fn store_copy(blobs: &Blobs, copy: &Path) -> Option<Hash> {
+    let mut file = File::open(copy).ok()?;
+    let size = file.metadata().ok()?.len();
+    let staged = blobs.stage(&mut file, copy, size).ok()?;
+    blobs.store_staged(staged).ok().map(|blob| blob.hash)
+}
+
+fn remove_copy(permit: Permit, folder: &Path) -> io::Result<()> {
+    files::remove_if_there(&folder.with_extension(GIVEN_UP_ENDING))?;
+    permit.remove_folder(folder)
+}
+
 /// Runs [`remove_unused_copies`] when the program starts, since it may be long until somebody asks for a copy.
-pub(super) fn remove_expired_copies(paths: &BlobPaths) {
-    remove_unused_copies(paths, COPY_LIFETIME);
+pub(super) fn remove_expired_copies(blobs: &Blobs) {
+    remove_unused_copies(blobs, COPY_LIFETIME, BLOB_BYTES_MAX);
 }
 
 /// The copy in a folder, if nothing was changed since it was handed out.
@@ -185,12 +239,17 @@ fn find_or_make_copy(
             number += 1;
             continue;
         } else if let Err(error) = blobs.read_copy_in_pieces(&file, &content_hash, &mut |_| Ok(())) {
-            if error.is_stop() {
+            if !matches!(error, BlobError::Corrupt { .. }) {
                 return Err(error);
             }
             // The bytes rotted, or a power cut came before they were on the disk. The next round makes the copy again.
-            ONLY_A_COPY.remove_folder(&folder).map_err(write_failed)?;
+            remove_copy(Permit::because(Reason::NoOriginal), &folder).map_err(write_failed)?;
             continue;
+        }
+
+        // The blob may have come back since it was given up.
+        if blobs.has(hash) {
+            files::remove_if_there(&folder.with_extension(GIVEN_UP_ENDING)).map_err(&write_failed)?;
         }
         mark_handed_out(&folder, &file).map_err(write_failed)?;
         return Ok(file);

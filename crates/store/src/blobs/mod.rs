@@ -113,14 +113,16 @@ impl Blobs {
     pub fn open(home: &Home) -> Blobs {
         let paths = BlobPaths::new(home);
         OpenParts::remove_orphaned_lists(&paths);
-        lent::remove_expired_copies(&paths);
-        Blobs {
+
+        let blobs = Blobs {
             paths,
             lists: Arc::default(),
             open_parts: Arc::default(),
             lending: Arc::default(),
             report: None,
-        }
+        };
+        lent::remove_expired_copies(&blobs);
+        blobs
     }
 
     /// Stores many blobs durably with few syncs: all are written, then synced, then renamed, then the folders are
@@ -214,7 +216,12 @@ impl Blobs {
         files::remove_if_there(&list).map_err(|source| BlobError::Io { path: list, source })?;
 
         let path = self.paths.blob(hash);
-        files::was_there(permit.remove_file(&path)).map_err(|source| BlobError::Io { path, source })
+        let was_here =
+            files::was_there(permit.remove_file(&path)).map_err(|source| BlobError::Io { path, source })?;
+        if was_here {
+            self.note_given_up(hash);
+        }
+        Ok(was_here)
     }
 
     /// All blobs with their sizes in bytes, in order of hashes.

@@ -17,8 +17,9 @@ use crate::images::files::write_failure;
 use crate::images::writing::create_folder;
 use crate::prelude::*;
 
-/// For what an earlier export has made of the album's photos.
-const ONLY_A_COPY: Permit = Permit::because(Reason::NoOriginal);
+/// For what an earlier export has made for the page's visitors. No original is written here, and what has left the album must not
+/// stay in a folder that is put on the web.
+const MADE_FOR_VISITORS: Permit = Permit::because(Reason::NoOriginal);
 
 const PAGE: &str = "index.html";
 const FILES: &str = "index_files";
@@ -71,7 +72,7 @@ impl WebFolder {
         let (found, deleted): (BTreeSet<_>, BTreeSet<_>) =
             there.into_iter().partition(|file| wanted.contains(file));
         for path in deleted.iter().map(|file| files.join(file)) {
-            ONLY_A_COPY.remove_file(&path).map_err(|error| io_failure(&path, error))?;
+            MADE_FOR_VISITORS.remove_file(&path).map_err(|error| io_failure(&path, error))?;
         }
         Ok(WebFolder { dir, found, deleted, written: Mutex::default() })
     }
@@ -146,7 +147,7 @@ fn find_files(dir: &Path) -> io::Result<BTreeSet<String>> {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with(UNFINISHED) {
-            ONLY_A_COPY.remove_file(entry.path())?;
+            MADE_FOR_VISITORS.remove_file(entry.path())?;
         } else if name.len() == 1 && entry.file_type()?.is_dir() {
             for file in std::fs::read_dir(entry.path())? {
                 let file = file?.file_name().to_string_lossy().into_owned();
