@@ -2,6 +2,7 @@
 
 mod cloning;
 mod labels;
+mod mounts;
 mod moving;
 mod network;
 mod shared_sync;
@@ -13,6 +14,8 @@ mod system;
 pub use cloning::clone_into;
 #[doc(hidden)]
 pub use labels::{has_label, set_label};
+#[doc(hidden)]
+pub use mounts::{is_unmounted, mount_point};
 #[doc(hidden)]
 pub use moving::move_without_replacing;
 pub use network::network_file_system;

@@ -1,9 +1,9 @@
 //! The top folder of a tree: whether its disk is there, and the lock by which one export at a time writes it.
-//!
-//! A disk that is away may leave an empty folder where it was mounted. Writing there would fill the computer's own disk.
 
 use std::fs::{File, TryLockError};
 use std::path::Path;
+
+use platform::disk::{is_unmounted, mount_point};
 
 use crate::images::writing::{create_folder, io_failure};
 use crate::prelude::*;
@@ -63,7 +63,7 @@ impl Root {
 
         if !mark_path.exists() {
             match former_disk {
-                Some(former) if former != disk && Path::new(former).starts_with(&disk) => {
+                Some(former) if is_unmounted(former.as_ref(), disk.as_ref()) => {
                     let message = format!("the disk of {} is not connected at {former}", dir.display());
                     return Err(Failure::new(
                         Code::Unreachable,
@@ -94,14 +94,4 @@ fn gone(dir: &Path) -> Failure {
     let dir = dir.display().to_string();
     let hint = format!("connect its disk, or begin anew with /export {} --all-albums", as_argument(&dir));
     Failure::new(Code::Unreachable, format!("{dir} is not there, or was emptied"), hint)
-}
-
-/// The topmost folder of the disk on which a path is, or would be made.
-fn mount_point(path: &Path) -> Option<PathBuf> {
-    let disk_of = |folder: &Path| platform::disk::file_id(folder).ok().map(|(disk, _)| disk);
-    let existing = path.ancestors().find_map(|folder| folder.canonicalize().ok())?;
-    let disk = disk_of(&existing)?;
-
-    let on_that_disk = existing.ancestors().take_while(|folder| disk_of(folder) == Some(disk));
-    on_that_disk.last().map(Path::to_owned)
 }
