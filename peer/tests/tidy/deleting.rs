@@ -23,7 +23,7 @@ const MAKERS_OF_PERMITS: &[&str] = &[
     "node/src/vaults/copies.rs",
     "node/src/vaults/deleting.rs",
     "node/src/vaults/unlogged.rs",
-    "store/src/backup/write.rs",
+    "store/src/backup/comparing.rs",
     "store/src/blobs/aside.rs",
     "store/src/blobs/lent.rs",
     "store/src/blobs/mod.rs",

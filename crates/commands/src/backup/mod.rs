@@ -21,7 +21,7 @@ const NAMES_SHOWN: usize = 10;
 ///
 /// calotype may be running meanwhile. The folder must be new, empty, or an earlier backup of this home; then only new images
 /// are copied, and none is deleted. Images whose originals neither this machine nor the backup has are named (exit code 7).
-/// Originals that this machine has lost are copied back from it.
+/// Originals and edits that this machine has lost are copied back from it.
 /// The homes of your household are in it too. The backup holds your secret keys: keep it private.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -63,6 +63,12 @@ struct BackupKeys {
     /// The images whose originals this computer had lost, and has got back from the backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     given_back: Vec<String>,
+    /// How many edits it has got back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    edits_given_back: Option<u64>,
+    /// The folders of earlier states that stay in the backup, because they may have more than the new ones.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept_states: Vec<String>,
 }
 
 impl ReplyKeys for BackupKeys {}
@@ -75,14 +81,17 @@ impl Command for Backup {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { dir, settings, verify } = self;
         let people = covering::people_of(node).await?;
-        let made = node::backup::make_for(
+        let made = node::backup::make_and_recover(
             node::backup::Purpose::Keeping,
             node,
             (dir.clone(), settings),
             verify,
             progress_sender,
         );
-        let (mut report, mut given_back) = Box::pin(made).await?;
+        let (mut report, recovered) = Box::pin(made).await?;
+        let mut given_back = recovered.images;
+        let mut edits = recovered.edits;
+        let mut kept_states = Vec::from_iter(recovered.kept_state.map(|folder| folder.display().to_string()));
 
         for person in people {
             if report.stopped {
@@ -96,7 +105,10 @@ impl Command for Backup {
             let request = Request::from(request).with_flags(AddedFlags::default());
             let reply = covering::ask(&person, request, progress_sender).await;
             if let Ok(reply) = &reply {
-                given_back.extend(reply.keys::<BackupKeys>()?.given_back);
+                let keys = reply.keys::<BackupKeys>()?;
+                given_back.extend(keys.given_back);
+                edits += keys.edits_given_back.unwrap_or(0);
+                kept_states.extend(keys.kept_states);
             }
 
             let failure = match reply.map(Reply::without_keys).and_then(BackupReport::try_from) {
@@ -113,7 +125,8 @@ impl Command for Backup {
 
         given_back.sort();
         given_back.dedup();
-        Ok(Reply::BackedUp(report).with_keys(&BackupKeys { given_back }))
+        let keys = BackupKeys { given_back, edits_given_back: (edits > 0).then_some(edits), kept_states };
+        Ok(Reply::BackedUp(report).with_keys(&keys))
     }
 }
 
@@ -187,6 +200,14 @@ impl Show for BackupReport {
         if !keys.given_back.is_empty() {
             let names = human::list_names(&keys.given_back, 10);
             page.out += &format!("copied back from the backup, as this computer had lost them: {names}\n");
+        }
+        if let Some(count) = keys.edits_given_back {
+            let edits = human::count(count, "edit", "edits");
+            page.out += &format!("got {edits} back from the backup that this computer had lost\n");
+        }
+        for folder in &keys.kept_states {
+            page.notes +=
+                &format!("the earlier state may have more than this one, and is kept as {}\n", clean(folder));
         }
         Ok(page)
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::BlobHash;
 use messages::{Code, Failure, Progress};
 use serde::{Deserialize, Serialize};
 use store::backup::{BackupError, Flaw, NewBackup};
@@ -11,7 +11,7 @@ use store::{Blobs, Hash, Home};
 
 use super::giving_back::{give_back, missed_files};
 use super::other_files::OtherFiles;
-use super::{ACCOUNT, HISTORY, SETTINGS, central_files, explain, people};
+use super::{ACCOUNT, HISTORY, SETTINGS, central_files, disk, explain, lost_edits, people};
 use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, Household, other_homes};
@@ -92,6 +92,19 @@ pub enum Purpose {
     MovingOut,
 }
 
+/// What a backup has done because the home had lost something.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Recovered {
+    /// The names of the images whose originals the home has got back.
+    pub images: Vec<String>,
+    /// How many edits it has got back.
+    pub edits: u64,
+    /// The folder of an earlier state that stays, because it may have more than the new one.
+    pub kept_state: Option<PathBuf>,
+}
+
 /// A backup that is under way. Its methods block.
 struct Run {
     backup: NewBackup,
@@ -131,6 +144,19 @@ pub async fn make_for(
     verify: bool,
     progress_sender: &ProgressSender,
 ) -> Result<(BackupReport, Vec<String>), Failure> {
+    let made = Box::pin(make_and_recover(purpose, handle, (dir, settings), verify, progress_sender));
+    made.await.map(|(report, recovered)| (report, recovered.images))
+}
+
+/// As [`make`]. Also returns what the home had lost, and has got back from the backup.
+#[doc(hidden)]
+pub async fn make_and_recover(
+    purpose: Purpose,
+    handle: &Handle,
+    (dir, settings): (PathBuf, PathBuf),
+    verify: bool,
+    progress_sender: &ProgressSender,
+) -> Result<(BackupReport, Recovered), Failure> {
     let read_home = |node: &mut Node| {
         let device = node.account.as_ref().map(|account| account.certificate.device.hex());
         (node.home.clone(), device, node.config.central.clone())
@@ -141,19 +167,23 @@ pub async fn make_for(
     })?;
     let _ = progress_sender.try_send(Progress::new("copying the database", 0, 0, "nothing"));
 
-    let vaults = handle.vaults.clone();
+    let db = handle.with(|node| node.db().clone()).await?;
+    let own_handle = handle.clone();
     let progress_sender = progress_sender.clone();
     let begin = move || {
         refuse_inside(&dir, &home)?;
+        disk::require_mounted(&db, &dir)?;
+        // The node has the account in its memory, so it would not notice that the file is damaged.
+        crate::account::Account::load(&home)?;
+
         let is_part = people::as_part(&home, &dir).is_some();
         let mut run =
             Run::begin(home, &dir, &device[..DEVICE_DIGITS], verify, progress_sender).map_err(explain)?;
+        disk::remember(&db, &dir);
+        lost_edits::begin_lineage(&db);
 
-        let added = match purpose {
-            Purpose::Keeping => run.backup.add_home_database(),
-            Purpose::MovingOut => run.backup.add_home_database_without(&vaults.values_of_household()),
-        };
-        added.and_then(|()| run.add_small_files(&settings)).map_err(explain)?;
+        add_database(&mut run.backup, purpose, &own_handle)?;
+        run.add_small_files(&settings).map_err(explain)?;
 
         // For a person's part, the first home's state has the central.
         if let CentralChoice::Embedded { dir } = &central
@@ -163,13 +193,10 @@ pub async fn make_for(
             run.report.has_central = Some(central_files::add(&mut run.backup, dir).map_err(explain)?);
         }
 
-        let left_out = run.backup.albums_left_out().map_err(explain)?;
-        Ok::<_, Failure>((Box::new(run), left_out))
+        Ok::<_, Failure>(Box::new(run))
     };
-    let (mut run, left_out) = blocking(begin).await?;
-
-    let dir = run.report.dir.clone();
-    handle.read_snapshot(move |node| refuse_lost_albums(node, &left_out, &dir)).await??;
+    let run = blocking(begin).await?;
+    let (mut run, edits) = Box::pin(recover_edits(handle, run, purpose)).await?;
 
     // Listed after the database was copied, so that no image of that copy is overlooked.
     handle.vaults.loaded().await?;
@@ -196,7 +223,7 @@ pub async fn make_for(
         }
     }
     if run.report.stopped {
-        return Ok((run.report, Vec::new()));
+        return Ok((run.report, Recovered { edits, ..Recovered::default() }));
     }
 
     let handle = handle.clone();
@@ -204,23 +231,54 @@ pub async fn make_for(
         let returned = run.give_files_back(&handle, &named.missed);
         run.finish(&handle.blobs, named, &returned).map_err(explain)
     };
-    blocking(finish).await
+    let (report, recovered) = blocking(finish).await?;
+    Ok((report, Recovered { edits, ..recovered }))
 }
 
-/// An album leaves a home only by a quit. If the backup has another one that the home lacks, then the home has lost its database, or
-/// was restored from an older backup. The backup may have the last copy of that album.
-fn refuse_lost_albums(node: &Snapshot, left_out: &[Hash], dir: &str) -> Result<(), Failure> {
-    let is_lost = |id: &&Hash| !crate::albums::was_ever_quit(node, &AlbumId(**id));
-    let lost_count = left_out.iter().filter(is_lost).count() as u64;
-    if lost_count == 0 {
-        return Ok(());
+/// Blocks.
+fn add_database(backup: &mut NewBackup, purpose: Purpose, handle: &Handle) -> Result<(), Failure> {
+    let added = match purpose {
+        Purpose::Keeping => backup.add_home_database(),
+        Purpose::MovingOut => backup.add_home_database_without(&handle.vaults.values_of_household()),
+    };
+    added.map_err(explain)
+}
+
+/// Gives the home the edits back that only the backup has, and then copies its database again. Returns their number.
+/// Fails: `damaged` if the new state would still lack some.
+async fn recover_edits(
+    handle: &Handle,
+    mut run: Box<Run>,
+    purpose: Purpose,
+) -> Result<(Box<Run>, u64), Failure> {
+    let dir = run.report.dir.clone();
+    let (mut backup, incomplete) = lost_edits::find(handle, run.backup, &dir).await?;
+    if incomplete.is_empty() {
+        run.backup = backup;
+        return Ok((run, 0));
     }
 
-    let albums = terminal::human::count(lost_count, "album", "albums");
-    let message =
-        format!("the backup in {dir} has {albums} that this home has lost, so it is left unchanged");
-    let hint = "to get all back, move the home away and run `calotype restore-backup` with that folder; or back up into a new one";
-    Err(Failure::new(Code::Damaged, message, hint))
+    let mut edits = 0;
+    for album in incomplete {
+        let count;
+        (backup, count) = lost_edits::give_back(handle, backup, album).await?;
+        edits += count;
+    }
+
+    // `fsck` may have set the files of these edits aside. Any that stay there are copied back from the backup.
+    if let Err(failure) = Box::pin(crate::keep::aside::take_back(handle)).await {
+        tracing::info!("{}", failure.message);
+    }
+
+    let own_handle = handle.clone();
+    let add_again = move || add_database(&mut backup, purpose, &own_handle).map(|()| backup);
+    let (backup, incomplete) = lost_edits::find(handle, blocking(add_again).await?, &dir).await?;
+    if !incomplete.is_empty() {
+        return Err(lost_edits::refusal(&dir, "edits"));
+    }
+
+    run.backup = backup;
+    Ok((run, edits))
 }
 
 fn refuse_inside(dir: &Path, home: &Home) -> Result<(), Failure> {
@@ -376,13 +434,13 @@ impl Run {
         returned
     }
 
-    /// Ends the backup. Also returns the names of the images that were given back.
+    /// Ends the backup. Also returns the images that were given back, and the state that is kept.
     fn finish(
         self,
         blobs: &Blobs,
         named: Named,
         returned: &Returned,
-    ) -> Result<(BackupReport, Vec<String>), BackupError> {
+    ) -> Result<(BackupReport, Recovered), BackupError> {
         let Run { mut backup, mut report, other_files, flaws, home, .. } = self;
         for hash in &named.others {
             backup.keep_blob(hash);
@@ -416,7 +474,7 @@ impl Run {
         report.kept = kept.len() as u64;
         report.damaged += other_files.damaged;
         report.lacking.extend(other_files.not_taken);
-        backup.finish(clock_ms() / 1000)?;
-        Ok((report, given_back))
+        let kept_state = backup.finish_and_tell(clock_ms() / 1000)?;
+        Ok((report, Recovered { images: given_back, edits: 0, kept_state }))
     }
 }

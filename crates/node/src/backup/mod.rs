@@ -3,7 +3,9 @@
 
 mod central_files;
 mod contents;
+mod disk;
 mod giving_back;
+mod lost_edits;
 mod make;
 mod other_files;
 mod people;
@@ -15,6 +17,8 @@ use messages::{Code, Failure};
 use store::backup::BackupError;
 
 pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
+#[doc(hidden)]
+pub use make::{Recovered, make_and_recover};
 pub use other_files::RESTORED_RECORD;
 pub(crate) use restore::refuse_unfinished_restore;
 pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};

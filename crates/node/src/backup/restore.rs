@@ -193,8 +193,8 @@ fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Re
     Account::remove(home)?;
     let database = backup.restore_database(DATABASE, &in_home(DATABASE)).map_err(explain)?;
     // This keeps what is good of a damaged one, and refuses one of a newer calotype.
-    let was_rebuilt = fsck::check_database(home)?.rebuilt;
-    if was_rebuilt || database != FileState::Good {
+    let (checked, _) = fsck::check_database(home, &[])?;
+    if checked.rebuilt || database != FileState::Good {
         report.damaged.push(DATABASE.into());
     }
     let (db, _) = Db::open(home).map_err(|error| error.failure())?;

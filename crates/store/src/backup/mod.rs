@@ -6,6 +6,7 @@
 //!   calotype-backup-DEVICE.txt   says whose backup this is, and is its lock
 //!   blobs/xx/HASH                as in a home; a backup only adds to them
 //!   state-NUMBER-SECONDS/        the database, the caller's small files, and checksums.txt
+//!   kept-state-NUMBER-SECONDS/   an earlier state that may have more than the one after it
 //!   tmp/                         unfinished files
 //!   household/NAME/              the mark and the states of a person's home; its blobs are in DIR/blobs, so each is there once
 //! ```
@@ -16,6 +17,7 @@
 //! [`NewBackup`] writes, and [`Backup`] reads.
 
 mod checksums;
+mod comparing;
 mod copy;
 mod read;
 mod write;
@@ -26,6 +28,8 @@ use std::path::{Path, PathBuf};
 
 use crate::{Hash, files};
 
+#[doc(hidden)]
+pub use comparing::LINEAGE;
 pub use copy::{Copied, Flaw, OnProgress};
 pub use read::{Backup, FileState};
 pub use write::NewBackup;

@@ -1,25 +1,23 @@
 //! Makes a backup, or brings one up to date. The caller adds the databases first and the blobs last: bytes are stored before the
 //! op that names them, so the blobs then cover the copy of the database.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use platform::deleting::{Permit, Reason};
 use platform::disk;
 
 use super::checksums::{self, Checksums};
+use super::comparing::Comparison;
 use super::copy::{Break, Copied, OnProgress, copy_blobs, copy_file, read_hashed};
 use super::{
     BackupError, DATABASE, MARK_PREFIX, StateName, blob_path, blob_size, error_at, find_mark,
     folder_of_person, lock, make_folder, names_in, state_prefix,
 };
 use crate::db::snapshot;
-use crate::files::disk_space;
+use crate::files::{disk_space, remove_if_there};
 use crate::{Hash, Home, Trouble, sync_user_dir};
-
-/// An earlier state goes only when the new one is durable. The photos lie outside the states, and stay.
-const REPLACED: Permit = Permit::because(Reason::Proved);
 
 /// What the file that marks a backup tells a person. The program reads only its name.
 const MARK_TEXT: &str = "This folder is a backup of calotype. It holds secret keys: keep it private.\n\
@@ -37,6 +35,10 @@ pub struct NewBackup {
     /// The folder of this home's states: the top, or a person's folder.
     states: PathBuf,
     checksums: Checksums,
+    /// How the newest earlier state compares with the database that was added last, once that is known.
+    comparison: Option<Comparison>,
+    /// The albums whose ops may leave the backup.
+    given_up: BTreeSet<Hash>,
     _lock: File,
 }
 
@@ -77,8 +79,7 @@ impl NewBackup {
         let mut mark = claim_folder(path, device)?;
         prepare(path, &mut mark, MARK_TEXT).map_err(error_at(path, 0))?;
 
-        let checksums = Checksums::default();
-        Ok(NewBackup { home: home.clone(), path: path.into(), states: path.into(), checksums, _lock: mark })
+        Ok(NewBackup::locked(home, path, path.into(), mark))
     }
 
     /// Begins the backup of a person's home within that of the household's first home, which must be at `path`.
@@ -93,8 +94,19 @@ impl NewBackup {
         prepare(path, &mut mark, PERSON_MARK_TEXT).map_err(&failed)?;
         sync_user_dir(path).map_err(&failed)?;
 
-        let checksums = Checksums::default();
-        Ok(NewBackup { home: home.clone(), path: path.into(), states, checksums, _lock: top_mark })
+        Ok(NewBackup::locked(home, path, states, top_mark))
+    }
+
+    fn locked(home: &Home, path: &Path, states: PathBuf, lock: File) -> Self {
+        NewBackup {
+            home: home.clone(),
+            path: path.into(),
+            states,
+            checksums: Checksums::default(),
+            comparison: None,
+            given_up: BTreeSet::new(),
+            _lock: lock,
+        }
     }
 
     /// Whether the system keeps other users out of the backup.
@@ -131,6 +143,11 @@ impl NewBackup {
     }
 
     fn add_checked_database(&mut self, from: &Path) -> Result<(), BackupError> {
+        // The database is added a second time if the home has got edits back.
+        let added = self.new_state().join(DATABASE);
+        remove_if_there(&added).map_err(error_at(&added, 0))?;
+        self.comparison = None;
+
         self.add_database(DATABASE, from)?;
         let why = match snapshot::verify(&self.new_state().join(DATABASE)) {
             Ok(report) if report.is_clean() => return Ok(()),
@@ -143,14 +160,47 @@ impl NewBackup {
     /// The albums that the earlier state has, and the database that was just added has not.
     /// A state that is damaged elsewhere counts too, as a restore saves its good rows. One whose albums cannot be listed has none.
     pub fn albums_left_out(&self) -> Result<Vec<Hash>, BackupError> {
-        let Some(state) = StateName::newest(&names_in(&self.states)?) else { return Ok(Vec::new()) };
-        let earlier = self.states.join(state.text()).join(DATABASE);
+        let Some(earlier) = self.earlier_database()? else { return Ok(Vec::new()) };
 
         let added = snapshot::albums(&self.new_state().join(DATABASE))
             .map_err(|error| BackupError::Database { path: self.home.database(), why: error.to_string() })?;
         let mut left_out = snapshot::albums(&earlier).unwrap_or_default();
         left_out.retain(|album| !added.contains(album));
         Ok(left_out)
+    }
+
+    /// The albums of which the earlier state has ops that the database that was just added has not.
+    #[doc(hidden)]
+    pub fn albums_with_ops_left_out(&mut self) -> Result<BTreeSet<Hash>, BackupError> {
+        let Some(earlier) = self.earlier_database()? else { return Ok(BTreeSet::new()) };
+
+        let comparison = Comparison::read(&earlier, &self.new_state().join(DATABASE));
+        Ok(self.comparison.insert(comparison).albums_with_ops_left_out.clone())
+    }
+
+    /// The hashes and bytes of an album's good ops in the earlier state, in the order in which they were stored.
+    #[doc(hidden)]
+    pub fn earlier_ops(&self, album: &Hash) -> Result<Vec<(Hash, Vec<u8>)>, BackupError> {
+        let Some(earlier) = self.earlier_database()? else { return Ok(Vec::new()) };
+
+        let mut ops = Vec::new();
+        snapshot::read_ops(&earlier, &mut |other, hash, bytes| {
+            if other == *album {
+                ops.push((hash, bytes.to_vec()));
+            }
+        });
+        Ok(ops)
+    }
+
+    /// Says that the user has quit an album, so that its ops are no reason to keep the earlier state.
+    #[doc(hidden)]
+    pub fn give_up_album(&mut self, album: Hash) {
+        self.given_up.insert(album);
+    }
+
+    fn earlier_database(&self) -> Result<Option<PathBuf>, BackupError> {
+        let state = StateName::newest(&names_in(&self.states)?);
+        Ok(state.map(|state| self.states.join(state.text()).join(DATABASE)))
     }
 
     /// Adds an SQLite database as it is at one moment, while others may write to it.
@@ -330,8 +380,14 @@ impl NewBackup {
         is_there
     }
 
-    /// Makes the new state the one that counts, and deletes earlier ones. `seconds`: the time, since 1970.
+    /// Makes the new state the one that counts, and deletes the earlier ones that it replaces. `seconds`: the time, since 1970.
     pub fn finish(self, seconds: u64) -> Result<(), BackupError> {
+        self.finish_and_tell(seconds).map(drop)
+    }
+
+    /// As [`NewBackup::finish`]. Returns the folder of an earlier state that is kept, because it may have more than the new one.
+    #[doc(hidden)]
+    pub fn finish_and_tell(mut self, seconds: u64) -> Result<Option<PathBuf>, BackupError> {
         let names = names_in(&self.states)?;
         let number = StateName::newest(&names).map_or(1, |newest| newest.number.saturating_add(1));
         let name = StateName { number, seconds };
@@ -350,11 +406,34 @@ impl NewBackup {
             self.states.parent().map_or(Ok(()), sync_user_dir)
         };
         commit().map_err(error_at(&self.path, text.len() as u64))?;
-        for earlier in names.iter().filter(|name| StateName::parse(name).is_some()) {
-            // If it stays, the next backup tries again.
-            let _ = REPLACED.remove_folder(self.states.join(earlier));
+
+        let mut earlier_states: Vec<StateName> =
+            names.iter().filter_map(|name| StateName::parse(name)).collect();
+        earlier_states.sort_unstable();
+
+        // The newest comes first, as the stored comparison is about that one. If one stays, the next backup tries again.
+        let new_database = self.states.join(name.text()).join(DATABASE);
+        let mut kept = None;
+        for earlier in earlier_states.into_iter().rev() {
+            let folder = self.states.join(earlier.text());
+            let comparison = self
+                .comparison
+                .take()
+                .unwrap_or_else(|| Comparison::read(&folder.join(DATABASE), &new_database));
+
+            if let Some(permit) = comparison.permit(&self.given_up) {
+                // A state that is half deleted would look damaged, and be kept. So it goes to `tmp/` first.
+                let doomed = self.path.join("tmp").join(earlier.text());
+                let _ = disk::rename(&folder, &doomed).and_then(|()| permit.remove_folder(&doomed));
+                continue;
+            }
+
+            let kept_folder = self.states.join(format!("kept-{}", earlier.text()));
+            if disk::rename(&folder, &kept_folder).is_ok() {
+                kept.get_or_insert(kept_folder);
+            }
         }
-        Ok(())
+        Ok(kept)
     }
 }
 

@@ -2,8 +2,11 @@
 
 use std::path::Path;
 
+use rusqlite::{Connection, OptionalExtension as _};
+
 use crate::Hash;
-use crate::db::{Trouble, VerifyReport, connect, read};
+use crate::db::checksum::op_is_good;
+use crate::db::{Trouble, VerifyReport, connect, read, salvage};
 
 /// Writes all that a database holds at one moment into the empty file `to`, without a sync. Writers go on meanwhile.
 pub(crate) fn write(from: &Path, to: &Path) -> Result<(), (Trouble, rusqlite::Error)> {
@@ -22,6 +25,45 @@ pub(crate) fn albums(path: &Path) -> rusqlite::Result<Vec<Hash>> {
     let db = connect::open_reader(path)?;
     let mut query = db.prepare("SELECT album FROM albums")?;
     query.query_map([], |row| row.get(0))?.collect()
+}
+
+/// Calls `on_op(album, hash, bytes)` for each good op of such a copy, which may be damaged. An op may come twice then. Returns
+/// whether all rows were good.
+pub(crate) fn read_ops(path: &Path, on_op: &mut dyn FnMut(Hash, Hash, &[u8])) -> bool {
+    let Ok(db) = connect::open_reader(path) else { return false };
+    if scan_ops(&db, on_op).unwrap_or(false) {
+        return true;
+    }
+
+    for op in salvage::salvage_rows(&db).ops.values() {
+        on_op(op.album, op.hash, &op.bytes);
+    }
+    false
+}
+
+/// The quick way, which ends at the first damage. Returns whether there was none.
+fn scan_ops(db: &Connection, on_op: &mut dyn FnMut(Hash, Hash, &[u8])) -> rusqlite::Result<bool> {
+    let mut query =
+        db.prepare("SELECT album, hash, bytes, chk FROM ops LEFT JOIN albums USING (a) ORDER BY n")?;
+    let mut rows = query.query([])?;
+    let bytes_column = 2;
+
+    while let Some(row) = rows.next()? {
+        let album: Hash = row.get(0)?;
+        let hash: Hash = row.get(1)?;
+        if !op_is_good(&album, &hash, row, bytes_column) {
+            return Ok(false);
+        }
+        on_op(album, hash, row.get_ref(bytes_column)?.as_blob()?);
+    }
+    Ok(true)
+}
+
+/// A small value of such a copy, unchecked.
+pub(crate) fn value(path: &Path, space: &str, key: &[u8]) -> rusqlite::Result<Option<Vec<u8>>> {
+    let db = connect::open_reader(path)?;
+    db.query_row("SELECT value FROM kv WHERE space = ?1 AND key = ?2", (space, key), |row| row.get(0))
+        .optional()
 }
 
 /// Deletes small values from such a copy. `is_left_out` gets the space and the key of each. Their bytes stay in its free pages.
