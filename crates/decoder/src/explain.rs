@@ -13,6 +13,12 @@ use crate::DecodeError;
 pub use crate::read_file::{read_failure, read_file, read_head, read_picture_file};
 use messages::{Code, Failure};
 
+/// The way out if a folder of the home, such as `blobs`, is a link to another disk. Files are stored by renaming them, which works
+/// only within one disk.
+#[doc(hidden)]
+pub const SPLIT_HOME_HINT: &str = "a folder of the home is linked to another disk, but all of it has to be on one: end calotype, \
+                                   put the folder back in place of its link, move the whole home to that disk, and name it with --home";
+
 /// An error with a code and a remedy.
 pub trait ExplainedError: Display {
     /// The error code, and a hint of one line that says what to do.
@@ -116,6 +122,9 @@ impl ExplainedError for BlobError {
         let (code, hint) = match self {
             BlobError::DiskFull { .. } => (Code::DiskFull, "free some space and try again"),
             BlobError::TooLarge { .. } => (Code::TooLarge, "scale it down, or save it in a smaller format"),
+            BlobError::Io { source, .. } if source.kind() == ErrorKind::CrossesDevices => {
+                (Code::Internal, SPLIT_HOME_HINT)
+            }
             _ => (Code::Internal, "check the disk and the folder's permissions, then try again"),
         };
         (code, hint.into())

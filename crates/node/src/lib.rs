@@ -111,11 +111,13 @@ pub use images::{import, library, pattern, poster, view};
 pub use integrity::fsck;
 use integrity::incarnation;
 #[doc(hidden)]
-pub use integrity::missing;
+pub use integrity::{missing, rescue};
 use news::copied_home;
 use run::slot;
 pub use run::{activity, watchdog};
 use storage::small_blobs;
+#[doc(hidden)]
+pub use storage::unlisted;
 pub use storage::{blobs, checkpoint, delivery, disk_room};
 #[doc(hidden)]
 pub use verify::self_test;
@@ -156,6 +158,11 @@ fn explain_home_error(error: &HomeError) -> Failure {
         HomeError::NotOurs { .. } => (Code::Denied, "run this as that user, or use another --home"),
         HomeError::NotAHome { .. } => (Code::Denied, "use another --home, or move those files away"),
         HomeError::DiskFull { .. } => (Code::DiskFull, "free some space and try again"),
+        HomeError::Io { path, .. } if path.is_symlink() && !path.exists() => {
+            let message = format!("{} is a link to a folder that is not there", path.display());
+            let hint = "connect its disk; to keep photos on another disk, move the whole home there, and name it with --home";
+            return Failure::new(Code::Denied, message, hint);
+        }
         _ => (Code::Denied, "check the folder's owner and permissions"),
     };
     Failure::new(code, error.to_string(), hint)

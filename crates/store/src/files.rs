@@ -3,7 +3,7 @@
 
 use std::fs::File;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use platform::disk;
 pub(crate) use platform::disk::{space as disk_space, sync_folder as sync_dir};
@@ -21,6 +21,15 @@ pub fn unhex(text: &str) -> Option<Hash> {
     let hash: Hash = blake3::Hash::from_hex(text).ok()?.into();
     // `from_hex` takes capitals too, and a file has only one name.
     (hex(&hash) == text).then_some(hash)
+}
+
+/// The path with the lowest number, from 1 on, at which nothing is.
+pub(crate) fn free_path(with_number: impl Fn(u64) -> PathBuf) -> PathBuf {
+    let mut number = 1;
+    while with_number(number).symlink_metadata().is_ok() {
+        number += 1;
+    }
+    with_number(number)
 }
 
 /// Creates a folder with mode 0700, or gives an existing one that mode.

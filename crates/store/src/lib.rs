@@ -15,7 +15,7 @@
 //!   parts/HASH.part + HASH.list   a download under way: the bytes so far, and the hashes of its chunks
 //!   checkpoints/ALBUM  an album's state after its first ops, to open it quickly; can be deleted
 //!   index/NAME     what was worked out from files, to find them ([`CacheTable`]); can be deleted
-//!   bad/           what `fsck` found rotten: HASH, calotype.db
+//!   bad/           what `fsck` found rotten: HASH, calotype.db; and checkpoints with ops that the database has lost
 //!   opened/KEY/NAME  read-only copies of image bytes for other programs ([`Blobs::lend`])
 //!   set-aside/ALBUM/NAME  files of no album, which may be last copies ([`Aside`])
 //!   ballast        4 MiB that are given up on a full disk, so that deleting still works

@@ -14,7 +14,7 @@ use commands::api::{Code, Failure, HomeReport, Progress, Reply, Request, Result}
 use commands::control::Control;
 use commands::fsck::CheckKeys;
 use commands::ui::{Meter, Ui};
-use node::missing::{self, MissingOriginal};
+use node::missing;
 
 /// How long to wait for another process that is just leaving the home.
 const LOCK_WAIT: Duration = Duration::from_secs(5);
@@ -22,14 +22,15 @@ const LOCK_WAIT: Duration = Duration::from_secs(5);
 pub fn run(invocation: &Invocation) -> Result<u8> {
     let (ui, home) = (invocation.ui(), invocation.settings.home.value.clone());
     block_on(async move {
-        let (report, missing, mut failure) = check_home(home.clone(), ui).await?;
+        let (report, keys, mut failure) = check_home(home.clone(), ui).await?;
 
         let mut household = Vec::new();
         for person in commands::fsck::homes_checked_with(&home)? {
             let mut entry = PersonsReport::about(&person);
             let found = match check_home(person.path, ui).await {
-                Ok((report, missing, damage)) => {
-                    entry.missing_originals = missing;
+                Ok((report, keys, damage)) => {
+                    entry.missing_originals = keys.missing_originals;
+                    entry.rescue = keys.rescue;
                     entry.checked = Some(report);
                     damage
                 }
@@ -52,7 +53,7 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
             household.push(entry);
         }
 
-        let reply = Reply::Checked(report).with_keys(&CheckKeys { household, missing_originals: missing });
+        let reply = Reply::Checked(report).with_keys(&CheckKeys { household, ..keys });
         match failure {
             None => Ok(exit_code_of_output(ui.print_reply(&reply))),
             Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
@@ -61,24 +62,25 @@ pub fn run(invocation: &Invocation) -> Result<u8> {
 }
 
 /// Returns what was checked in one home, what it lacks, and the failure that tells of its damage.
-async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Vec<MissingOriginal>, Option<Failure>)> {
+async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Option<Failure>)> {
     let control = Control::for_home(&home).reading_keys();
     control.wait_while_suspended(&ui).await?;
 
     let check_here = move || -> Result<_> {
         let mut meter = Meter::new(&ui);
-        let report = node::check(&home, LOCK_WAIT, &mut |so_far| {
+        let (report, rescue) = node::fsck::check_and_rescue(&home, LOCK_WAIT, &mut |so_far| {
             meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
             // The check goes on.
             true
         })?;
-        Ok((missing::in_resting_home(&home, LOCK_WAIT)?, report))
+        let missing_originals = missing::in_resting_home(&home, LOCK_WAIT)?;
+        Ok((CheckKeys { missing_originals, rescue, household: Vec::new() }, report))
     };
 
     let answer = ask_with_progress(Request::CheckHome, &control, &ui, &CancellationToken::new()).await;
-    let ((missing, report), healing_hint) = match answer {
+    let ((keys, report), healing_hint) = match answer {
         Ok(reply) => (
-            (reply.keys::<CheckKeys>()?.missing_originals, HomeReport::try_from(reply)?),
+            (reply.keys::<CheckKeys>()?, HomeReport::try_from(reply)?),
             "calotype fetches it again from other members or a vault",
         ),
         // No node runs, it has ended meanwhile, or it is too old to know the request.
@@ -89,21 +91,32 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, Vec<MissingOri
         Err(failure) => return Err(failure),
     };
 
-    let damage = damage_in(&report, &missing, healing_hint);
-    Ok((report, missing, damage))
+    let damage = damage_in(&report, &keys, healing_hint);
+    Ok((report, keys, damage))
 }
 
 /// `healing_hint` says how what was set aside comes back.
-fn damage_in(report: &HomeReport, missing: &[MissingOriginal], healing_hint: &str) -> Option<Failure> {
+fn damage_in(report: &HomeReport, keys: &CheckKeys, healing_hint: &str) -> Option<Failure> {
     let has_bad_rows = report.bad_ops > 0 || !report.bad_settings.is_empty() || !report.problems.is_empty();
     let (message, hint) = if has_bad_rows && !report.rebuilt {
         (
             "the database is damaged",
             "end the calotype that runs here, and run fsck again: then it can repair it",
         )
+    } else if keys.rescue.has_losses() && keys.rescue.unlisted_files > 0 {
+        (
+            "the database may have lost edits",
+            "end the calotype that runs here, and run fsck again: then it can set the files aside",
+        )
+    } else if keys.rescue.has_losses() {
+        (
+            "albums lack edits or photos that could not be repaired",
+            "they come back from other members or a vault, or when you run `calotype backup` with the folder of your last backup; \
+             otherwise `calotype storage` tells how to add the photos again",
+        )
     } else if report.rebuilt || !report.bad_images.is_empty() {
         ("this home had damage; what was damaged is in bad/", healing_hint)
-    } else if missing.iter().any(|original| original.vanished) {
+    } else if keys.missing_originals.iter().any(|original| original.vanished) {
         ("originals that this computer is to keep are gone from its disk", healing_hint)
     } else if !report.unreadable.is_empty() {
         ("some files cannot be read", "check the disk, then try again")

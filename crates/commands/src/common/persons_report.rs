@@ -27,6 +27,9 @@ pub struct PersonsReport {
     /// Of `fsck`: the originals that the home is to keep and does not have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_originals: Vec<node::missing::MissingOriginal>,
+    /// Of `fsck`: what was done about lost edits.
+    #[serde(skip_serializing_if = "node::rescue::Rescue::is_empty")]
+    pub rescue: node::rescue::Rescue,
     /// Of `storage`: the room that the home takes beyond the first home and those before it in the list.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<u64>,

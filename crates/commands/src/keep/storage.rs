@@ -204,6 +204,9 @@ struct StorageKeys {
     /// The files that are set aside for other members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     kept_for: Vec<node::purge::keepers::KeptFor>,
+    /// How many stored files no album lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unlisted_files: Option<u64>,
 }
 
 impl ReplyKeys for StorageKeys {}
@@ -225,8 +228,9 @@ impl Command for Storage {
         let reply = self.run_for_this_home(node).await?;
         let household = super::household_room::measure(node).await?;
         let kept_for = node::purge::keepers::kept_for_others(node).await?;
+        let unlisted_files = Some(node::unlisted::count(node).await?).filter(|count| *count > 0);
 
-        Ok(reply.with_keys(&StorageKeys { household, kept_for }))
+        Ok(reply.with_keys(&StorageKeys { household, kept_for, unlisted_files }))
     }
 }
 
@@ -386,6 +390,9 @@ impl StorageUse {
         }
 
         let mut notes: String = self.set_aside.iter().map(|folder| folder.advice(&keys.kept_for)).collect();
+        if let Some(count) = keys.unlisted_files {
+            notes += &format!("{}\n", crate::system::fsck::unlisted_text(count));
+        }
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);
         }

@@ -3,6 +3,7 @@
 
 use node::fsck::HomeReport;
 use node::missing::MissingOriginal;
+use node::rescue::Rescue;
 
 use crate::common::persons_report::PersonsReport;
 use crate::prelude::*;
@@ -10,7 +11,8 @@ use crate::prelude::*;
 /// Check all stored files for damage, and set damaged files aside
 ///
 /// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
-/// only if it is not, a damaged database is made anew from what is good in it. Ends with 0 if nothing was damaged, else with 1.
+/// only if it is not, a damaged database is repaired, and files that no album lists are set aside. Ends with 0 if nothing was
+/// damaged, else with 1.
 /// In the first home of a household it checks the homes of all its people.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -31,13 +33,17 @@ impl Command for CheckHome {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let missing = node::missing::in_running_home(node).await;
+        let rescue = Box::pin(node::rescue::in_running_home(node)).await;
         let report = node::fsck::check_running(node, progress_sender).await?;
 
         // If the albums cannot be read because the database is damaged, the report says so better.
         let is_database_sound =
             report.problems.is_empty() && report.bad_ops == 0 && report.bad_settings.is_empty();
         let missing = if is_database_sound { missing? } else { missing.unwrap_or_default() };
-        Ok(Reply::Checked(report).with_keys(&CheckKeys { missing_originals: missing, household: Vec::new() }))
+        let rescue = if is_database_sound { rescue? } else { rescue.unwrap_or_default() };
+
+        let keys = CheckKeys { missing_originals: missing, rescue, household: Vec::new() };
+        Ok(Reply::Checked(report).with_keys(&keys))
     }
 }
 
@@ -52,6 +58,9 @@ pub struct CheckKeys {
     /// The originals that the home is to keep and does not have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_originals: Vec<MissingOriginal>,
+    /// What was done about lost edits, and what could not be done.
+    #[serde(skip_serializing_if = "Rescue::is_empty")]
+    pub rescue: Rescue,
 }
 
 impl ReplyKeys for CheckKeys {}
@@ -71,15 +80,65 @@ fn missing_lines(missing: &[MissingOriginal]) -> String {
     lines
 }
 
+/// What `status`, `storage` and `fsck` say about stored files that no album lists.
+pub(crate) fn unlisted_text(count: u64) -> String {
+    let files = human::count(count, "stored file is", "stored files are");
+    format!(
+        "{files} in no album; end calotype and run `calotype fsck`, which repairs the albums or sets the files aside"
+    )
+}
+
+fn rescue_lines(rescue: &Rescue) -> String {
+    let edits = |count| human::count(count, "edit", "edits");
+    let mut lines = Vec::new();
+
+    if rescue.repaired_edits > 0 {
+        lines.push(format!("repaired from a checkpoint: {}", edits(rescue.repaired_edits)));
+    }
+    if rescue.lost_edits > 0 {
+        lines.push(format!("not repaired: {}", edits(rescue.lost_edits)));
+    }
+
+    for incomplete in &rescue.incomplete_albums {
+        let album = shorten(&incomplete.album, IMAGE_NAME_COLUMNS);
+        lines.push(format!(
+            "without effect in {album} until a lost edit is back: {}",
+            edits(incomplete.edits)
+        ));
+        if !incomplete.photos.is_empty() {
+            lines.push(format!("no longer in {album}: {}", human::list_names(&incomplete.photos, 10)));
+        }
+    }
+
+    if !rescue.set_aside.is_empty() {
+        lines.push(format!("in no album, and set aside: {}", human::list_names(&rescue.set_aside, 10)));
+    }
+    if rescue.previews_set_aside > 0 {
+        let previews =
+            human::count(rescue.previews_set_aside, "preview or small picture", "previews or small pictures");
+        lines.push(format!("in no album, and set aside: {previews}"));
+    }
+    if rescue.unlisted_files > 0 {
+        lines.push(unlisted_text(rescue.unlisted_files));
+    }
+
+    lines.iter().map(|line| format!("  {}\n", clean(line))).collect()
+}
+
 impl Show for HomeReport {
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
         let keys: CheckKeys = keys.read()?;
         let mut page = self.page(paint, columns);
+        page.out += &rescue_lines(&keys.rescue);
         page.out += &missing_lines(&keys.missing_originals);
 
         for person in &keys.household {
             let outcome = match &person.checked {
-                Some(report) => report.page(paint, columns).out + &missing_lines(&person.missing_originals),
+                Some(report) => {
+                    report.page(paint, columns).out
+                        + &rescue_lines(&person.rescue)
+                        + &missing_lines(&person.missing_originals)
+                }
                 None => format!(
                     "not checked: {}\n",
                     shorten(person.error.as_deref().unwrap_or_default(), REASON_COLUMNS)

@@ -263,6 +263,9 @@ struct StatusKeys {
     /// The size of the files that are set aside.
     #[serde(skip_serializing_if = "Option::is_none")]
     set_aside_bytes: Option<u64>,
+    /// How many stored files no album lists, since the database has lost edits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unlisted_files: Option<u64>,
     /// How many of this user's changes lost a conflict, by album.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_shown: Vec<NotShown>,
@@ -402,6 +405,7 @@ impl Status {
             offline: OfflineKey::of(node),
             health,
             set_aside_bytes,
+            unlisted_files: Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0),
             not_shown,
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
@@ -535,6 +539,7 @@ impl NodeState {
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("missing", unlocated),
             ("set aside", set_aside),
+            ("unlisted", keys.unlisted_files.map(super::fsck::unlisted_text).unwrap_or_default()),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),

@@ -319,6 +319,12 @@ impl Engine {
         }
     }
 
+    /// Whether any other device has said that it has a blob, however long ago.
+    #[doc(hidden)]
+    pub fn has_any_receipt(&self, blob: &BlobHash) -> bool {
+        self.transfer.receipts.bits_of(blob) != 0
+    }
+
     /// Dates the receipts of the linked devices, and returns the keys and values that are to be stored, in one write.
     /// `is_last` says that the shell is about to end.
     pub fn take_receipts(&mut self, clock_ms: u64, is_last: bool) -> Vec<(Vec<u8>, Vec<u8>)> {

@@ -11,9 +11,6 @@ use crate::ProgressSender;
 use crate::common::blocking;
 use crate::run::{Handle, Node, Snapshot};
 
-/// The set-aside folder for stored files that no album names.
-const UNNAMED_FOLDER: &str = "files without a name";
-
 /// Empties the store. The node fetches nothing more for its albums, until it is started again.
 pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(), Failure> {
     handle.require_whole_home().await?;
@@ -38,7 +35,7 @@ pub async fn clear_store(handle: &Handle, progress: &ProgressSender) -> Result<(
         let aside = blobs.aside();
         for (hash, _) in blobs.list().map_err(|error| file_failure(&error))? {
             let name = crdt::id::BlobHash(hash).hex();
-            aside.move_in(&hash, UNNAMED_FOLDER, &name).map_err(|error| file_failure(&error))?;
+            aside.move_in(&hash, crate::unlisted::FOLDER, &name).map_err(|error| file_failure(&error))?;
         }
         aside.sync().map_err(|error| file_failure(&error))
     };

@@ -1,20 +1,28 @@
 //! The command `calotype fsck` checks a *home*, a user's data folder: every image file, every setting, and every *op* (signed
 //! change to an album). What is damaged is moved away, so that the node misses it and fetches it from other members. [`check`]
 //! does that while no node runs, and [`check_running`] in a running node, which cannot replace its database.
+//!
+//! Ops that the database has lost are first taken from the albums' checkpoints. `rescue` deals with what is still lost then.
 
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::time::Duration;
 
-use crdt::id::BlobHash;
+use crdt::id::{AlbumId, BlobHash};
+use store::checkpoints::CheckpointFile;
 use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
+use super::rescue::{self, Rescue};
 use crate::blobs::discard_if_damaged;
+use crate::checkpoint::rescue as checkpoints;
 use crate::common::blocking;
 use crate::run::Handle;
-use crate::{ProgressSender, explain_home_error, file_check, incarnation};
+use crate::{ProgressSender, albums, explain_home_error, file_check, incarnation, unlisted};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure, Progress};
+
+/// The problem of a database that is sound in itself, but lacks ops.
+const BEHIND_CHECKPOINT: &str = "it has lost edits that a checkpoint still has";
 
 /// What was checked in a home, and what was wrong.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -55,13 +63,24 @@ pub fn check(
     lock_wait: Duration,
     progress: &mut dyn FnMut(FsckProgress) -> bool,
 ) -> Result<HomeReport, Failure> {
+    check_and_rescue(path, lock_wait, progress).map(|(report, _)| report)
+}
+
+/// As [`check`]. Also returns what was done about lost edits.
+#[doc(hidden)]
+pub fn check_and_rescue(
+    path: &Path,
+    lock_wait: Duration,
+    progress: &mut dyn FnMut(FsckProgress) -> bool,
+) -> Result<(HomeReport, Rescue), Failure> {
     // Every home has this file, since the first start.
     if !path.join("lock").exists() {
         let message = format!("{} is not a home folder of calotype", path.display());
         return Err(Failure::new(Code::NotFound, message, "name the right one with --home"));
     }
     let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
-    let mut report = check_database(&home)?;
+    let (mut report, mut rescue) = check_database(&home, &usable_checkpoints(&home))?;
+
     let blobs = Blobs::open(&home).with_siblings(crate::household::siblings_of(home.path()));
     let images = blobs.fsck(progress).map_err(images_failure)?;
     report.images = images.checked;
@@ -71,7 +90,27 @@ pub fn check(
     report.unreadable = images.unreadable.into_iter().map(unreadable_file).collect();
     report.strays = images.strays.iter().map(|path| path.display().to_string()).collect();
     report.stopped = images.stopped;
-    Ok(report)
+
+    let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
+    checkpoints::remove_spent(&home, &db);
+    if !report.stopped {
+        rescue::in_resting_home(&home, &db, &blobs, &mut rescue)?;
+    }
+    Ok((report, rescue))
+}
+
+/// All checkpoints of a home, except for those that would bring back an album that the user has quit.
+fn usable_checkpoints(home: &Home) -> Vec<CheckpointFile> {
+    let mut files = home.checkpoint_files();
+    files.extend(home.rescued_checkpoints());
+
+    if let Ok((db, _)) = Db::open(home) {
+        let stored = db.albums().unwrap_or_default();
+        files.retain(|file| {
+            stored.contains(&file.album) || !albums::has_stored_quit(&db, AlbumId(file.album))
+        });
+    }
+    files
 }
 
 /// Checks the home of a running node. Damage to the database is only reported.
@@ -89,6 +128,12 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
         }
         Err(error) => report.problems.push(error.to_string()),
     }
+
+    let (home, db) = handle.with(|node| (node.home.clone(), node.db().clone())).await?;
+    if blocking(move || checkpoints::is_any_ahead(&home.rescued_checkpoints(), &db)).await {
+        report.problems.push(BEHIND_CHECKPOINT.to_owned());
+    }
+
     let (listed, strays) =
         blocking(move || Ok((blobs.list()?, blobs.strays()?))).await.map_err(images_failure)?;
     report.strays = strays.iter().map(|path| path.display().to_string()).collect();
@@ -139,19 +184,30 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
     Ok(report)
 }
 
-fn images_failure(error: BlobError) -> Failure {
-    Failure::new(Code::Internal, format!("cannot check the images: {error}"), "check the disk")
+pub(super) fn images_failure(error: BlobError) -> Failure {
+    Failure::new(Code::Internal, format!("cannot check the images: {error}"), error.hint())
 }
 
 fn setting_name(value: &store::BadValue) -> String {
     format!("{}/{}", value.space, String::from_utf8_lossy(&value.key))
 }
 
-/// Checks the database, and makes a new one from what is undamaged if something is wrong.
-pub(crate) fn check_database(home: &Home) -> Result<HomeReport, Failure> {
+/// Checks the database. If something is wrong, makes a new one from the ops of `spares`, and from what is undamaged.
+pub(crate) fn check_database(
+    home: &Home,
+    spares: &[CheckpointFile],
+) -> Result<(HomeReport, Rescue), Failure> {
     let mut report = HomeReport::default();
+    let verify = |db: &Db| {
+        let mut database = db.verify().map_err(|error| error.to_string())?;
+        if database.is_clean() && checkpoints::is_any_ahead(spares, db) {
+            database.problems.push(BEHIND_CHECKPOINT.to_owned());
+        }
+        Ok::<_, String>(database)
+    };
+
     let verified = match Db::open(home) {
-        Ok((db, _)) => db.verify().map_err(|error| error.to_string()),
+        Ok((db, _)) => verify(&db),
         Err(store::OpenError::DiskFull { path }) => return Err(no_room_failure(&path)),
         Err(error @ (store::OpenError::Newer { .. } | store::OpenError::Busy { .. })) => {
             return Err(error.failure());
@@ -161,7 +217,7 @@ pub(crate) fn check_database(home: &Home) -> Result<HomeReport, Failure> {
     match verified {
         Ok(database) if database.is_clean() => {
             (report.ops, report.settings) = (database.ops, database.values);
-            return Ok(report);
+            return Ok((report, Rescue::default()));
         }
         Ok(database) => report.problems = database.problems,
         Err(problem) => report.problems.push(problem),
@@ -170,18 +226,25 @@ pub(crate) fn check_database(home: &Home) -> Result<HomeReport, Failure> {
         let message = format!("cannot rebuild the database: {error}");
         Failure::new(Code::Damaged, message, "the old one is where it was; check the disk")
     };
-    let rebuilt = Db::rebuild(home).map_err(|error| match error {
-        store::OpenError::DiskFull { path } => no_room_failure(&path),
-        error => rebuild_failure(&error),
-    })?;
+    let (rebuilt, repaired_edits) =
+        Db::rebuild_with(home, &checkpoints::ops_in(spares)).map_err(|error| match error {
+            store::OpenError::DiskFull { path } => no_room_failure(&path),
+            error => rebuild_failure(&error),
+        })?;
     let (db, _) = Db::open(home).map_err(|error| rebuild_failure(&error))?;
     // Ops of this device may be lost, and it must not use their numbers again.
     incarnation::forget(&db).map_err(|error| rebuild_failure(&error))?;
+    unlisted::note_loss(&db);
+
     report.rebuilt = true;
-    (report.ops, report.bad_ops) = (rebuilt.ops, rebuilt.lost_ops);
+    report.bad_ops = rebuilt.lost_ops;
+    // The repaired ops that were not even counted as damaged.
+    report.ops = rebuilt.ops + repaired_edits.saturating_sub(rebuilt.lost_ops);
     report.settings = rebuilt.values;
     report.bad_settings = rebuilt.lost_values.iter().map(setting_name).collect();
-    Ok(report)
+
+    let lost_edits = rebuilt.lost_ops.saturating_sub(repaired_edits);
+    Ok((report, Rescue { repaired_edits, lost_edits, ..Rescue::default() }))
 }
 
 fn no_room_failure(path: &Path) -> Failure {

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
+use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
-use crdt::op::Op;
-use crdt::{Album, Trust};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
@@ -16,8 +14,8 @@ use store::{Blobs, Db, Home};
 use crate::account::device_of_home;
 use crate::common::blocking;
 use crate::keep::awaited::{AWAITED, forget_arrived};
-use crate::run::Handle;
-use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
+use crate::run::{Handle, Node, receive_stored_ops};
+use crate::{albums, explain_home_error, explain_read_error, file_check, keep, vaults};
 
 /// An original that an album shows, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -40,23 +38,25 @@ pub fn in_resting_home(path: &Path, lock_wait: Duration) -> Result<Vec<MissingOr
 /// Looks in the home of a running node, which then fetches them again.
 pub async fn in_running_home(handle: &Handle) -> Result<Vec<MissingOriginal>, Failure> {
     let vanished = file_check::discard_vanished(handle).await?;
-    let (path, db) = handle.with(|node| (node.home.path().to_owned(), node.db().clone())).await?;
+    let store_receipts = |node: &mut Node| {
+        keep::store_receipts(node, false);
+        (node.home.path().to_owned(), node.db().clone())
+    };
+    let (path, db) = handle.with(store_receipts).await?;
     let blobs = handle.blobs.clone();
 
-    blocking(move || find(&path, &db, &blobs, &vanished)).await
+    let find_in_database = move || {
+        // Batches are stored in order, so an empty one waits for the receipts.
+        let _ = db.commit_wait(Vec::new());
+        find(&path, &db, &blobs, &vanished)
+    };
+    blocking(find_in_database).await
 }
 
 /// Reads an album from the database, without a node.
 pub(crate) fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
     let mut album = Album::empty(id);
-    let mut receive = |_, _, bytes: &[u8]| {
-        if let Ok(Ok(op)) = std::str::from_utf8(bytes).map(Op::decode) {
-            album.receive(Arc::new(op), Trust::Stored);
-            album.drain_changes();
-        }
-    };
-
-    db.ops(&id.0, 0, &mut receive).map_err(explain_read_error)?;
+    receive_stored_ops(db, &mut album, 0).map_err(explain_read_error)?;
     Ok(album)
 }
 
@@ -70,6 +70,7 @@ fn find(
     let (policy, limits) = keep::read_choices(db)?;
     let has_limit = limits.is_some_and(|limits| limits.bytes.is_some());
     let device = device_of_home(home);
+    let is_on_other_device = keep::stored_receipts(db)?;
 
     forget_arrived(db, blobs);
 
@@ -90,6 +91,8 @@ fn find(
         let own_actors = album.actor_views().into_iter().filter(|actor| Some(actor.device) == device);
         let own_actors: BTreeSet<_> = own_actors.map(|actor| actor.actor).collect();
 
+        let is_in_vault = vaults::stored_contents(db, &album);
+
         // An entry without a shape was added without a file.
         for view in album.images().filter(|view| view.image.shape.is_some()) {
             let file = view.image.hash;
@@ -99,7 +102,10 @@ fn find(
             if !is_absent && !vanished.contains(&file) {
                 continue;
             }
-            if has_limit || policy.previews_only.contains(&id) {
+
+            // A file is freed only if another place has it.
+            let may_be_freed = has_limit || policy.previews_only.contains(&id);
+            if may_be_freed && (is_on_other_device(&file) || is_in_vault(&file)) {
                 given_up.insert(file);
             }
 

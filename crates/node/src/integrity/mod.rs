@@ -3,3 +3,4 @@
 pub mod fsck;
 pub(crate) mod incarnation;
 pub mod missing;
+pub mod rescue;

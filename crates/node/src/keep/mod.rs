@@ -135,6 +135,17 @@ pub(crate) fn read_choices(db: &Db) -> Result<(Policy, Option<Limits>), Failure>
     Ok((policy, limits))
 }
 
+/// Returns a test for files: whether another device has said that it has one. For code that has no node.
+pub(crate) fn stored_receipts(db: &Db) -> Result<impl Fn(&BlobHash) -> bool + use<>, Failure> {
+    // This engine only reads the receipts, so its settings do not matter.
+    let mut engine =
+        Engine::new(engine::Config { strategy: engine::Strategy::Op, anti_entropy: false }, [0; 32]);
+    for (key, value) in db.scan(RECEIPTS, b"").map_err(explain_read_error)? {
+        engine.load_receipts(&key, &value);
+    }
+    Ok(move |file: &BlobHash| engine.has_any_receipt(file))
+}
+
 pub fn limits(node: &Snapshot) -> Limits {
     node.keep.limits
 }

@@ -94,6 +94,9 @@ impl Node {
         }
 
         let blobs = list_image_files(&self.handle.blobs)?;
+        if blobs.is_empty() {
+            crate::unlisted::note_all_listed(self);
+        }
         self.feed(Event::BlobsHere { blobs });
         self.drop_other_checkpoints()?;
 
@@ -112,12 +115,14 @@ impl Node {
         Ok(())
     }
 
-    /// Deletes the snapshot files (*checkpoints*) of albums that are not stored.
+    /// Clears away the snapshot files (*checkpoints*) of albums that are not stored.
     pub(crate) fn drop_other_checkpoints(&self) -> Result<(), Failure> {
-        let albums = self.db().albums().map_err(explain_read_error)?;
-        if let Err(error) = self.home.keep_checkpoints_of(&albums) {
-            tracing::info!("checkpoints of other albums stay: {error}");
-        }
+        let db = self.db();
+        let albums = db.albums().map_err(explain_read_error)?;
+
+        crate::checkpoint::rescue::sort_out(&self.home, db, &albums, |id| {
+            crate::albums::has_stored_quit(db, id)
+        });
         Ok(())
     }
 

@@ -49,7 +49,7 @@ pub use origin::Origin;
 pub(crate) use snapshot::releasing_memory;
 pub use state::{InputQueues, Node, NodeParts, Snapshot};
 pub use storage::Durable;
-pub(crate) use storage::{StoredAlbum, write_of};
+pub(crate) use storage::{StoredAlbum, receive_stored_ops, write_of};
 
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.
 const LONG_TURN: Duration = Duration::from_millis(5);

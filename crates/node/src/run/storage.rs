@@ -12,11 +12,11 @@ use std::sync::Arc;
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, Incarnation};
 use crdt::op::Op;
-use crdt::{Album, Trust};
+use crdt::{Album, Receipt, Trust};
 use decoder::explain::ExplainedError as _;
 use engine::{Event, Me, Token};
 use messages::{Code, Failure};
-use store::{CommitError, Db, Home, Write};
+use store::{CommitError, Db, Home, ReadError, Write};
 use tokio::sync::oneshot;
 
 use super::Node;
@@ -41,25 +41,42 @@ impl StoredAlbum {
         let first_op = coverage.as_ref().map(Coverage::next_op);
 
         let mut start = Box::new(checkpoint.unwrap_or_else(|| Album::empty(album)));
-        let mut unreadable_count = 0;
-        let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
-            // One by one: a list of all would take more memory than the album.
-            Some(Ok(op)) => {
-                start.receive(Arc::new(op), Trust::Stored);
-                start.drain_changes();
-            }
-            _ => unreadable_count += 1,
-        };
-        let loaded = db.ops(&album.0, first_op.unwrap_or(0), &mut decode_op).map_err(|error| {
+        let damaged_count = receive_stored_ops(db, &mut start, first_op.unwrap_or(0)).map_err(|error| {
             let message = format!("cannot read album {}: {error}", album.hex());
             Failure::new(Code::Damaged, message, "end calotype and run `calotype fsck`")
         })?;
-        let damaged_count = loaded.missing() + unreadable_count;
         Ok(StoredAlbum { start, coverage, damaged_count })
     }
 
     pub(crate) fn album(&self) -> &Album {
         &self.start
+    }
+}
+
+/// Hands an album its stored ops, from the arrival number `first_op` on. Returns how many of them are damaged. Blocks.
+pub(crate) fn receive_stored_ops(db: &Db, album: &mut Album, first_op: u64) -> Result<u64, ReadError> {
+    let id = album.id();
+
+    // An op that was lost and has come back is stored after those that build on it. An album lets only a limited number of these
+    // wait, so the rows are read again until that brings nothing more.
+    loop {
+        let count_before = album.op_count();
+        let mut has_any_waited = false;
+        let mut unreadable_count = 0;
+
+        let mut decode_op = |_, _, bytes: &[u8]| match std::str::from_utf8(bytes).ok().map(Op::decode) {
+            // One by one: a list of all would take more memory than the album.
+            Some(Ok(op)) => {
+                has_any_waited |= matches!(album.receive(Arc::new(op), Trust::Stored), Receipt::Early { .. });
+                album.drain_changes();
+            }
+            _ => unreadable_count += 1,
+        };
+        let loaded = db.ops(&id.0, first_op, &mut decode_op)?;
+
+        if !has_any_waited || album.op_count() == count_before {
+            return Ok(loaded.missing() + unreadable_count);
+        }
     }
 }
 

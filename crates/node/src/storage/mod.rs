@@ -5,3 +5,5 @@ pub mod checkpoint;
 pub mod delivery;
 pub mod disk_room;
 pub(crate) mod small_blobs;
+#[doc(hidden)]
+pub mod unlisted;

@@ -27,6 +27,25 @@ const TURN_BYTES: usize = 256 << 10;
 /// An op's text, with its Lamport clock and its file.
 type ReadOp = (u64, Name, String);
 
+/// Returns a test for files: whether one of an album's vaults had one when its log was last read. For code that has no node.
+pub(crate) fn stored_contents(
+    db: &store::Db,
+    album: &crdt::Album,
+) -> impl Fn(&crdt::id::BlobHash) -> bool + use<> {
+    // A key begins with the album and the vault.
+    let prefix_bytes = size_of::<AlbumId>() + size_of::<crdt::id::VaultId>();
+
+    let mut files_by_vault = std::collections::BTreeMap::<Vec<u8>, Vec<LogFile>>::new();
+    for (mut key, json) in db.scan(FILES, &album.id().0).unwrap_or_default() {
+        key.truncate(prefix_bytes);
+        files_by_vault.entry(key).or_default().extend(serde_json::from_slice::<LogFile>(&json).ok());
+    }
+
+    let survey_of = |files: Vec<LogFile>| Survey::new(&Catalog::new(album.id(), files), album);
+    let surveys: Vec<Survey> = files_by_vault.into_values().map(survey_of).collect();
+    move |file: &crdt::id::BlobHash| surveys.iter().any(|survey| survey.holds(*file))
+}
+
 /// Opens the log file that was found, if one was.
 pub(super) async fn open_file(
     name: Name,

@@ -51,6 +51,7 @@ pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of};
 pub use health::VaultHealth;
 pub use household_keys::update_spare_keys_if_due;
 pub use library::Library;
+pub(crate) use log::stored_contents;
 pub use opening::Site;
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};

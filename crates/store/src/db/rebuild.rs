@@ -4,11 +4,12 @@
 //! 1. The database and its write-ahead *log* are copied into `tmp/`.
 //! 2. All rows whose checksums still match are read from the copy (`salvage.rs`): the edits of albums (*ops*) and small
 //!    values.
-//! 3. They are written into a new database in `tmp/`.
+//! 3. They are written into a new database in `tmp/`, after the ops that the caller has from elsewhere.
 //! 4. The old files are kept in `bad/`, and the new database takes their place.
 //!
 //! `tmp/` and `bad/` are in the user's data folder, the *home*.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
@@ -29,6 +30,13 @@ impl Db {
     /// something, or when the database cannot even be opened. The old file goes to `bad/`. This needs as much space
     /// again, and nobody may have the database open. After an error the old file stays in its place.
     pub fn rebuild(home: &Home) -> Result<Rebuilt, OpenError> {
+        Db::rebuild_with(home, &[]).map(|(rebuilt, _)| rebuilt)
+    }
+
+    /// As [`Db::rebuild`], with good ops from another source. They are stored first and in their order, because an album is read in
+    /// the order of its rows. Also returns how many of them the old database could not give.
+    #[doc(hidden)]
+    pub fn rebuild_with(home: &Home, spare_ops: &[Write]) -> Result<(Rebuilt, u64), OpenError> {
         let path = home.database();
         let open_error = |source: io::Error| match files::is_full(&source) {
             true => OpenError::DiskFull { path: path.clone() },
@@ -41,21 +49,39 @@ impl Db {
         let salvaged = salvage(&path, &copy, &new).map_err(open_error)?;
         delete_database(&copy).map_err(open_error)?;
         delete_database(&new).map_err(open_error)?;
-        write_new_database(&new, &salvaged).map_err(|(trouble, source)| match trouble {
+        write_new_database(&new, spare_ops, &salvaged).map_err(|(trouble, source)| match trouble {
             Trouble::NoRoom => OpenError::DiskFull { path: path.clone() },
             _ => OpenError::Sqlite { path: path.clone(), source },
         })?;
         set_aside(home, &path).map_err(open_error)?;
         // If the process ends here, the log is gone and the old file is not. But copies of both are in `bad/`.
         platform::disk::rename(&new, &path).and_then(|()| sync_dir(home.path())).map_err(open_error)?;
+
+        let added_count = count_added(spare_ops, &salvaged);
         let lost_values = salvaged.lost_values.into_iter();
-        Ok(Rebuilt {
+        let rebuilt = Rebuilt {
             ops: salvaged.ops.len() as u64,
             lost_ops: salvaged.lost_ops.len() as u64,
             values: salvaged.values.len() as u64,
             lost_values: lost_values.map(|(space, key)| BadValue { space, key }).collect(),
-        })
+        };
+        Ok((rebuilt, added_count))
     }
+}
+
+/// How many different ops are among the spare ones, and not among those that were salvaged.
+fn count_added(spare_ops: &[Write], salvaged: &SalvagedRows) -> u64 {
+    let mut added = BTreeSet::new();
+    for write in spare_ops {
+        if let Write::Op { album, hash, .. } = write {
+            added.insert((album, hash));
+        }
+    }
+
+    for op in salvaged.ops.values() {
+        added.remove(&(&op.album, &op.hash));
+    }
+    added.len() as u64
 }
 
 /// Copies the database at `path` and its log to `copy`, and reads all that is good there. `scratch` is a path at which it
@@ -123,15 +149,22 @@ fn delete_database(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn write_new_database(path: &Path, salvaged: &SalvagedRows) -> Result<(), (Trouble, rusqlite::Error)> {
+fn write_new_database(
+    path: &Path,
+    spare_ops: &[Write],
+    salvaged: &SalvagedRows,
+) -> Result<(), (Trouble, rusqlite::Error)> {
     let mut db = connect::create(path)?;
-    fill(&mut db, salvaged).map_err(|e| (Trouble::of(&db, &e), e))?;
+    fill(&mut db, spare_ops, salvaged).map_err(|e| (Trouble::of(&db, &e), e))?;
     db.close().map_err(|(db, e)| (Trouble::of(&db, &e), e))
 }
 
 /// Fills a new database in one transaction, which is synced when this returns.
-fn fill(db: &mut Connection, salvaged: &SalvagedRows) -> rusqlite::Result<()> {
+fn fill(db: &mut Connection, spare_ops: &[Write], salvaged: &SalvagedRows) -> rusqlite::Result<()> {
     let change = db.transaction()?;
+    for write in spare_ops {
+        rows::apply(&change, write)?;
+    }
     for SalvagedOp { album, hash, bytes } in salvaged.ops.values() {
         rows::apply(&change, &Write::Op { album: *album, hash: *hash, bytes: bytes.clone() })?;
     }
@@ -141,13 +174,19 @@ fn fill(db: &mut Connection, salvaged: &SalvagedRows) -> rusqlite::Result<()> {
     change.commit()
 }
 
-/// Keeps the old database and its log in `bad/`, where the next rebuild replaces them, and removes the log from the
-/// home.
+/// Keeps the old database and its log in `bad/`, and removes the log from the home. What an earlier rebuild has kept there gets a
+/// number, since it may have rows that no other file has.
 fn set_aside(home: &Home, path: &Path) -> io::Result<()> {
     let bad = home.path().join("bad");
-    for file in [path.to_path_buf(), path.with_extension("db-wal")] {
+    let numbered = files::free_path(|number| bad.join(format!("calotype-{number}.db")));
+
+    for ending in ["db-wal", "db"] {
+        let file = path.with_extension(ending);
         let to = bad.join(file.file_name().unwrap_or_default());
-        remove_if_there(&to)?;
+        if to.exists() {
+            platform::disk::rename(&to, numbered.with_extension(ending))?;
+        }
+
         match fs::hard_link(&file, &to) {
             Err(e) if e.kind() == io::ErrorKind::NotFound => {}
             Err(_) => drop(fs::copy(&file, &to)?),

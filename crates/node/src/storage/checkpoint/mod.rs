@@ -3,8 +3,10 @@
 //!
 //! It is read at a start ([`Node::read_checkpoint`]), and written now and then ([`Node::checkpoint_if_due`]) and at a clean end
 //! ([`Node::write_checkpoints`]). Nothing depends on it: if it is damaged, old, or does not fit the ops in the database, it is
-//! ignored and the ops are read. `scrub` later checks the ops that a start has skipped.
+//! ignored and the ops are read. `scrub` later checks the ops that a start has skipped. `rescue` keeps a checkpoint that has ops which
+//! the database has lost.
 
+pub(crate) mod rescue;
 mod scrub;
 
 use std::collections::BTreeMap;
@@ -63,8 +65,13 @@ pub(crate) fn read(home: &store::Home, db: &store::Db, id: AlbumId) -> Option<(A
     // The checkpoint counts only if its ops are exactly the first ones that the database has of this album.
     let next_op = match db.stands_for(&id.0, &mut album.hashes().map(|hash| hash.0)) {
         Ok(Some(next_op)) => next_op,
-        Ok(None) => return ignore(&"the store has other ops"),
-        Err(error) => return ignore(&error),
+        misfit => {
+            rescue::keep_if_ahead(home, db, &album);
+            return match misfit {
+                Err(error) => ignore(&error),
+                Ok(_) => ignore(&"the store has other ops"),
+            };
+        }
     };
 
     let unread = UnreadOps { album: id, count: album.op_count(), until: next_op };
