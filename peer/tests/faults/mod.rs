@@ -10,6 +10,7 @@ pub mod helpers;
 mod homes;
 mod kills;
 pub mod liar;
+mod rescue;
 #[cfg(target_os = "linux")]
 mod rest;
 mod shared_disk;

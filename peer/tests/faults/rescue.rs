@@ -1,0 +1,364 @@
+//! One computer whose database has lost edits: `fsck` and `backup` bring back what they can, and lose nothing more.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::{Duration, SystemTime};
+
+use serde_json::{Value, json};
+
+use crate::world::namespace::is_in_namespace;
+use crate::world::{Home, World, bmp};
+
+const PHOTO_COUNT: u8 = 14;
+
+fn name_of(seed: u8) -> String {
+    format!("photo-{seed:02}.bmp")
+}
+
+fn all_names() -> Vec<String> {
+    (1..=PHOTO_COUNT).map(name_of).collect()
+}
+
+fn stored(world: &World, root: &str, seed: u8) -> PathBuf {
+    let hash = blake3::hash(&bmp(seed)).to_hex();
+    world.path(root).join("blobs").join(&hash[..2]).join(hash.as_str())
+}
+
+/// Alice adds photos to an album one by one. No node runs afterwards.
+fn album_of(world: &World, count: u8) -> Home<'_> {
+    let alice = world.home("alice");
+    alice.ok(&["register", "alice", "--password-file", "pw"]);
+    alice.ok(&["create-album", "trip"]);
+
+    for seed in 1..=count {
+        world.image(&name_of(seed), seed);
+        alice.ok(&["add-image", &name_of(seed)]);
+    }
+    alice
+}
+
+/// Calls `damage` with the database's bytes, for each place that has the name of a photo.
+fn damage_edit_of(world: &World, seed: u8, damage: fn(&mut [u8], usize)) {
+    let path = world.path("alice/calotype.db");
+    let mut bytes = fs::read(&path).unwrap();
+    let name = name_of(seed);
+
+    let places: Vec<usize> =
+        (0..bytes.len()).filter(|at| bytes[*at..].starts_with(name.as_bytes())).collect();
+    assert!(!places.is_empty());
+    for at in places {
+        damage(&mut bytes, at);
+    }
+    fs::write(path, bytes).unwrap();
+}
+
+fn zero_page(bytes: &mut [u8], at: usize) {
+    bytes[at / 4096 * 4096..][..4096].fill(0);
+}
+
+fn flip_bit(bytes: &mut [u8], at: usize) {
+    bytes[at] ^= 1;
+}
+
+fn lose_checkpoints(world: &World) {
+    fs::remove_dir_all(world.path("alice/checkpoints")).unwrap();
+}
+
+fn empty_database(world: &World) {
+    fs::write(world.path("alice/calotype.db"), "").unwrap();
+    let _ = fs::remove_file(world.path("alice/calotype.db-wal"));
+}
+
+/// The JSON of an `fsck` that finds damage.
+fn failing_fsck(home: &Home<'_>) -> Value {
+    let run = home.run(&["fsck", "--json"], "");
+    assert_eq!(run.code, 1, "{run:?}");
+    serde_json::from_str(&run.out).unwrap()
+}
+
+fn set_aside_files(world: &World) -> Vec<Vec<u8>> {
+    let entries =
+        fs::read_dir(world.path("alice/set-aside/files without a name")).unwrap().map(Result::unwrap);
+    let visible = entries.filter(|entry| !entry.file_name().to_str().unwrap().starts_with('.'));
+    visible.map(|entry| fs::read(entry.path()).unwrap()).collect()
+}
+
+#[test]
+fn fsck_repairs_from_the_checkpoint_and_keeps_each_damaged_database() {
+    let world = World::new();
+    let alice = album_of(&world, PHOTO_COUNT);
+    let mut damaged_databases = Vec::new();
+
+    for damage in [zero_page, flip_bit] {
+        damage_edit_of(&world, 6, damage);
+        damaged_databases.push(fs::read(world.path("alice/calotype.db")).unwrap());
+
+        let rescue = failing_fsck(&alice)["rescue"].clone();
+        assert!(rescue["repaired_edits"].as_u64() >= Some(1) && rescue["lost_edits"] == 0, "{rescue}");
+
+        // The database alone has the album again.
+        lose_checkpoints(&world);
+        assert_eq!(alice.names(), all_names());
+        alice.ok(&["fsck"]);
+    }
+
+    let kept =
+        ["calotype-1.db", "calotype.db"].map(|name| fs::read(world.path("alice/bad").join(name)).unwrap());
+    assert!(kept[..] == damaged_databases[..]);
+}
+
+#[test]
+fn what_fsck_cannot_repair_is_named_and_set_aside_and_a_backup_gives_it_back() {
+    let world = World::new();
+    let alice = album_of(&world, PHOTO_COUNT);
+    alice.ok(&["backup", "stick"]);
+    damage_edit_of(&world, 6, flip_bit);
+    lose_checkpoints(&world);
+
+    let rescue = failing_fsck(&alice)["rescue"].clone();
+    assert_eq!(rescue["lost_edits"], 1, "{rescue}");
+    assert_eq!(rescue["incomplete_albums"][0]["photos"], json!(all_names()[6..]), "{rescue}");
+    assert_eq!(rescue["previews_set_aside"], 9, "{rescue}");
+
+    let set_aside = set_aside_files(&world);
+    assert!(set_aside.len() == 9 && (6..=PHOTO_COUNT).all(|seed| set_aside.contains(&bmp(seed))));
+    assert!(alice.json(&["status"])["set_aside"].as_u64() >= Some(9));
+
+    let again = alice.run(&["fsck"], "");
+    assert!(again.code == 1 && again.out.contains("no longer in trip: photo-07.bmp"), "{again:?}");
+
+    // An edit that was made after the damage stays too.
+    alice.ok(&["rate-image", &name_of(1), "5"]);
+    let backed_up = alice.json(&["backup", "stick"]);
+    assert_eq!(backed_up["edits_given_back"], 9, "{backed_up}");
+    assert!(PathBuf::from(backed_up["kept_states"][0].as_str().unwrap()).join("calotype.db").exists());
+    assert!(set_aside_files(&world).is_empty());
+    alice.ok(&["fsck"]);
+    assert!(alice.json(&["backup", "stick"]).get("kept_states").is_none());
+
+    let restored = world.home("new");
+    restored.ok(&["restore-backup", "stick"]);
+    for (home, folder) in [(&alice, "alice"), (&restored, "new")] {
+        assert_eq!(home.names(), all_names());
+        assert!((1..=PHOTO_COUNT).all(|seed| fs::read(stored(&world, folder, seed)).unwrap() == bmp(seed)));
+    }
+    assert_eq!(alice.digest(), restored.digest());
+}
+
+#[test]
+fn a_home_that_was_restored_from_an_older_backup_gets_the_rest_from_a_newer_one() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    alice.ok(&["backup", "older"]);
+    world.image(&name_of(2), 2);
+    alice.ok(&["add-image", &name_of(2)]);
+    alice.ok(&["backup", "newer"]);
+
+    fs::remove_dir_all(world.path("alice")).unwrap();
+    alice.ok(&["restore-backup", "older"]);
+    let told = alice.ok(&["backup", "newer"]);
+
+    assert!(told.contains("got 1 edit back") && told.contains("had lost them: photo-02.bmp"), "{told}");
+    assert_eq!(fs::read(stored(&world, "alice", 2)).unwrap(), bmp(2));
+}
+
+#[test]
+fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
+    let world = World::new();
+    let alice = album_of(&world, 3);
+    alice.ok(&["create-album", "given-up"]);
+    alice.ok(&["delete-album", "given-up", "--yes"]);
+    alice.ok(&["quit-album", "given-up", "--yes"]);
+    assert!(alice.json(&["status"]).get("unlisted_files").is_none());
+    empty_database(&world);
+
+    // Each of these starts a node, which must not clear the checkpoint or the files away.
+    for command in ["status", "storage"] {
+        assert_eq!(alice.json(&[command])["unlisted_files"], 6);
+        let run = alice.run(&[command], "");
+        assert!(format!("{}{}", run.out, run.err).contains("6 stored files are in no album"), "{run:?}");
+    }
+
+    let up = world.up("alice", &[]);
+    assert_eq!(failing_fsck(&alice)["rescue"]["unlisted_files"], 6);
+    assert_eq!(up.end(), 0);
+
+    assert_eq!(failing_fsck(&alice)["rescue"]["set_aside"], json!([]));
+    alice.ok(&["enter-album", "trip"]);
+    assert_eq!(alice.names(), all_names()[..3]);
+    assert!(!alice.ok(&["storage"]).contains("given-up"));
+    assert!(alice.json(&["status"]).get("unlisted_files").is_none());
+    alice.ok(&["fsck"]);
+}
+
+#[test]
+fn without_checkpoints_the_originals_of_an_emptied_database_can_be_added_again() {
+    let world = World::new();
+    let alice = album_of(&world, 3);
+    empty_database(&world);
+    lose_checkpoints(&world);
+
+    // Nothing that makes disk space takes the files.
+    alice.ok(&["create-album", "afterwards"]);
+    alice.ok(&["storage", "keep", "previews"]);
+    alice.run(&["free-space"], "");
+    alice.ok(&["delete-album", "afterwards", "--yes"]);
+    alice.ok(&["quit-album", "afterwards", "--yes"]);
+
+    assert_eq!(failing_fsck(&alice)["rescue"]["set_aside"].as_array().unwrap().len(), 3);
+    alice.ok(&["create-album", "again"]);
+    alice.ok(&["add-image", "alice/set-aside/files without a name"]);
+    assert_eq!(alice.names().len(), 3);
+    assert!((1..=3).all(|seed| stored(&world, "alice", seed).exists()));
+    alice.ok(&["fsck"]);
+}
+
+#[test]
+fn the_leftover_of_an_import_is_set_aside_without_an_alarm() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    let leftover = stored(&world, "alice", 2);
+    fs::create_dir_all(leftover.parent().unwrap()).unwrap();
+    fs::write(leftover, bmp(2)).unwrap();
+
+    assert!(alice.json(&["status"]).get("unlisted_files").is_none());
+    assert!(alice.ok(&["fsck"]).contains("in no album, and set aside"));
+    assert_eq!(set_aside_files(&world), [bmp(2)]);
+}
+
+#[test]
+fn a_damaged_account_does_not_replace_the_good_one_in_a_backup() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    alice.ok(&["backup", "stick"]);
+
+    let _up = world.up("alice", &[]);
+    fs::write(world.path("alice/account.json"), "{").unwrap();
+    let refused = alice.run(&["backup", "stick"], "");
+
+    assert!(refused.code == 1 && refused.err.contains("account.json is damaged"), "{refused:?}");
+    assert_eq!(world.home("new").json(&["restore-backup", "stick"])["user"], "alice");
+}
+
+#[test]
+fn a_backup_with_nothing_new_reads_no_photo() {
+    let world = World::new();
+    let alice = album_of(&world, 2);
+    alice.ok(&["backup", "stick"]);
+
+    // A backup verifies whatever it reads, so it would report these bytes.
+    let wrong_bytes = vec![0; bmp(1).len()];
+    let files = [stored(&world, "alice", 1), stored(&world, "stick", 2)];
+    files.iter().for_each(|file| fs::write(file, &wrong_bytes).unwrap());
+
+    let report = alice.json(&["backup", "stick"]);
+    assert_eq!([&report["copied"], &report["already"], &report["damaged"]], [0, 4, 0]);
+    assert!(files.iter().all(|file| fs::read(file).unwrap() == wrong_bytes));
+    assert_eq!(fs::read(stored(&world, "stick", 1)).unwrap(), bmp(1));
+}
+
+#[test]
+fn fsck_tells_a_lost_photo_from_a_freed_one_under_a_limit() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    world.image(&name_of(1), 1);
+    alice.ok(&["add-image", &name_of(1)]);
+    world.sync(&["alice", "bob"]);
+
+    alice.ok(&["storage", "keep", "previews"]);
+    crate::world::wait_for("the original to be freed", || {
+        (!stored(&world, "alice", 1).exists()).then_some(())
+    });
+    assert!(alice.json(&["fsck"]).get("missing_originals").is_none());
+
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    alice.ok(&["storage", "limit", "1GB"]);
+    world.image(&name_of(2), 2);
+    alice.ok(&["add-image", &name_of(2)]);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    fs::remove_file(stored(&world, "alice", 2)).unwrap();
+
+    let expected = json!([{"album": "trip", "name": name_of(2), "vanished": true}]);
+    assert_eq!(failing_fsck(&alice)["missing_originals"], expected);
+}
+
+#[test]
+fn an_old_copy_for_a_viewer_replaces_a_lost_original_but_not_one_that_was_given_up() {
+    let world = World::new();
+    let home = store::Home::open(&world.path("alice"), Duration::ZERO).unwrap();
+    let blobs = store::Blobs::open(&home);
+    let hashes = [1, 2, 3, 4].map(|seed| blobs.import(&bmp(seed)).unwrap().hash);
+    let copies = hashes.map(|hash| blobs.lend(&hash, "lake.bmp").unwrap());
+
+    fs::remove_file(stored(&world, "alice", 1)).unwrap();
+    fs::write(stored(&world, "alice", 2), vec![0; bmp(2).len()]).unwrap();
+    let permit = platform::deleting::Permit::because(platform::deleting::Reason::Proved);
+    blobs.remove_with(permit, &hashes[2]).unwrap();
+
+    // An unchanged copy is exactly an hour older than its folder.
+    let hour = Duration::from_secs(60 * 60);
+    let handed_out = SystemTime::now() - 25 * hour;
+    for copy in &copies {
+        platform::disk::set_modified(copy, handed_out - hour).unwrap();
+        platform::disk::set_modified(copy.parent().unwrap(), handed_out).unwrap();
+    }
+    blobs.remove_old_copies();
+
+    assert_eq!(hashes.map(|hash| blobs.read(&hash).is_ok()), [true, true, false, true]);
+    assert_eq!(fs::read_dir(world.path("alice/opened")).unwrap().count(), 0);
+}
+
+/// Mounts an empty disk at the folder `disk`, which only this test sees.
+fn mount_disk(world: &World) {
+    fs::create_dir_all(world.path("disk")).unwrap();
+    let mounted = Command::new("mount").args(["-t", "tmpfs", "stick"]).arg(world.path("disk")).status();
+    assert!(mounted.unwrap().success());
+}
+
+fn unmount_disk(world: &World) {
+    assert!(Command::new("umount").arg(world.path("disk")).status().unwrap().success());
+}
+
+#[test]
+fn a_backup_notices_an_unmounted_disk() {
+    if !is_in_namespace(&["--map-root-user", "--mount"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    mount_disk(&world);
+    alice.ok(&["backup", "disk/calotype"]);
+    unmount_disk(&world);
+
+    let refused = alice.run(&["backup", "disk/calotype/"], "");
+    assert!(refused.code != 0 && refused.err.contains("is not connected at"), "{refused:?}");
+    assert_eq!(fs::read_dir(world.path("disk")).unwrap().count(), 0);
+
+    // Another stick at the same place takes a backup too.
+    mount_disk(&world);
+    alice.ok(&["backup", "disk/calotype"]);
+    unmount_disk(&world);
+}
+
+#[test]
+fn with_blobs_linked_to_another_disk_the_errors_name_the_way_out() {
+    if !is_in_namespace(&["--map-root-user", "--mount"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = album_of(&world, 0);
+    mount_disk(&world);
+    fs::create_dir(world.path("disk/blobs")).unwrap();
+    fs::remove_dir_all(world.path("alice/blobs")).unwrap();
+    std::os::unix::fs::symlink(world.path("disk/blobs"), world.path("alice/blobs")).unwrap();
+
+    world.image(&name_of(1), 1);
+    let refused = alice.run(&["add-image", &name_of(1)], "");
+    assert!(refused.code != 0 && refused.err.contains("move the whole home"), "{refused:?}");
+
+    unmount_disk(&world);
+    let refused = alice.run(&["status"], "");
+    assert!(refused.code != 0 && refused.err.contains("connect its disk"), "{refused:?}");
+}
