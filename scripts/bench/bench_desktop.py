@@ -8,6 +8,8 @@ The large homes stay in FOLDER for the next run. Their entries have no files, an
 import argparse
 import hashlib
 import json
+import os
+import re
 import resource
 import shutil
 import subprocess
@@ -147,6 +149,23 @@ def first_status(program: Path, folder: Path) -> Figures:
     }
 
 
+def first_sync(program: Path, _homes: Path) -> Figures:
+    """By bench_first_sync.sh, which makes its own homes and networks. The variable REPEATS sets the number of commands in each row."""
+    script = Path(__file__).resolve().with_name("bench_first_sync.sh")
+    repeats = os.environ.get("REPEATS", "25")
+    printed = subprocess.check_output([script, repeats], env={**os.environ, "CALOTYPE": str(program)}, text=True)
+
+    titles = {
+        "alone": "`ls` in an album without other devices, with the default settings (goal: at most 1.1 × the earlier time)",
+        "online": "`ls` with a member online in the local network (goal: at most 0.3 s more)",
+        "off": "`ls` while all other members are off (goal: at most 0.3 s more)",
+    }
+    times = dict(re.findall(r"ok: (\w+): ([\d.]+ ms)", printed))
+    if times.keys() != titles.keys():
+        raise RuntimeError(f"bench_first_sync.sh has not measured all: {printed}")
+    return {title: times[case] for case, title in titles.items()}
+
+
 def single_row(title: str, measure: Callable[[Path, Path], float], form: str) -> Callable[[Path, Path], Figures]:
     def figures(program: Path, _homes: Path) -> Figures:
         with tempfile.TemporaryDirectory() as folder:
@@ -157,6 +176,7 @@ def single_row(title: str, measure: Callable[[Path, Path], float], form: str) ->
 
 ROWS: dict[str, Callable[[Path, Path], Figures]] = {
     "one-shot": one_shots,
+    "first-sync": first_sync,
     "wake-ups": single_row("wake-ups of an idle node with one linked peer, in a local network, with the default settings", idle_rows.wake_ups, "{:.1f} a second"),
     "household": single_row("processor time of an idle household", idle_rows.household_percent, "{:.3f} %"),
     "status": first_status,
