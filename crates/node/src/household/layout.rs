@@ -11,8 +11,15 @@ use std::path::{Path, PathBuf};
 
 const FOLDER: &str = "household";
 
-/// Somebody may call a folder of their own `household` and keep unrelated homes in it. Only this file makes them a household.
+/// Somebody may call a folder of their own `household` and keep unrelated homes in it. This file tells the two apart.
 const MARKER: &str = ".household";
+
+/// Whether a folder has the homes of a household. Many ways of copying leave out hidden files, so the marker may be missing. But
+/// calotype alone makes a folder of this name inside a home.
+fn is_household_folder(folder: &Path) -> io::Result<bool> {
+    let is_inside_home = || folder.is_dir() && folder.with_file_name("account.json").is_file();
+    Ok(folder.ends_with(FOLDER) && (folder.join(MARKER).try_exists()? || is_inside_home()))
+}
 
 /// The file in a person's home with the password of their account, until they have kept their recovery words.
 pub const FIRST_PASSWORD: &str = "first-password";
@@ -34,7 +41,7 @@ pub struct PersonsHome {
 impl Household {
     /// The household that this home belongs to, as the first home or as a person's.
     pub fn of(home: &Path) -> Household {
-        let folder = home.parent().filter(|folder| folder.ends_with(FOLDER) && folder.join(MARKER).is_file());
+        let folder = home.parent().filter(|folder| is_household_folder(folder).unwrap_or(false));
         let first_home = folder.and_then(Path::parent).unwrap_or(home);
 
         Household { first_home: first_home.to_owned() }
@@ -67,11 +74,20 @@ impl Household {
         platform::disk::sync(&marker)
     }
 
+    /// Writes the marker again if a copy has left it out, since earlier releases go by it alone.
+    pub(super) fn restore_marker(&self) -> io::Result<()> {
+        let folder = self.folder();
+        if is_household_folder(&folder)? && !folder.join(MARKER).exists() {
+            self.create_folder()?;
+        }
+        Ok(())
+    }
+
     /// The homes inside the first one, by name. Folders whose names begin with a dot are left out: a home can be prepared or
     /// deleted under such a name.
     pub fn people(&self) -> io::Result<Vec<PersonsHome>> {
         let folder = self.folder();
-        if !folder.join(MARKER).try_exists()? {
+        if !is_household_folder(&folder)? {
             return Ok(Vec::new());
         }
 
