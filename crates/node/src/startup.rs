@@ -178,6 +178,7 @@ async fn start_node(
 /// Starts the *chores*: the background work on albums and files. They run until the result is dropped.
 pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSet<()>, Failure> {
     handle.with(Node::check_unread_ops).await?;
+    handle.with(crate::albums::own::enter_noted).await?;
     // A crash may have come between a purge and its deleting.
     crate::purge::sweep(handle).await;
 
@@ -187,6 +188,7 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     chores.spawn(boxed(blobs::find_parts(handle.clone())));
     chores.spawn(boxed(crate::keep::start(handle.clone()).await));
     chores.spawn(boxed(crate::vaults::start(handle.clone()).await?));
+    chores.spawn(boxed(crate::vaults::keep_searching(handle.clone())));
     chores.spawn(boxed(version_audit::run(handle.clone())));
     chores.spawn(boxed(crate::household::run(handle.clone())));
     chores.spawn(boxed(crate::file_check::run(handle.clone())));

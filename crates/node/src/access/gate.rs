@@ -4,7 +4,8 @@
 //!
 //! The members of the albums here may connect. But a user who has just joined an album does not have it yet, so its members are
 //! not known here. So the devices that are *expected* to send it may connect too: those that the central server names, or that
-//! answered the invitation code. Revoked devices may never connect, nor those of users whom this user has blocked.
+//! answered the invitation code. The user's other computers may connect without a common album, to tell this one of their albums.
+//! Revoked devices may never connect, nor those of users whom this user has blocked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -29,6 +30,8 @@ pub struct Gate(Mutex<Rules>);
 struct Rules {
     /// What follows from the albums here.
     access: Access,
+    /// The user of this home.
+    own_user: Option<UserId>,
     /// Devices that might have albums which have not arrived here.
     expected: BTreeMap<PublicKey, ExpectedDevice>,
     /// Devices whose revocation by their root key was seen, however it came. The albums' ops need not know of it.
@@ -56,6 +59,10 @@ impl Gate {
     /// Replaces the albums' rules. The caller then makes the guard check its connections again.
     pub fn set_access(&self, access: Access) {
         self.rules().access = access;
+    }
+
+    pub(crate) fn set_own_user(&self, user: Option<UserId>) {
+        self.rules().own_user = user;
     }
 
     /// From now on this device may not connect, whatever the albums say. The caller then makes the guard check its
@@ -139,7 +146,9 @@ impl net::Policy for Gate {
             rules.expected.get(device).into_iter().flat_map(|expected| &expected.albums);
         // If an album has arrived meanwhile, it may say that the device's user was removed.
         let is_expected = expected_albums.any(|album| !rules.access.is_former(album, certificate));
-        let may_link = !is_revoked && !is_blocked && (rules.access.may_link(certificate) || is_expected);
+        let is_own = rules.own_user == Some(certificate.user());
+        let is_welcome = rules.access.may_link(certificate) || is_expected || is_own;
+        let may_link = !is_revoked && !is_blocked && is_welcome;
         if may_link {
             rules.certificates.insert(*device, certificate.clone());
         } else {

@@ -34,6 +34,9 @@ struct Hello {
     /// Whether it answers the request `index`.
     #[serde(default)]
     index: bool,
+    /// Whether it takes the request `own-albums`.
+    #[serde(default, rename = "own-albums")]
+    takes_own_albums: bool,
     /// The same for all homes on one computer (`computers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     computer: Option<String>,
@@ -53,6 +56,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
         swarm: true,
         purges: true,
         index: true,
+        takes_own_albums: true,
         computer,
         version,
     };
@@ -61,6 +65,10 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
 
 pub(crate) fn lists_albums(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.lists_albums)
+}
+
+pub(crate) fn takes_own_albums(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_own_albums)
 }
 
 pub(crate) fn is_swarming(hello: &[u8]) -> bool {

@@ -30,6 +30,7 @@ impl Node {
 /// From now on this machine keeps an album, also after a restart. The engine asks for it at the next [`Node::carry_out`].
 pub fn keep_album(node: &mut Node, album: AlbumId) {
     crate::keep::later_albums::on_entering(node, album);
+    super::own::on_entering(node, album);
     crate::albums::on_entering(node, album);
     node.entered_albums.insert(album);
     node.put("entered", &album.0, Vec::new());

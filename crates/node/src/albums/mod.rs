@@ -2,13 +2,17 @@
 //!
 //! This file tells the user of new names and of deletions, and has the task that finishes what was begun. `quitting` is the side
 //! of the member who quits, with `emptying` for the files; `quit_lines` is that of the others.
-//! `entering` stores which albums the user has entered.
+//! `entering` stores which albums the user has entered. `own` and `telling` enter those of the user's other computers, and
+//! `inventory` lists all that this computer keeps.
 
 mod clearing;
 mod emptying;
 pub(crate) mod entering;
+mod inventory;
+pub(crate) mod own;
 mod quit_lines;
 mod quitting;
+pub(crate) mod telling;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,6 +32,8 @@ pub use crate::common::{has_quit, quitters};
 pub use clearing::clear_store;
 pub use emptying::{SetAside, plan_quit};
 pub use engine::QUIT_LINE;
+#[doc(hidden)]
+pub use inventory::{Gap, Inventory};
 pub use quit_lines::confirms_quit;
 pub use quitting::{Quit, files_only_of, is_hidden, quit, quit_with_progress, unheard_quits};
 pub(crate) use quitting::{has_given_up_files, has_stored_quit, was_ever_quit};
@@ -58,6 +64,8 @@ pub(crate) struct AlbumStates {
     offered: BTreeSet<AlbumId>,
     /// Albums that may have quit lines to confirm, each with the node's time at which the newest one came.
     unconfirmed: BTreeMap<AlbumId, u64>,
+    /// What the user's other computers and vaults say about albums that are not here.
+    notes: own::Notes,
     /// Held while a quit is carried on.
     turn: Arc<Mutex<()>>,
     wake: Arc<Notify>,
@@ -66,6 +74,7 @@ pub(crate) struct AlbumStates {
 /// Reads what earlier runs have stored. It comes after the albums.
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     note_loaded(node);
+    own::load(node)?;
     quitting::load(node)
 }
 
@@ -108,6 +117,10 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me
     let Some(owner) = album.owner() else { return };
     let (name, is_deleted) = (album.name().to_owned(), album.is_deleted());
     let told = node.album_states.told.insert(id, (name.clone(), is_deleted));
+    if told.is_none() {
+        own::forget(node, id);
+        telling::tell_changes(node);
+    }
     let (former_name, was_deleted) = told.unwrap_or_else(|| (name.clone(), false));
     if former_name != name {
         // Otherwise the owner of any album could take over the former name of another, and leave no trace in the list.

@@ -179,6 +179,7 @@ fn set_step(node: &mut Node, id: AlbumId, step: Step) {
 /// Stores a step together with other writes. They may use the store's reserve, since people quit albums on a full disk.
 fn store_step(node: &mut Node, id: AlbumId, step: Step, mut writes: Vec<Write>) -> Durable {
     node.album_states.quits.insert(id, step);
+    super::telling::tell_changes(node);
     node.handle.successions.wake();
     let value = serde_json::to_vec(&step).expect("plain data has a JSON text");
     writes.push(Write::Put { space: SPACE, key: id.0.to_vec(), value });

@@ -13,7 +13,7 @@ use crate::run::Snapshot;
 pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
     let mut missed = BTreeSet::new();
 
-    for album in node.engine.albums().filter(|album| !crate::common::has_quit(node, &album.id())) {
+    for album in crate::albums::Inventory::of(node).albums() {
         missed.extend(node.engine.wanted_blobs(album.id()).into_iter().map(|file| file.0));
 
         let custody = crate::custody::Custody::of(node, album);

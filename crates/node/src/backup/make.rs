@@ -296,7 +296,7 @@ fn named_files(node: &Snapshot) -> Named {
         first_account.map(|account| account.certificate.user()).filter(|user| Some(*user) != node.user());
 
     let mut named = Named { missed: missed_files(node), ..Named::default() };
-    for album in node.engine.albums().filter(|album| !crate::common::has_quit(node, &album.id())) {
+    for album in crate::albums::Inventory::of(node).albums() {
         let is_counted_elsewhere = first_user.is_some_and(|user| album.may(&user, crdt::fact::Role::Viewer));
         for view in album.images() {
             named.others.extend(view.image.preview.map(|preview| preview.hash.0));

@@ -12,6 +12,7 @@ use store::backup::{Backup, BackupError, FileState, NewBackup, OnProgress, folde
 
 use super::explain;
 use super::restore::{RestoreReport, finish, is_restored, restore_part};
+use crate::albums::Inventory;
 use crate::household::{CoveredPerson, Household};
 
 /// The file in the first home's state with one name a line.
@@ -28,16 +29,9 @@ pub(super) fn as_part<'a>(home: &Home, dir: &'a Path) -> Option<(&'a Path, Strin
 
 /// Adds the list of people to the first home's state, if it has any.
 pub(super) fn add_list(backup: &mut NewBackup, home: &Home) -> Result<(), BackupError> {
-    if Household::person_of(home.path()).is_some() {
-        return Ok(());
-    }
-
-    let household = Household::of(home.path());
-    let mut people =
-        household.people().map_err(|source| BackupError::Io { path: household.folder(), source })?;
-
-    // A restore then brings what an earlier backup has of them, or names them.
-    people.extend(household.missing_people());
+    // Of those whose homes have vanished, a restore brings what an earlier backup has, or names them.
+    let people = Inventory::people(home.path())
+        .map_err(|source| BackupError::Io { path: Household::of(home.path()).folder(), source })?;
     if people.is_empty() {
         return Ok(());
     }

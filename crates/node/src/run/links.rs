@@ -14,6 +14,7 @@ use net::Policy as _;
 use tokio::sync::mpsc;
 
 use super::Node;
+use crate::albums::telling;
 use crate::copied_home::LinkEnd;
 use crate::find::sharing;
 use crate::stage::Stages;
@@ -64,6 +65,7 @@ impl Node {
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 crate::keep::housemates::look_up(self);
                 self.feed(Event::Linked { peer, certificate, traits });
+                telling::on_link_up(self, peer, &hello);
                 returning::on_link_up(self, peer, &hello);
                 self.purging.on_link_up(peer, &hello);
                 sharing::on_link_up(self, peer, &hello);
@@ -89,6 +91,9 @@ impl Node {
             }
             net::Event::Gossip { topic, from, payload } => {
                 self.feed(Event::Gossip { album: topic, from, payload })
+            }
+            net::Event::Request { peer, body, reply } if telling::is_request(&body) => {
+                telling::answer(self, peer, &body, reply);
             }
             net::Event::Request { body, .. } if !self.can_answer(&body) => {}
             net::Event::Request { peer, body, reply } if ::together::is_rows_request(&body) => {
@@ -125,6 +130,7 @@ impl Node {
         self.response_times.remove(&peer);
         self.known_helpers.remove_linked(&peer);
         self.remove_from_stages(peer);
+        telling::on_link_down(self, &peer);
         returning::on_link_down(self, &peer);
         sharing::on_link_down(self, &peer);
         self.feed(Event::LinkDown { peer });
@@ -141,6 +147,8 @@ impl Node {
     /// the albums that are here, and dials known devices.
     pub fn access_changed(&mut self) {
         self.gate.set_access(self.access_of_home());
+        self.gate.set_own_user(self.user());
+        telling::tell_changes(self);
         self.update_names();
         self.handle.successions.wake();
         self.update_stage_members();

@@ -133,6 +133,7 @@ pub struct Node {
     /// For each linked peer, how long its last answers took to begin.
     pub response_times: BTreeMap<PublicKey, VecDeque<Duration>>,
     pub(crate) standstill: Standstill,
+    pub(crate) own_computers: crate::albums::telling::OwnComputers,
     /// Notices when a copy of a home runs beside it. Then links only replace each other, which is no news.
     pub(super) copied_homes: CopiedHomes,
     /// What the user was told last about their own membership in each album.
@@ -290,6 +291,7 @@ impl Node {
         Self {
             readable,
             is_incarnation_on_disk: true,
+            own_computers: Default::default(),
             net: None,
             rate_limits: net::RateLimits::default(),
             swarm: Swarm::default(),

@@ -5,6 +5,7 @@
 //! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
 //! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
 //! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
+//! `own_albums` finds the user's further albums in a library.
 //! `trust` says which vaults count as a copy, and `succession` how they go on when an album is continued.
 
 mod checking;
@@ -19,6 +20,7 @@ mod household_turn;
 mod library;
 mod log;
 mod opening;
+mod own_albums;
 mod own_photos;
 mod passing;
 mod rescuing;
@@ -53,6 +55,9 @@ pub use household_keys::update_spare_keys_if_due;
 pub use library::Library;
 pub(crate) use log::stored_contents;
 pub use opening::Site;
+pub(crate) use own_albums::keep_searching;
+#[doc(hidden)]
+pub use own_albums::{Effort, search_for_own_albums};
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
 pub use spare_key::SpareKey;
@@ -91,6 +96,7 @@ struct Shared {
     /// By library: the last update of the household's keys, locked during an update, and why it has failed.
     key_updates: Arc<tokio::sync::Mutex<BTreeMap<VaultId, household_keys::LastUpdate>>>,
     key_failures: BTreeMap<VaultId, Failure>,
+    searches: own_albums::Searches,
     has_ended: bool,
 }
 
@@ -125,6 +131,7 @@ impl Vaults {
         Vaults(Arc::new(Mutex::new(Shared {
             choices: choices.collect(),
             libraries: libraries.map(|library| (library.id, library)).collect(),
+            searches: own_albums::Searches::load(db),
             ..Shared::default()
         })))
     }

@@ -448,6 +448,11 @@ impl Vault {
             done => done,
         };
 
+        if let Some(library) = self.library().filter(|_| read.is_ok()) {
+            let was_away = self.state().progress.is_away;
+            self.handle.vaults.note_library_reached(&library, was_away);
+        }
+
         let is_folder = self.place().is_folder();
         let has_other_offers = {
             let progress = &mut self.state().progress;
