@@ -2,6 +2,7 @@
 
 use commands::DoorTask;
 use commands::api::Request;
+use commands::extension::ParsedLine;
 use commands::settings::Settings;
 
 use crate::process::PersonsNode;
@@ -15,10 +16,18 @@ impl Gathering {
     /// Starts the homes that the task covers and that are not running. A home that does not start is left out, and the command
     /// names it.
     pub async fn for_task(task: &DoorTask, settings: &Settings) -> Self {
+        if covers_household(task) { Self::of_all(settings).await } else { Gathering::default() }
+    }
+
+    /// The same for a task whose flags decide whether it covers the household. `line` is what the user has typed for it.
+    #[doc(hidden)]
+    pub async fn for_line(task: &DoorTask, line: &ParsedLine, settings: &Settings) -> Self {
+        let is_export = matches!(task, DoorTask::Ask(request) if request.exports_all_albums(line));
+        if is_export { Self::of_all(settings).await } else { Self::for_task(task, settings).await }
+    }
+
+    async fn of_all(settings: &Settings) -> Self {
         let mut gathering = Gathering::default();
-        if !covers_household(task) {
-            return gathering;
-        }
         let Ok(household) = managed_by(settings) else {
             return gathering;
         };

@@ -68,7 +68,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
             () = interrupt.pressed() => return Ok(CANCELLED),
         };
         let people = tokio::select! {
-            people = Box::pin(Gathering::for_task(&task, &invocation.settings)) => people,
+            people = Box::pin(Gathering::for_line(&task, &invocation.parsed_line, &invocation.settings)) => people,
             () = interrupt.pressed() => break (host, Gathering::default(), CANCELLED),
         };
         if !invocation.no_sync {

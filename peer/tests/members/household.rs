@@ -206,3 +206,72 @@ fn a_vault_for_all_albums_covers_everybody_and_opens_by_their_own_words() {
     assert_eq!(mia.json(&["vaults", "--album", "camera"])["vaults"], json!([]));
     assert_eq!(vault_count(&world.path("vault")), 4);
 }
+
+#[test]
+fn an_export_has_everybody_and_the_setting_keeps_them_current() {
+    let world = World::new();
+    let alice = household(&world);
+
+    let report = alice.json(&["export", "tree", "--all-albums"]);
+    assert_eq!(report["household"], json!([{"name": "ben", "error": null}, {"name": "mia", "error": null}]));
+    assert!(world.path("tree/trip/undated/shared.bmp").exists());
+    for name in PEOPLE {
+        let own = world.path(&format!("tree/household-{name}"));
+        let exported = fs::read(own.join(format!("camera/undated/{name}.bmp"))).unwrap();
+        assert_eq!(exported, fs::read(world.path(&format!("{name}.bmp"))).unwrap());
+        assert!(!own.join("trip").exists(), "a shared album is written once");
+    }
+
+    alice.ok(&["config", "set", "export_folder", "tree"]);
+    let up = alice.up(&[]);
+    wait_for("a first round", || {
+        let status = alice.json(&["status"]);
+        let job = status["jobs"].as_array()?.iter().find(|job| job["kind"] == "export")?;
+        (job["state"] == "fine" && status["household"][0]["error"].is_null()).then_some(())
+    });
+    world.image("new.bmp", 9);
+    home_of(&world, "alice", "ben").ok(&["add-image", "new.bmp", "--no-sync"]);
+    wait_for("the new photo", || {
+        world.path("tree/household-ben/camera/undated/new.bmp").exists().then_some(())
+    });
+    assert_eq!(up.end(), 0);
+
+    fs::rename(world.path("alice/household/mia"), world.path("elsewhere")).unwrap();
+    assert!(partial(&alice, &["export", "tree", "--all-albums"]).contains("mia"));
+}
+
+#[test]
+fn a_copy_without_hidden_files_still_has_its_people() {
+    let world = World::new();
+    let alice = household(&world);
+    for entry in fs::read_dir(world.path("alice/household")).unwrap().map(Result::unwrap) {
+        if entry.file_name().to_str().unwrap().starts_with('.') {
+            fs::rename(entry.path(), world.path("").join(entry.file_name())).unwrap();
+        }
+    }
+
+    let backup = alice.json(&["backup", "backup"]);
+    assert_eq!(backup["household"].as_array().unwrap().len(), 2, "{backup}");
+    assert_eq!(alice.json(&["status"])["household"].as_array().unwrap().len(), 2);
+    assert_eq!(alice.json(&["vaults", "--all-albums"])["people_left_out"], json!(PEOPLE));
+
+    let _up = alice.up(&[]);
+    wait_for("the marker", || world.path("alice/household/.household").exists().then_some(()));
+    wait_for("the record of ben", || world.path("alice/household/.ben.person").exists().then_some(()));
+}
+
+#[test]
+fn an_album_to_which_a_housemate_has_only_added_the_user_is_not_taken_from_the_vault() {
+    let world = World::new();
+    let alice = household(&world);
+    alice.ok(&["add-vault", "stick", "--all-albums"]);
+    let _up = alice.up(&[]);
+
+    let ben = home_of(&world, "alice", "ben");
+    ben.ok(&["add-user", "alice", "--album", "camera"]);
+    ben.run(&["sync", "--album", "camera", "--timeout", "2s"], "");
+
+    let vaults = alice.json(&["vaults", "--all-albums", "--check"]);
+    assert_eq!(vaults["vaults"].as_array().unwrap().len(), 1, "{vaults}");
+    assert!(vaults["missing_albums"].is_null(), "{vaults}");
+}

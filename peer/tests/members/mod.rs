@@ -21,6 +21,7 @@ mod meet;
 mod merging;
 mod merging_pairs;
 mod newer;
+mod own_albums;
 mod published;
 mod published_changes;
 mod published_state;

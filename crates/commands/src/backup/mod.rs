@@ -10,6 +10,7 @@ pub use restore::RestoreBackup;
 
 use std::ffi::OsString;
 
+use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::covering;
 use crate::extension::AddedFlags;
 use crate::prelude::*;
@@ -69,6 +70,9 @@ struct BackupKeys {
     /// The folders of earlier states that stay in the backup, because they may have more than the new ones.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     kept_states: Vec<String>,
+    /// The user's albums that the backup lacks because this computer does.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    missing_albums: Vec<AbsentAlbum>,
 }
 
 impl ReplyKeys for BackupKeys {}
@@ -81,6 +85,7 @@ impl Command for Backup {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { dir, settings, verify } = self;
         let people = covering::people_of(node).await?;
+        let mut missing_albums = AbsentAlbum::read(node).await?;
         let made = node::backup::make_and_recover(
             node::backup::Purpose::Keeping,
             node,
@@ -109,6 +114,7 @@ impl Command for Backup {
                 given_back.extend(keys.given_back);
                 edits += keys.edits_given_back.unwrap_or(0);
                 kept_states.extend(keys.kept_states);
+                missing_albums.extend(keys.missing_albums.into_iter().map(|it| it.of_person(&person.name)));
             }
 
             let failure = match reply.map(Reply::without_keys).and_then(BackupReport::try_from) {
@@ -125,7 +131,12 @@ impl Command for Backup {
 
         given_back.sort();
         given_back.dedup();
-        let keys = BackupKeys { given_back, edits_given_back: (edits > 0).then_some(edits), kept_states };
+        let keys = BackupKeys {
+            given_back,
+            edits_given_back: (edits > 0).then_some(edits),
+            kept_states,
+            missing_albums,
+        };
         Ok(Reply::BackedUp(report).with_keys(&keys))
     }
 }
@@ -209,6 +220,7 @@ impl Show for BackupReport {
             page.notes +=
                 &format!("the earlier state may have more than this one, and is kept as {}\n", clean(folder));
         }
+        page.notes += &absent_albums::notes(&keys.missing_albums);
         Ok(page)
     }
 

@@ -1,4 +1,4 @@
-//! What the commands have in common that cover a whole household: `backup`, and those of a vault for all albums. The first home's
+//! What the commands have in common that cover a whole household: `backup`, `export`, and those of a vault for all albums. The first home's
 //! node sends each person's node a request of the same kind, one after the other.
 
 use messages::Progress;
@@ -12,19 +12,10 @@ const HINT: &str = "`calotype household` tells how each home is doing; then give
 
 /// The homes that the commands of this home cover besides its own. Only a first home has any. Blocks.
 pub(crate) fn covered_homes(home: &std::path::Path) -> Result<Vec<PersonsHome>> {
-    if Household::person_of(home).is_some() {
-        return Ok(Vec::new());
-    }
-
-    let household = Household::of(home);
-    let mut people = household.people().map_err(|error| {
-        let message = format!("cannot read {}: {error}", household.folder().display());
+    node::albums::Inventory::people(home).map_err(|error| {
+        let message = format!("cannot read {}: {error}", Household::of(home).folder().display());
         Failure::new(Code::Denied, message, "check that the folder is yours")
-    })?;
-
-    // Asking these fails, so that each command names them.
-    people.extend(household.missing_people());
-    Ok(people)
+    })
 }
 
 /// [`covered_homes`] of this node.

@@ -1,5 +1,6 @@
 //! Work that several features need, such as waiting for a download or using the password. No command lives here.
 
+pub(crate) mod absent_albums;
 pub(crate) mod apart;
 pub(crate) mod codes;
 pub(crate) mod covering;

@@ -2,6 +2,7 @@
 
 use node::fsck::HomeReport;
 
+use super::absent_albums::AbsentAlbum;
 use super::safety::{Safety, SafetyCaution};
 use crate::prelude::*;
 
@@ -21,6 +22,9 @@ pub struct PersonsReport {
     pub cautions: Vec<SafetyCaution>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// Of `status`: the person's albums that their home lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_albums: Vec<AbsentAlbum>,
     /// Of `fsck`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checked: Option<HomeReport>,

@@ -12,6 +12,7 @@ use node::vaults::{VaultState, VaultStatus};
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
+use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::holders::{GoneOn, lost_hint_in};
 use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers};
@@ -306,7 +307,11 @@ impl Status {
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
         }
         Box::pin(learn_own_devices(node)).await?;
-        let vaults = crate::vaults::waiting::first_look(node, current).await?;
+        let (vaults, ()) = tokio::join!(
+            crate::vaults::waiting::first_look(node, current),
+            absent_albums::search_vaults_briefly(node)
+        );
+        let vaults = vaults?;
         let blobs = node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
         let inexact = Box::pin(node::self_test::failures(node)).await;
@@ -323,7 +328,7 @@ impl Status {
             let mut safety = SafetyCount::default();
             for album in node.engine.albums() {
                 let losses = Losses::new(&node.engine, &node.known_devices, album);
-                let losses = (!node::albums::is_hidden(node, &album.id())).then_some(&losses);
+                let losses = node::albums::Inventory::of(node).has(album).then_some(&losses);
                 counts.add(node, album, losses, &mut safety);
             }
             (counts, safety.finish(node, whole_home), cautions::of(node))
@@ -396,7 +401,8 @@ impl Status {
         alarms::note_losses(node, !state.lost.is_empty()).await;
 
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
-        let mut health = HealthKeys { cautions, household: Vec::new(), successions };
+        let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
+        let mut health = HealthKeys { cautions, household: Vec::new(), successions, missing_albums };
         Box::pin(health.add_household(node)).await;
 
         let read_problems =

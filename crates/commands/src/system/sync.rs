@@ -138,6 +138,10 @@ impl Command for Sync {
             return reply_done("nothing syncs while this peer is offline");
         }
         node.require_online()?;
+        if !quiet {
+            let wait = Duration::from_millis(self.timeout_ms);
+            Box::pin(waiting::fetch_own_albums(node, wait, progress_sender)).await?;
+        }
 
         // What has come may call for turns that set versions upright. The sync is not over until those are sent too.
         let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;

@@ -129,6 +129,9 @@ impl Command for AddLibrary {
             None => Vec::new(),
         };
 
+        // The user's other computers may have put further albums there.
+        node::vaults::search_for_own_albums(node, node::vaults::Effort::Now, super::SEARCH_WAIT).await;
+
         let vaults = vaults_in(node, &library);
         if let Some(password) = password {
             open_closed_files(node, &vaults, password).await?;
@@ -179,7 +182,7 @@ pub(crate) fn free_name(node: &Handle, place: &Place) -> String {
 }
 
 async fn album_ids(node: &Handle) -> Result<Vec<AlbumId>> {
-    node.with(|node| node.engine.albums().map(Album::id).collect()).await
+    node.with(|node| node::albums::Inventory::of(node).album_ids()).await
 }
 
 /// Takes up the vaults that the albums have in this place already, so that no photo is sent twice.

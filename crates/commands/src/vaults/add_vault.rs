@@ -137,6 +137,7 @@ pub(super) async fn open_closed_files(node: &Handle, vaults: &[Arc<Vault>], pass
         for vault in closed {
             vault.look().await?;
         }
+        node::vaults::search_for_own_albums(node, node::vaults::Effort::Thorough, super::SEARCH_WAIT).await;
         reply_done("read")
     };
     with_password(password, attempt).await.map(drop)

@@ -4,6 +4,8 @@ use node::custody::{Custody, Losses};
 use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
 
+use crate::common::absent_albums::{self, AbsentAlbum};
+use crate::common::covering;
 use crate::prelude::*;
 use crate::vaults::continued::FormerVault;
 
@@ -59,6 +61,11 @@ impl Command for Vaults {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        if !self.cached && (self.all_albums || self.check) {
+            let effort = if self.check { node::vaults::Effort::Thorough } else { node::vaults::Effort::Now };
+            node::vaults::search_for_own_albums(node, effort, super::SEARCH_WAIT).await;
+        }
+
         let albums = self.albums(node).await?;
         node::vaults::refresh(node).await?;
 
@@ -81,9 +88,13 @@ impl Command for Vaults {
         let former_vaults = super::continued::list_former(node, ids).await?;
 
         let mut list = VaultList { album: String::new(), vaults: Vec::new() };
+        let mut keys = VaultListKeys { former_vaults, ..VaultListKeys::default() };
         let mut loss = None;
         for (name, album) in albums {
             let statuses = super::statuses(node, album).await?;
+            if self.all_albums && statuses.is_empty() {
+                keys.albums_without_vault.push(name.clone());
+            }
             if self.check && loss.is_none() && !statuses.is_empty() {
                 loss = node.read_snapshot(move |node| loss_in(node, album)).await?;
             }
@@ -99,10 +110,20 @@ impl Command for Vaults {
             }
         }
 
+        if self.all_albums || self.check {
+            keys.missing_albums = AbsentAlbum::read(node).await?;
+        }
+        if self.all_albums {
+            let people = covering::people_of(node).await?;
+            keys.people_left_out = people.into_iter().map(|person| person.name).collect();
+        }
+
         let unrepaired = list.vaults.iter().filter(|_| self.check).find_map(unrepaired);
         match results.into_values().find_map(Result::err).or(unrepaired).or(loss) {
-            Some(failure) => Err(Failure { reply: Reply::Vaults(list).for_failure(), ..failure }),
-            None => Ok(Reply::Vaults(list).with_keys(&VaultListKeys { former_vaults })),
+            Some(failure) => {
+                Err(Failure { reply: Reply::Vaults(list).with_keys(&keys).for_failure(), ..failure })
+            }
+            None => Ok(Reply::Vaults(list).with_keys(&keys)),
         }
     }
 }
@@ -119,9 +140,7 @@ impl Vaults {
                 return Ok(vec![named(node.album(label.as_deref())?)]);
             }
 
-            let is_listed =
-                |album: &&Album| album.has_genesis() && !node::albums::is_hidden(node, &album.id());
-            let mut albums: Vec<_> = node.engine.albums().filter(is_listed).map(named).collect();
+            let mut albums: Vec<_> = node::albums::Inventory::of(node).albums().map(named).collect();
             albums.sort();
             Ok(albums)
         };
@@ -272,6 +291,15 @@ struct VaultListKeys {
     /// The vaults from before an album was continued.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_vaults: Vec<FormerVault>,
+    /// The albums that `--all-albums` does not list, because they have no vault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    albums_without_vault: Vec<String>,
+    /// The user's albums that this computer lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    missing_albums: Vec<AbsentAlbum>,
+    /// The other people of the household, whose vaults their own homes list and check.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    people_left_out: Vec<String>,
 }
 
 impl ReplyKeys for VaultListKeys {}
@@ -299,6 +327,16 @@ impl Show for VaultList {
         let mut page = self.page(paint, columns);
 
         page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
+        if !keys.albums_without_vault.is_empty() && !self.vaults.is_empty() {
+            page.notes += &format!("in no vault: {}\n", human::list_names(&keys.albums_without_vault, 10));
+        }
+        page.notes += &absent_albums::notes(&keys.missing_albums);
+        if !keys.people_left_out.is_empty() {
+            let people = human::list_names(&keys.people_left_out, 10);
+            page.notes += &format!(
+                "left out: the vaults of {people}; give this command in their homes too, with --home\n"
+            );
+        }
         Ok(page)
     }
 }

@@ -21,6 +21,8 @@ use remote::{Address, Credentials};
 
 use crate::prelude::*;
 
+/// How long a command about vaults waits for the search for the user's further albums in them.
+const SEARCH_WAIT: Duration = Duration::from_secs(120);
 const SECRET_BYTES_MAX: u64 = 16 << 10;
 
 #[derive(Debug, Args)]

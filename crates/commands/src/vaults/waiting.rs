@@ -1,7 +1,7 @@
 //! Waits until an album's vaults have all of this machine, and this machine all of theirs.
 
 use messages::Progress;
-use node::vaults::{VaultState, VaultStatus, patiently};
+use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums};
 use tokio::time::{Instant, sleep};
 
 use crate::prelude::*;
@@ -151,6 +151,36 @@ pub(crate) async fn exchange_all(
         });
         sleep(POLL_INTERVAL + (10 * began.elapsed()).min(Duration::from_secs(1))).await;
     }
+}
+
+/// Enters the user's further albums that the vaults for all albums have, and fetches the files that this home is to keep of the
+/// albums in those vaults. It ends when the time is up.
+pub(crate) async fn fetch_own_albums(
+    node: &Handle,
+    wait: Duration,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    let deadline = Instant::now() + wait;
+    search_for_own_albums(node, Effort::Now, wait).await;
+
+    let in_libraries = node.vaults.all().into_iter().filter(|vault| vault.library().is_some());
+    let mut albums: BTreeSet<AlbumId> = in_libraries.map(|vault| vault.album()).collect();
+    if albums.is_empty() {
+        return Ok(());
+    }
+    for album in albums.clone() {
+        node.vaults.loaded_for(album).await?;
+    }
+
+    let keep_incomplete = move |node: &Snapshot| {
+        albums.retain(|album| node.engine.obtainable(album) > 0);
+        albums
+    };
+    let albums = node.read_snapshot(keep_incomplete).await?;
+    if !albums.is_empty() {
+        exchange_all(node, albums, Until::Time(deadline), progress_sender).await?;
+    }
+    Ok(())
 }
 
 /// How an album's vaults stand. A node that has just started gets a moment to read them.

@@ -230,9 +230,9 @@ impl<'a> Script<'a> {
 
             // The homes end with this line, which is too early for a command that gives them something to send.
             let mut people = household::Gathering::default();
-            if matches!(task, DoorTask::Ask(Request::Status | Request::Doctor)) {
+            if matches!(task, DoorTask::Ask(Request::Status | Request::Doctor | Request::Export(_))) {
                 people = tokio::select! {
-                    people = Box::pin(household::Gathering::for_task(&task, settings)) => people,
+                    people = Box::pin(household::Gathering::for_line(&task, parsed_line, settings)) => people,
                     () = self.interrupt.pressed() => return CANCELLED,
                 };
             }

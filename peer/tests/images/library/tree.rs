@@ -120,7 +120,8 @@ fn each_album_has_one_folder_and_what_people_do_there_stays() {
     // A deleted album keeps its folder, even against a new album of that name.
     alice.ok(&["delete-album", "who?", "--yes"]);
     alice.ok(&["create-album", "Who*"]);
-    assert!(export()["folder"].as_str().unwrap().starts_with("Who_~"));
+    let run = alice.run(&EXPORT, "");
+    assert!(run.code == 7 && run.err.contains("undated/a.bmp") && run.out.contains("Who_~"), "{run:?}");
     assert_eq!(fs::read(out.join("who_/undated/a.bmp")).unwrap(), b"painted over");
 
     assert_eq!(alice.run(&["export", "out", "--all-albums", "--by", "alice"], "").code, 2);

@@ -174,6 +174,10 @@ fn is_empty_folder(path: &Path) -> bool {
     store::is_empty_except(path, is_temporary).unwrap_or(false)
 }
 
+pub(super) fn is_folder_of_album(folder: &Path) -> bool {
+    read_mark(folder).is_some()
+}
+
 /// Hidden files get lost when people copy folders. Then album.txt still says which album this is.
 fn read_mark(folder: &Path) -> Option<(AlbumId, Mark)> {
     let bytes = read_small_file(&folder.join(MARK_NAME)).unwrap_or_default();

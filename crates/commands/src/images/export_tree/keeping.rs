@@ -3,14 +3,17 @@
 //! It leaves the disk alone until an album changes. Only while something is left to do does it also try by the clock.
 
 use std::path::Path;
+use std::time::SystemTime;
 
+use node::albums::Inventory;
 use node::jobs::{EXPORT_FOLDER_JOB, Job, JobHealth, JobKind};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::memory::Memory;
+use super::people::{self, PeoplesTrees};
 use super::report::AlbumReport;
 use super::root::Starter;
-use super::wanted::{WantedAlbum, wanted_albums};
+use super::wanted::WantedAlbum;
 use super::write_tree;
 use crate::prelude::*;
 use crate::settings::Settings;
@@ -64,16 +67,17 @@ async fn keep_current(node: &Handle, config_file: &Path, dir: &Path, job: &Job) 
     let mut retry = RETRY_MIN;
 
     loop {
-        let seen = op_counts(node).await?;
+        let seen = Seen::now(node).await?;
         let began = Instant::now();
         report_start(node, job, lacking(node, dir).await?);
 
-        let longest_pause = match Box::pin(write_tree(node, dir.to_owned(), starter, &progress_sender)).await
-        {
-            Ok(reports) => {
-                starter = Starter::Change;
-                report_end(node, job, &reports);
-                (!reports.iter().all(AlbumReport::is_settled)).then_some(RETRY_MAX)
+        let longest_pause = match Box::pin(write_round(node, dir, starter, &progress_sender)).await {
+            Ok((reports, lacking_people)) => {
+                // A person who was not reached has still to look at the disk, which may be another one.
+                starter = if lacking_people.is_some() { starter } else { Starter::Change };
+                let is_settled = lacking_people.is_none() && reports.iter().all(AlbumReport::is_settled);
+                report_end(node, job, &reports, lacking_people);
+                (!is_settled).then_some(RETRY_MAX)
             }
             Err(failure) => {
                 // The disk that comes back may be another one.
@@ -98,12 +102,39 @@ async fn keep_current(node: &Handle, config_file: &Path, dir: &Path, job: &Job) 
     }
 }
 
-async fn op_counts(node: &Handle) -> Result<Vec<(AlbumId, u64)>> {
-    node.with(|node| wanted_albums(node).map(|album| (album.id(), album.received())).collect()).await
+/// Writes the albums of this home and of its household. Also returns why a person's are lacking.
+async fn write_round(
+    node: &Handle,
+    dir: &Path,
+    starter: Starter,
+    progress_sender: &ProgressSender,
+) -> Result<(Vec<AlbumReport>, Option<Failure>)> {
+    let mut reports = write_tree(node, dir.to_owned(), starter, &[], progress_sender).await?;
+
+    let trees = Box::pin(PeoplesTrees::write(node, dir, starter == Starter::Change, progress_sender)).await?;
+    let lacking_people = trees.failure();
+    reports.extend(trees.albums);
+    Ok((reports, lacking_people))
 }
 
-async fn wait_for_change(node: &Handle, seen: &[(AlbumId, u64)]) -> Result<()> {
-    while op_counts(node).await? == seen {
+/// While this stays the same, no album of the household has changed.
+#[derive(PartialEq)]
+struct Seen {
+    op_counts: Vec<(AlbumId, u64)>,
+    peoples_writes: Vec<Option<SystemTime>>,
+}
+
+impl Seen {
+    async fn now(node: &Handle) -> Result<Self> {
+        let count_ops = |node: &mut Node| {
+            Inventory::of(node).albums().map(|album| (album.id(), album.received())).collect::<Vec<_>>()
+        };
+        Ok(Seen { op_counts: node.with(count_ops).await?, peoples_writes: people::last_writes(node).await? })
+    }
+}
+
+async fn wait_for_change(node: &Handle, seen: &Seen) -> Result<()> {
+    while Seen::now(node).await? == *seen {
         node::run::rest::sleep_or_rest(REST_MIN).await;
     }
     Ok(())
@@ -127,9 +158,9 @@ fn report_start(node: &Handle, job: &Job, lacking: u64) {
     }
 }
 
-fn report_end(node: &Handle, job: &Job, reports: &[AlbumReport]) {
+fn report_end(node: &Handle, job: &Job, reports: &[AlbumReport], lacking_people: Option<Failure>) {
     // A failure that needs a person goes before one that may pass.
-    let failures = reports.iter().filter_map(AlbumReport::failure);
+    let failures = reports.iter().filter_map(AlbumReport::failure).chain(lacking_people);
     let Some(failure) = failures.min_by_key(|failure| failure.code == Code::Unreachable) else {
         node.jobs().succeeded(job.clone());
         return;

@@ -6,6 +6,7 @@
 //! DIR/trip/album.txt                 description, members, comments and chat    album_text.rs
 //! DIR/trip/2024/07/a.jpg, a.jpg.xmp  written as by `export --follow`            one_album.rs
 //! DIR/trip/removed/2024/07/b.jpg     what has left the album                    ../writing/followed/leftovers.rs
+//! DIR/household-ben/                 the tree of another person here           people.rs
 //! ```
 //!
 //! The folders themselves say all that is needed to go on, so a tree can be moved, or written by another computer.
@@ -17,12 +18,14 @@ mod listing;
 mod memory;
 mod one_album;
 mod owner;
+mod people;
 mod report;
 mod root;
 mod wanted;
 
 use self::folders::AlbumFolders;
 use self::memory::Memory;
+use self::people::{Part, PeoplesTrees};
 use self::report::AlbumReport;
 pub use self::report::TreeReport;
 use self::root::{Root, Starter};
@@ -31,12 +34,17 @@ use super::export::Export;
 use crate::albums::entering::refresh_album_list;
 use crate::albums::list::{AlbumEntry, known_albums};
 use crate::albums::succession_notes::open_offers;
+use crate::common::absent_albums::{self, AbsentAlbum};
+use crate::common::covering;
 use crate::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct ExportTree {
     dir: PathBuf,
+    /// Set if the first home of the household asks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    part: Option<Part>,
 }
 
 impl ExportTree {
@@ -46,7 +54,7 @@ impl ExportTree {
             let why = "--all-albums writes all images, so it takes no flag that selects some";
             return Err(Failure::new(Code::Usage, why, "leave that flag out, or export one album"));
         }
-        Ok(ExportTree { dir: export.dir })
+        Ok(ExportTree { dir: export.dir, part: None })
     }
 }
 
@@ -55,17 +63,36 @@ impl Command for ExportTree {
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        // A node that has started for this command has not heard yet which albums it lacks.
-        refresh_album_list(node).await?;
+        let written_above = self.part.as_ref().map(|part| part.written_above.clone()).unwrap_or_default();
+        let mut report = TreeReport { dir: self.dir.display().to_string(), ..TreeReport::default() };
+
+        if !self.part.as_ref().is_some_and(|part| part.only_changes) {
+            // A node that has started for this command has not heard yet which albums it lacks.
+            refresh_album_list(node).await?;
+            absent_albums::search_vaults_briefly(node).await;
+        }
 
         let (has_albums, not_entered) = node.read_snapshot(survey).await?;
-        if !has_albums {
+        report.not_entered = not_entered;
+        report.missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
+
+        if let Some(part) = &self.part {
+            if !part.has_work(node, &self.dir).await? {
+                return report.into_reply(false);
+            }
+        } else if !has_albums && covering::people_of(node).await?.is_empty() {
             let hint = "/list shows your albums, and /enterAlbum NAME fetches one";
             return Err(Failure::new(Code::NotFound, "this computer has no album to export", hint));
         }
 
-        let albums = write_tree(node, self.dir.clone(), Starter::Person, progress_sender).await?;
-        let report = TreeReport { dir: self.dir.display().to_string(), albums, not_entered };
+        report.albums =
+            write_tree(node, self.dir.clone(), Starter::Person, &written_above, progress_sender).await?;
+
+        let trees = Box::pin(PeoplesTrees::write(node, &self.dir, false, progress_sender)).await?;
+        report.albums.extend(trees.albums);
+        report.not_entered.extend(trees.not_entered);
+        report.missing_albums.extend(trees.missing_albums);
+        report.household = trees.people;
         report.into_reply(progress_sender.is_closed())
     }
 }
@@ -89,6 +116,7 @@ async fn write_tree(
     node: &Handle,
     dir: PathBuf,
     starter: Starter,
+    written_above: &[AlbumId],
     progress_sender: &ProgressSender,
 ) -> Result<Vec<AlbumReport>> {
     let mut memory = Memory::load(node, &dir).await?;
@@ -96,7 +124,8 @@ async fn write_tree(
     memory.disk = Some(root.disk.clone());
     memory.store(node, &dir).await?;
 
-    let albums = node.read_snapshot(WantedAlbum::all).await?;
+    let mut albums = node.read_snapshot(WantedAlbum::all).await?;
+    albums.retain(|album| !written_above.contains(&album.id));
     let folders_dir = dir.clone();
     let mut folders = blocking(move || AlbumFolders::read(folders_dir)).await?;
 

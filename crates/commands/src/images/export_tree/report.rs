@@ -1,19 +1,29 @@
 //! What an export of all albums has done, and what of that counts as a failure.
 
+use node::household::CoveredPerson;
+
 use super::wanted::WantedAlbum;
+use crate::common::absent_albums::{self, AbsentAlbum};
+use crate::common::covering;
 use crate::images::export_follow::{RECOVERED_REMARK, REMOVED_REMARK, RoundOutcome, WAITING_REMARK};
 use crate::prelude::*;
 
 /// Most files that a line names.
 const NAMED_MAX: usize = 5;
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct TreeReport {
     pub(super) dir: String,
     pub(super) albums: Vec<AlbumReport>,
-    /// The user's albums that this computer does not have.
+    /// The albums that the user may enter, and that this computer does not have.
     pub(super) not_entered: Vec<String>,
+    /// The user's own albums that this computer lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) missing_albums: Vec<AbsentAlbum>,
+    /// The other people of the household. Their albums are among `albums`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) household: Vec<CoveredPerson>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -142,10 +152,13 @@ impl TreeReport {
     /// The reply, or if some album is not whole, a failure that carries it.
     pub(super) fn into_reply(self, was_stopped: bool) -> Result<Reply> {
         let failures: Vec<Failure> = self.albums.iter().filter_map(AlbumReport::failure).collect();
+        let lacking_people = covering::shortfall(&self.household, "the export has nothing new of");
         let reply = Reply::ExportedTree(self);
 
         let mut failure = if was_stopped {
             Failure::new(Code::Partial, "stopped", "run it again; it goes on where it was")
+        } else if let Some(failure) = lacking_people {
+            failure
         } else if let Some(first) = failures.first() {
             let albums = human::count(failures.len() as u64, "album is", "albums are");
             Failure::new(Code::Partial, format!("{albums} not written whole"), first.hint.clone())
@@ -166,8 +179,13 @@ impl Show for TreeReport {
         out.extend(self.albums.iter().map(AlbumReport::line));
 
         let mut notes: String = self.albums.iter().map(AlbumReport::notes).collect();
-        if !self.not_entered.is_empty() {
-            let albums = human::list_names(&self.not_entered, NAMED_MAX);
+        notes += &absent_albums::notes(&self.missing_albums);
+
+        let mut not_entered = self.not_entered.clone();
+        not_entered
+            .retain(|name| self.missing_albums.iter().all(|absent| absent.album.as_ref() != Some(name)));
+        if !not_entered.is_empty() {
+            let albums = human::list_names(&not_entered, NAMED_MAX);
             notes += &format!(
                 "not on this computer, so not written: {albums}; /enterAlbum NAME fetches an album\n"
             );

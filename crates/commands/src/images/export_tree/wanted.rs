@@ -1,12 +1,8 @@
 //! Which albums a tree gets, and how to tell that one has changed without a pass over it.
 
-use crate::prelude::*;
+use node::albums::Inventory;
 
-/// An album that was quit or deleted is not among them. Its folder stays as it is.
-pub(super) fn wanted_albums(node: &Snapshot) -> impl Iterator<Item = &Album> {
-    let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
-    entered.filter(|album| album.has_genesis() && !album.is_deleted())
-}
+use crate::prelude::*;
 
 /// An album that belongs in the tree.
 #[derive(Clone)]
@@ -21,9 +17,9 @@ pub(super) struct WantedAlbum {
 }
 
 impl WantedAlbum {
-    /// The albums of this computer, by name.
+    /// The albums of this computer, by name. The folder of one that was quit stays as it is.
     pub fn all(node: &Snapshot) -> Vec<Self> {
-        let mut wanted: Vec<Self> = wanted_albums(node).map(|album| Self::of(node, album)).collect();
+        let mut wanted: Vec<Self> = Inventory::of(node).albums().map(|album| Self::of(node, album)).collect();
         wanted.sort_by(|one, other| one.name.cmp(&other.name));
         wanted
     }

@@ -18,7 +18,7 @@ pub(crate) fn of(node: &Snapshot) -> Vec<SafetyCaution> {
         cautions.push(new_device(node, &device, since_ms));
     }
 
-    for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+    for album in node::albums::Inventory::of(node).albums() {
         if was_removed_from(node, album) {
             let fix = format!("{} keeps the photos in an album of yours", copy_command(album));
             cautions.push(SafetyCaution {

@@ -11,6 +11,7 @@ use node::jobs::{Job, JobHealth};
 
 pub use self::jobs::JobStatus;
 use crate::albums::succession_texts::SuccessionNote;
+use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::SafetyCaution;
 pub use crate::common::safety::{Risk, RiskKind, Safety};
@@ -39,6 +40,9 @@ pub(crate) struct HealthKeys {
     /// Hand-overs and successors.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub successions: Vec<SuccessionNote>,
+    /// The user's albums that this computer lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missing_albums: Vec<AbsentAlbum>,
 }
 
 impl ReplyKeys for HealthKeys {}
@@ -56,7 +60,8 @@ impl Command for Health {
             node.read_snapshot(move |node| (Safety::of(node, whole_home), cautions::of(node))).await?;
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
-        let keys = HealthKeys { cautions, ..HealthKeys::default() };
+        let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
+        let keys = HealthKeys { cautions, missing_albums, ..HealthKeys::default() };
         Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
     }
 }
@@ -68,8 +73,9 @@ impl LibraryHealth {
         jobs: &[JobStatus],
         keys: &HealthKeys,
     ) -> Vec<(&'static str, String)> {
-        let mut rows = vec![("photos", safety.line(&keys.cautions))];
+        let mut rows = vec![("photos", safety.line(&keys.cautions, &keys.missing_albums))];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
+        rows.extend(absent_albums::rows(&keys.missing_albums));
 
         for group in jobs::needing_attention(jobs) {
             rows.push(("PROBLEM", group.line()));

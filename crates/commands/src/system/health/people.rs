@@ -69,11 +69,17 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
     let reply =
         covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
-    let cautions = reply.keys::<HealthKeys>()?.cautions;
+    let HealthKeys { cautions, missing_albums, .. } = reply.keys::<HealthKeys>()?;
     let health = LibraryHealth::try_from(reply)?;
 
     let problems = jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
-    Ok(PersonsReport { safety: Some(health.safety), cautions, problems, ..PersonsReport::about(person) })
+    Ok(PersonsReport {
+        safety: Some(health.safety),
+        cautions,
+        problems,
+        missing_albums,
+        ..PersonsReport::about(person)
+    })
 }
 
 impl HealthKeys {
@@ -113,7 +119,11 @@ impl PersonsReport {
         };
 
         let mut rows = Vec::new();
-        rows.extend(self.safety.iter().map(|safety| row("household", &safety.line(&self.cautions))));
+        rows.extend(
+            self.safety
+                .iter()
+                .map(|safety| row("household", &safety.line(&self.cautions, &self.missing_albums))),
+        );
         rows.extend(
             self.error
                 .iter()
@@ -121,6 +131,7 @@ impl PersonsReport {
         );
         rows.extend(self.problems.iter().map(|problem| row("PROBLEM", problem)));
         rows.extend(self.cautions.iter().map(|caution| row("warning", &caution.text())));
+        rows.extend(self.missing_albums.iter().map(|absent| row("warning", &absent.text)));
 
         let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
         if !is_safe || rows.len() > 1 {

@@ -1,11 +1,13 @@
 //! Adds up the verdicts (`node::custody`) about the photos of all albums, and puts the sum into words.
 
 use crdt::{EntryRef, Outline};
+use node::albums::Inventory;
 use node::custody::{Custody, Level, Verdict, was_removed_from};
 use node::loading::WholeHome;
 use node::view::Losses;
 
 use super::jobs::album_flag;
+use crate::common::absent_albums::AbsentAlbum;
 use crate::common::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
@@ -97,7 +99,7 @@ impl Safety {
     pub(crate) fn of(node: &Snapshot, whole_home: WholeHome) -> Self {
         let mut count = SafetyCount::default();
 
-        for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+        for album in Inventory::of(node).albums() {
             let custody = Custody::of(node, album);
             let losses = Losses::new(&node.engine, &node.known_devices, album);
 
@@ -151,10 +153,17 @@ impl Safety {
         self.risks.iter().find(|risk| risk.kind == kind)
     }
 
-    /// `41,200 photos: all on 2 computers and in a vault`, or `312 photos of camera exist only here`.
-    pub(crate) fn line(&self, cautions: &[SafetyCaution]) -> String {
+    /// `41,200 photos: all on 2 computers and in a vault`, or `312 photos of camera exist only here`. It calls the photos
+    /// safe only if no album of the user's may be missing.
+    pub(crate) fn line(&self, cautions: &[SafetyCaution], missing_albums: &[AbsentAlbum]) -> String {
         if !self.risks.is_empty() {
             return self.risks.iter().map(|risk| risk.text(cautions)).collect::<Vec<_>>().join("; ");
+        }
+        if !missing_albums.is_empty() {
+            let photos = human::count(self.photos, "photo", "photos");
+            let is_certain = missing_albums.iter().any(|absent| absent.album.is_some());
+            let verb = if is_certain { "are" } else { "may be" };
+            return format!("{photos} counted, but albums {verb} missing here");
         }
         if self.photos == 0 {
             return "none yet".to_owned();

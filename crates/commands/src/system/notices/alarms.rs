@@ -69,7 +69,7 @@ impl Alarms {
     fn follow_losses(&mut self, node: &Snapshot) {
         let mut before = std::mem::take(&mut self.losses);
 
-        for album in node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id())) {
+        for album in node::albums::Inventory::of(node).albums() {
             let id = album.id().hex();
             let mut alarm = before.remove(&id).unwrap_or_default();
             let (lost_names, without_place) = lost_in(node, album);

@@ -67,7 +67,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let of_household = health.clone().with_keys(&HealthKeys {
         cautions: vec![silent],
         household: vec![anna, ben],
-        successions: Vec::new(),
+        ..HealthKeys::default()
     });
 
     vec![("health", health), ("health of a household", of_household)]
