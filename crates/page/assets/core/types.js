@@ -54,7 +54,7 @@
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts"> & {gone_on?: unknown[]},
- *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household">,
+ *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums">,
  *   "publish": Rust.PublishedLink,
  *   "web-space": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
  *   "test-place": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,

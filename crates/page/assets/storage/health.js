@@ -118,12 +118,27 @@ function cautionTexts({ kind, name, date: time }) {
 }
 
 /**
+ * The warning that stands in place of the verdict that all is safe. There is none if no album is missing.
+ * @param {NonNullable<Health["missing_albums"]>} missing
+ * @returns {string[]}
+ */
+function missingTexts(missing) {
+  const names = missing.flatMap(({ album }) => (album ? [album] : []));
+  const vaults = missing.flatMap(({ vault }) => (vault ? [vault] : []));
+  return [
+    ...(names.length ? [t("Albums that are missing on this computer: {albums}", { albums: someOf(names) })] : []),
+    ...vaults.map((name) => t("The vault {name} may have albums that are missing on this computer", { name })),
+  ];
+}
+
+/**
  * The rows about another home of the household. Only a browser on the computer itself is told of those.
  * @param {Person} person
  */
-function personRows({ name, safety, error, problems = [], cautions = [] }) {
+function personRows({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [] }) {
   const about = (/** @type {string} */ text) => `${name}: ${text}`;
   const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk, cautions))));
+  rows.push(...missingTexts(missing).map((text) => row("warning", about(text))));
 
   if (safety && !rows.length) rows.push(row("safe", about(safeText(safety))));
   if (error || problems.length) rows.push(row("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
@@ -141,8 +156,9 @@ export async function libraryHealth(signal) {
   let previousAnswerMs = 0;
 
   async function load() {
-    const { safety, jobs, cautions = [], household = [] } = await home.run("health", {}, null, { signal });
+    const { safety, jobs, cautions = [], household = [], missing_albums: missing = [] } = await home.run("health", {}, null, { signal });
     const risks = safety.risks.map((risk) => row("unsafe", riskText(risk, cautions), riskAdvice(risk)));
+    risks.push(...missingTexts(missing).map((text) => row("warning", text)));
     const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
     const warnings = cautions.map((caution) => row("warning", ...cautionTexts(caution)));
     const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems, ...warnings, ...household.flatMap(personRows)];
