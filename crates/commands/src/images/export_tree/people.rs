@@ -32,7 +32,11 @@ impl PeoplesTrees {
         only_changes: bool,
         progress_sender: &ProgressSender,
     ) -> Result<Self> {
-        let read_ids = |node: &mut Node| Inventory::of(node).albums().map(Album::id).collect::<Vec<_>>();
+        // The first home's copy of an album from which its user was removed may lack what the others have added since.
+        let read_ids = |node: &mut Node| {
+            let current = Inventory::of(node).albums().filter(|album| node.my_role(album) > Role::None);
+            current.map(Album::id).collect::<Vec<_>>()
+        };
         let written_above = node.with(read_ids).await?;
 
         let mut trees = PeoplesTrees::default();

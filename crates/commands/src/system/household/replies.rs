@@ -67,7 +67,7 @@ impl HouseholdPerson {
         self.warnings.extend(problems.map(|group| group.line()));
 
         if !health.safety.risks.is_empty() {
-            self.warnings.push(health.safety.line(cautions));
+            self.warnings.push(health.safety.line(cautions, &[]));
         }
     }
 
