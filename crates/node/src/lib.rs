@@ -115,6 +115,8 @@ pub use integrity::{missing, rescue};
 use news::copied_home;
 use run::slot;
 pub use run::{activity, watchdog};
+#[doc(hidden)]
+pub use storage::declined;
 use storage::small_blobs;
 #[doc(hidden)]
 pub use storage::unlisted;

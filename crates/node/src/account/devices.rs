@@ -37,6 +37,9 @@ struct Hello {
     /// Whether it takes the request `own-albums`.
     #[serde(default, rename = "own-albums")]
     takes_own_albums: bool,
+    /// Whether it answers the request `vaults`.
+    #[serde(default)]
+    vaults: bool,
     /// The same for all homes on one computer (`computers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     computer: Option<String>,
@@ -57,6 +60,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
         purges: true,
         index: true,
         takes_own_albums: true,
+        vaults: true,
         computer,
         version,
     };
@@ -81,6 +85,10 @@ pub(crate) fn knows_purges(hello: &[u8]) -> bool {
 
 pub(crate) fn shares_index(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.index)
+}
+
+pub(crate) fn tells_vaults(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.vaults)
 }
 
 pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {

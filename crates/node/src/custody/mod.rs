@@ -2,12 +2,14 @@
 //!
 //! [`Custody`] collects the [`Place`]s of a file, and the pure function [`judge`] turns them into a [`Verdict`]. `housemates` knows
 //! the other homes of the household, `lost` decides whether a file without a place is lost, and `sources` whether one can be fetched.
-//! `archives` has the places that a continued album has left behind.
+//! `archives` has the places that a continued album has left behind. `further` has backups, exported trees and the vaults of the
+//! user's other computers, which only reports count.
 //!
 //! A verdict rests on what the places have said, so nothing is deleted because of it. That takes a proof (`engine::Freeing`).
 //! `peer/tests/tidy/counting.rs` keeps other code from counting copies by itself.
 
 mod archives;
+pub mod further;
 mod housemates;
 mod lost;
 mod sources;

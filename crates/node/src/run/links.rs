@@ -16,6 +16,7 @@ use tokio::sync::mpsc;
 use super::Node;
 use crate::albums::telling;
 use crate::copied_home::LinkEnd;
+use crate::custody::further::told_vaults;
 use crate::find::sharing;
 use crate::stage::Stages;
 use crate::{computers, devices, news, purge, returning, version_audit};
@@ -69,6 +70,7 @@ impl Node {
                 returning::on_link_up(self, peer, &hello);
                 self.purging.on_link_up(peer, &hello);
                 sharing::on_link_up(self, peer, &hello);
+                told_vaults::on_link_up(self, peer, &hello);
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());
@@ -114,6 +116,9 @@ impl Node {
             }
             net::Event::Request { peer, body, reply } if ::find::exchange::is_request(&body) => {
                 sharing::answer(self, peer, &body, reply);
+            }
+            net::Event::Request { peer, body, reply } if told_vaults::is_request(&body) => {
+                told_vaults::answer(self, peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } => {
                 self.last_call += 1;

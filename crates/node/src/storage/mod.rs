@@ -2,6 +2,7 @@
 
 pub mod blobs;
 pub mod checkpoint;
+pub mod declined;
 pub mod delivery;
 pub mod disk_room;
 pub(crate) mod small_blobs;

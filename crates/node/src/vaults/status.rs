@@ -237,6 +237,13 @@ impl Vault {
         absent.map(|file| file.blob).filter(|blob| state.survey.locate(*blob, &|_| true).is_some()).collect()
     }
 
+    /// The originals of the album and of its trash that it does not have.
+    #[doc(hidden)]
+    pub fn lacking_originals(&self) -> Vec<BlobHash> {
+        let lacking = self.state().lacking.clone();
+        lacking.iter().filter(|file| !file.is_preview).map(|file| file.blob).collect()
+    }
+
     fn status(&self, engine: &Engine, album: &Album) -> VaultStatus {
         let sources = self.sources();
         let (choices, guard) = (self.handle.vaults.choices((self.album, self.id)), self.state());

@@ -23,7 +23,8 @@ pub struct JobHealth {
     /// Why the last try failed. `None` once a try has succeeded.
     pub error: Option<Failure>,
     pub failing_since: Option<u64>,
-    /// Whether `error` is only a remark: the job goes on and needs no attention, but a person is told once.
+    /// Whether `error` is only a remark: the job goes on and needs no attention, but a person is told once. Nobody is told of
+    /// storage that is only away, if the remark says that it can wait.
     pub is_remark: bool,
 }
 
@@ -72,7 +73,7 @@ impl JobHealth {
         match &self.error {
             Some(error) if !may_pass(error) && !self.is_remark => JobState::Attention,
             _ if self.lacking == 0 => JobState::Fine,
-            Some(_) if is_a_day_ago(self.lacking_since, now) => JobState::Attention,
+            Some(_) if !self.can_wait() && is_a_day_ago(self.lacking_since, now) => JobState::Attention,
             _ => JobState::Working,
         }
     }
@@ -84,8 +85,12 @@ impl JobHealth {
         }
 
         let needs_attention = self.state(now) == JobState::Attention;
-        let is_worth_telling = needs_attention || self.is_remark;
+        let is_worth_telling = needs_attention || (self.is_remark && !self.can_wait());
         (is_worth_telling && is_a_day_ago(self.failing_since, now)).then_some(Alarm::Failing)
+    }
+
+    fn can_wait(&self) -> bool {
+        self.is_remark && self.error.as_ref().is_some_and(may_pass)
     }
 
     fn is_done(&self) -> bool {
@@ -200,6 +205,13 @@ mod tests {
             let remark = JobHealth { is_remark: true, ..health(None, Some((Code::Partial, age)), 0) };
             assert_eq!((remark.state(NOW), remark.alarm(NOW)), (JobState::Fine, alarm));
         }
+    }
+
+    #[test]
+    fn a_disk_that_can_wait_needs_no_attention_and_gets_no_notice() {
+        let away = health(Some(3 * DAY_MS), Some((Code::Unreachable, 3 * DAY_MS)), 0);
+        let excused = JobHealth { is_remark: true, ..away };
+        assert_eq!((excused.state(NOW), excused.alarm(NOW)), (JobState::Working, None));
     }
 
     #[test]

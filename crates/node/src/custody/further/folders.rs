@@ -1,0 +1,126 @@
+//! Remembers a backup or a tree after it was written, and looks whether it is still there.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crdt::id::BlobHash;
+use store::backup::Backup;
+
+use super::file_list::FileList;
+use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk, mount_point};
+use crate::common::blocking;
+use crate::jobs::DAY_MS;
+use crate::run::{Handle, Node, clock_ms};
+
+/// How long a report waits for the disks. After that, the last look still holds.
+const LOOK_WAIT: Duration = Duration::from_secs(1);
+/// A folder that is gone is forgotten this long after it was last seen.
+const GONE_KEPT_MS: u64 = 30 * DAY_MS;
+/// About how many of a backup's files each look checks.
+const BACKUP_SAMPLES: usize = 8;
+
+/// What a backup or a tree has.
+pub struct FolderContents {
+    pub files: Vec<BlobHash>,
+    /// The folder's mark and a few of its files, by which a later look tells that nobody has emptied it.
+    pub sample_paths: Vec<PathBuf>,
+}
+
+/// Remembers a folder that was just written. If its `version` is the remembered one, it has the same files, and `read` is not called.
+pub async fn remember_folder(
+    handle: &Handle,
+    kind: CopyKind,
+    folder: &Path,
+    version: Option<String>,
+    read: impl FnOnce(&Path) -> Option<FolderContents> + Send + 'static,
+) {
+    let Ok((db, home)) = handle.with(|node| (node.db().clone(), node.home.path().to_owned())).await else {
+        return;
+    };
+    let memory = handle.further.memory.clone();
+    // `photos/` and `photos` are one folder.
+    let folder: PathBuf = folder.components().collect();
+
+    let remember = move || {
+        let now = clock_ms();
+        let mut record = CopyRecord {
+            kind,
+            place: folder.display().to_string(),
+            disk: mount_point(&folder).map(|disk| disk.display().to_string()),
+            is_separate: is_on_other_disk(&folder, &home),
+            presence: Presence::Connected,
+            written_ms: now,
+            seen_ms: now,
+            sample_paths: Vec::new(),
+            version,
+            digests: Vec::new(),
+        };
+
+        if let Some(old) = memory.find(&db, kind, &record.place)
+            && record.version.is_some()
+            && record.version == old.record.version
+        {
+            record.sample_paths.clone_from(&old.record.sample_paths);
+            record.digests.clone_from(&old.record.digests);
+            memory.update(&db, &old.record, record);
+        } else if let Some(contents) = read(&folder) {
+            record.sample_paths = contents.sample_paths;
+            memory.store(&db, record, &FileList::new(contents.files));
+        }
+    };
+    blocking(remember).await;
+}
+
+/// Remembers the backup that was just finished in a folder.
+pub async fn remember_backup(handle: &Handle, folder: &Path) {
+    remember_folder(handle, CopyKind::Backup, folder, None, read_backup).await;
+}
+
+fn read_backup(folder: &Path) -> Option<FolderContents> {
+    let backup = Backup::open(folder).ok()?;
+    let files: Vec<BlobHash> = backup.blobs().ok()?.into_iter().map(BlobHash).collect();
+
+    let mut sample_paths = vec![folder.join(backup.mark())];
+    let samples = files.iter().step_by(files.len().div_ceil(BACKUP_SAMPLES).max(1));
+    sample_paths.extend(samples.filter_map(|file| blob_in_backup(folder, file)));
+
+    Some(FolderContents { files, sample_paths })
+}
+
+/// The path of a file in a backup, if it is there. Its bytes are not checked. Blocks.
+pub fn blob_in_backup(folder: &Path, file: &BlobHash) -> Option<PathBuf> {
+    let hex = file.hex();
+
+    // A person's part of a household's backup is `household/NAME`, and has its files at the top.
+    let mut tops = folder.ancestors().take(3).step_by(2);
+    let blobs = tops.find_map(|top| Some(top.join("blobs")).filter(|blobs| blobs.is_dir()))?;
+
+    let path = blobs.join(&hex[..2]).join(&hex);
+    path.is_file().then_some(path)
+}
+
+/// Finds out which backups and trees are connected, away or gone.
+pub async fn look_at_folders(handle: &Handle) {
+    let read_home = |node: &mut Node| (node.db().clone(), node.home.path().to_owned());
+    let Ok((db, home)) = handle.with(read_home).await else { return };
+    let state = handle.further.clone();
+
+    let look = async move {
+        let turn = state.looking.clone().lock_owned().await;
+        let look_at_all = move || {
+            let _turn = turn;
+            let now = clock_ms();
+
+            for copy in state.memory.all(&db).iter().filter(|copy| copy.record.kind != CopyKind::Vault) {
+                let record = copy.record.after_look(&home, now);
+                if record.presence == Presence::Gone && now.saturating_sub(record.seen_ms) >= GONE_KEPT_MS {
+                    state.memory.forget(&db, &copy.record);
+                } else {
+                    state.memory.update(&db, &copy.record, record);
+                }
+            }
+        };
+        blocking(look_at_all).await;
+    };
+    let _ = tokio::time::timeout(LOOK_WAIT, look).await;
+}

@@ -1,0 +1,161 @@
+//! Keeps the records of further copies, and their lists of files, in the database. A start reads neither, and a list is read only
+//! when a file is looked up in it. All methods here block.
+
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use store::{Db, Write};
+
+use super::file_list::{BUCKET_COUNT, FileList};
+use super::record::{CopyKind, CopyRecord};
+
+/// The database's space of the records, by [`key_of`].
+const RECORDS_SPACE: &str = "further_copies";
+/// The space of the lists. The key is that of the record, and then the number of the bucket.
+const FILES_SPACE: &str = "further_files";
+/// Most records of one kind. Beyond that, the one that was written longest ago is forgotten.
+const RECORDS_OF_KIND_MAX: usize = 16;
+
+/// A record with its list.
+#[derive(Clone)]
+pub(super) struct Remembered {
+    pub record: CopyRecord,
+    files: Arc<OnceLock<FileList>>,
+}
+
+impl Remembered {
+    /// A list that is damaged in the database has no files.
+    pub fn files(&self, db: &Db) -> &FileList {
+        self.files.get_or_init(|| {
+            let mut files = FileList::new([]);
+            for (key, bytes) in db.scan(FILES_SPACE, &key_of(&self.record)).unwrap_or_default() {
+                files.set_bucket(key.last().map_or(BUCKET_COUNT, |number| usize::from(*number)), &bytes);
+            }
+            files
+        })
+    }
+
+    fn is(&self, kind: CopyKind, place: &str) -> bool {
+        self.record.kind == kind && self.record.place == place
+    }
+}
+
+/// `None` until the records are first needed.
+#[derive(Default)]
+pub(super) struct Memory(Mutex<Option<Vec<Remembered>>>);
+
+impl Memory {
+    pub fn all(&self, db: &Db) -> Vec<Remembered> {
+        self.lock().get_or_insert_with(|| load(db)).clone()
+    }
+
+    pub fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
+        self.all(db).into_iter().find(|copy| copy.is(kind, place))
+    }
+
+    /// Stores a record with a new list.
+    pub fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
+        let mut guard = self.lock();
+        let all = guard.get_or_insert_with(|| load(db));
+        let old = all.extract_if(.., |copy| copy.is(record.kind, &record.place)).next();
+
+        // The stored buckets are compared, and not their digests, so that one that `fsck` has dropped is written again.
+        let mut writes = Vec::new();
+        for number in 0..BUCKET_COUNT {
+            let key = bucket_key(&record, number);
+            let value = files.bucket_bytes(number);
+            let is_stored = db.get(FILES_SPACE, &key).is_ok_and(|stored| stored.unwrap_or_default() == value);
+            if !is_stored {
+                writes.push(Write::Put { space: FILES_SPACE, key, value });
+            }
+        }
+
+        record.digests = files.digests();
+        if old.is_none_or(|old| old.record != record) {
+            writes.push(write_of(&record));
+        }
+
+        let of_kind = || all.iter().map(|copy| &copy.record).filter(|other| other.kind == record.kind);
+        if of_kind().count() >= RECORDS_OF_KIND_MAX
+            && let Some(oldest) = of_kind().min_by_key(|other| other.written_ms).cloned()
+        {
+            writes.extend(deletions_of(&oldest));
+            all.retain(|copy| copy.record != oldest);
+        }
+
+        // If the home's disk is full, this run of the node still has to know the new list.
+        let list = if commit(db, writes) { OnceLock::new() } else { OnceLock::from(files.clone()) };
+        all.push(Remembered { record, files: Arc::new(list) });
+    }
+
+    /// Replaces a record and keeps its list, unless the record has changed since `old` was read.
+    pub fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
+        let mut guard = self.lock();
+        let all = guard.get_or_insert_with(|| load(db));
+
+        if new != *old
+            && let Some(copy) = all.iter_mut().find(|copy| copy.record == *old)
+        {
+            commit(db, vec![write_of(&new)]);
+            copy.record = new;
+        }
+    }
+
+    pub fn forget(&self, db: &Db, record: &CopyRecord) {
+        let mut guard = self.lock();
+        let all = guard.get_or_insert_with(|| load(db));
+
+        if let Some(position) = all.iter().position(|copy| copy.record == *record) {
+            all.remove(position);
+            commit(db, deletions_of(record));
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Vec<Remembered>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Leaves out records that it cannot read, such as those of a newer program's kinds.
+fn load(db: &Db) -> Vec<Remembered> {
+    let values = db.scan(RECORDS_SPACE, b"").unwrap_or_default();
+    let records = values.iter().filter_map(|(_, value)| serde_json::from_slice(value).ok());
+
+    records.map(|record| Remembered { record, files: Arc::default() }).collect()
+}
+
+fn key_of(record: &CopyRecord) -> Vec<u8> {
+    let name = serde_json::to_vec(&(record.kind, &record.place)).expect("plain data has a JSON text");
+    blake3::hash(&name).as_bytes().to_vec()
+}
+
+fn bucket_key(record: &CopyRecord, number: usize) -> Vec<u8> {
+    let mut key = key_of(record);
+    key.push(number as u8);
+    key
+}
+
+fn write_of(record: &CopyRecord) -> Write {
+    let value = serde_json::to_vec(record).expect("plain data has a JSON text");
+    Write::Put { space: RECORDS_SPACE, key: key_of(record), value }
+}
+
+fn deletions_of(record: &CopyRecord) -> Vec<Write> {
+    let mut deletions = vec![Write::Delete { space: RECORDS_SPACE, key: key_of(record) }];
+    for number in 0..BUCKET_COUNT {
+        deletions.push(Write::Delete { space: FILES_SPACE, key: bucket_key(record, number) });
+    }
+    deletions
+}
+
+/// Returns whether the writes are stored. A backup or an export has succeeded even if they are not.
+fn commit(db: &Db, writes: Vec<Write>) -> bool {
+    if writes.is_empty() {
+        return true;
+    }
+
+    let result = db.commit_wait(writes);
+    if let Err(error) = &result {
+        tracing::warn!("cannot remember a backup, a tree or another computer's vaults: {error}");
+    }
+    result.is_ok()
+}

@@ -1,0 +1,126 @@
+//! The *further copies* of a home's photos: its backups, its exported trees, and the vaults of the user's other computers.
+//!
+//! Nothing watches over them, and calotype does not fetch from them automatically. So they are no [`super::Place`], and a
+//! [`Verdict`] leaves them out: no command that deletes, or warns before it deletes, can rely on one. Only reports ask
+//! [`FurtherCopies`], to tell people that a photo has a second copy, and where a lost one can be found.
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `record`, `file_list` | what is remembered of one copy |
+//! | `memory` | keeps that in the database |
+//! | `folders` | remembers a backup or a tree, and looks whether it is still there |
+//! | `told_vaults` | asks the user's other computers what their vaults have |
+
+mod file_list;
+mod folders;
+mod memory;
+mod record;
+pub(crate) mod told_vaults;
+
+use std::sync::Arc;
+
+use crdt::id::{BlobHash, PublicKey};
+
+pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
+use memory::{Memory, Remembered};
+pub use record::{CopyKind, CopyRecord, Presence, mount_point};
+
+use super::Verdict;
+use crate::run::{Handle, Snapshot, clock_ms};
+
+/// The node's state for this module. Clones share it.
+#[derive(Clone, Default)]
+pub(crate) struct FurtherState {
+    memory: Arc<Memory>,
+    partners: Arc<told_vaults::Partners>,
+    /// Held during a look at the folders, so that a network disk that hangs blocks only one thread.
+    looking: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// Brings what is known of the further copies up to date, as far as that is possible within a moment.
+pub async fn refresh(handle: &Handle) {
+    tokio::join!(look_at_folders(handle), told_vaults::ask_all(handle));
+}
+
+/// The further copies at one moment. It reads the database, so it belongs in `Handle::read_snapshot`.
+pub struct FurtherCopies<'a> {
+    node: &'a Snapshot,
+    /// Those within reach come first, and among those the backups, and the newest.
+    copies: Vec<Remembered>,
+    now: u64,
+}
+
+impl<'a> FurtherCopies<'a> {
+    pub fn of(node: &'a Snapshot) -> Self {
+        let mut copies = node.handle.further.memory.all(node.db());
+
+        // Whoever has a revoked computer can empty its vaults.
+        let is_own = |device: PublicKey| told_vaults::is_other_own_computer(node, &device);
+        copies.retain(|copy| {
+            copy.record.kind != CopyKind::Vault || PublicKey::from_hex(&copy.record.place).is_some_and(is_own)
+        });
+        copies.sort_by_key(|copy| {
+            (copy.record.presence, copy.record.kind, std::cmp::Reverse(copy.record.written_ms))
+        });
+
+        FurtherCopies { node, copies, now: clock_ms() }
+    }
+
+    pub fn records(&self) -> impl Iterator<Item = &CopyRecord> {
+        self.copies.iter().map(|copy| &copy.record)
+    }
+
+    /// Whether one of [`Self::records`] had a file when it was last written.
+    pub fn has(&self, record: &CopyRecord, file: &BlobHash) -> bool {
+        self.copies.iter().any(|copy| std::ptr::eq(&copy.record, record) && self.lists(copy, file))
+    }
+
+    /// The kind of the best copy in which a file can be expected, even if that copy does not count.
+    pub fn best_kind_with(&self, file: &BlobHash) -> Option<CopyKind> {
+        let has_it = |copy: &&Remembered| copy.record.presence != Presence::Gone && self.lists(copy, file);
+        self.copies.iter().find(has_it).map(|copy| copy.record.kind)
+    }
+
+    /// The kind of copy that makes a file safe which has only one place by its verdict.
+    ///
+    /// A further copy is never added to a vault or to another further copy, since the two may be on one disk, or be the same vault.
+    pub fn second_place(&self, file: &BlobHash, verdict: &Verdict) -> Option<CopyKind> {
+        if self.copies.is_empty() || verdict.places() != 1 || verdict.computers != 1 {
+            return None;
+        }
+
+        let copy = self.copies.iter().find(|copy| copy.record.counts(self.now) && self.lists(copy, file))?;
+        Some(copy.record.kind)
+    }
+
+    /// The number of places that reports give for a file.
+    pub fn places(&self, file: &BlobHash, verdict: &Verdict) -> u32 {
+        verdict.places() + u32::from(self.second_place(file, verdict).is_some())
+    }
+
+    /// Whether reports call a file safe.
+    pub fn is_safe(&self, file: &BlobHash, verdict: &Verdict) -> bool {
+        verdict.is_safe() || self.second_place(file, verdict).is_some()
+    }
+
+    /// Notes that these files were found missing or damaged in one of [`Self::records`].
+    pub fn note_lacking(&self, record: &CopyRecord, lacking: &[BlobHash]) {
+        let db = self.node.db();
+        let memory = &self.node.handle.further.memory;
+        let Some(copy) = memory.find(db, record.kind, &record.place).filter(|copy| copy.record == *record)
+        else {
+            return;
+        };
+
+        let mut files = copy.files(db).clone();
+        for file in lacking {
+            files.remove(file);
+        }
+        // Without a version, the next export reads the folder's list again.
+        memory.store(db, CopyRecord { version: None, ..copy.record }, &files);
+    }
+
+    fn lists(&self, copy: &Remembered, file: &BlobHash) -> bool {
+        copy.files(self.node.db()).has(file)
+    }
+}

@@ -1,0 +1,131 @@
+//! What a home remembers of one backup, one exported tree, or the vaults of one of the user's other computers.
+
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::custody::SILENT_DAYS;
+use crate::jobs::DAY_MS;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CopyKind {
+    Backup,
+    /// The folder of `export --all-albums`, or of the setting `export_folder`.
+    Tree,
+    /// All vaults of another computer of this user.
+    Vault,
+}
+
+/// What the last look at a folder has found. The best comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Presence {
+    Connected,
+    /// Its disk is not connected. Another computer's vaults are always away.
+    Away,
+    /// Its disk was connected, but the folder or some of its files were missing.
+    Gone,
+}
+
+/// Times are in milliseconds since 1970.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CopyRecord {
+    pub kind: CopyKind,
+    /// The folder. For vaults it is the key of the other device, in hex.
+    pub place: String,
+    /// Where the folder's disk was mounted.
+    pub disk: Option<String>,
+    /// Whether it would outlast the home's disk.
+    pub is_separate: bool,
+    pub presence: Presence,
+    pub written_ms: u64,
+    /// When it was last found intact.
+    pub seen_ms: u64,
+    /// A few of its files. If one of them is missing, somebody has deleted there, and the list of its files cannot be believed.
+    pub(super) sample_paths: Vec<PathBuf>,
+    /// The writer's name for the state of the folder from which the list was made.
+    pub(super) version: Option<String>,
+    /// The digest of each bucket of the list.
+    pub(super) digests: Vec<u64>,
+}
+
+impl CopyRecord {
+    /// Whether it is a second place for the files that it has.
+    pub fn counts(&self, now: u64) -> bool {
+        let is_silent = now.saturating_sub(self.seen_ms) >= SILENT_DAYS * DAY_MS;
+
+        self.is_separate && self.presence != Presence::Gone && !is_silent
+    }
+
+    /// The record after a look at its folder. Blocks.
+    pub(super) fn after_look(&self, home: &Path, now: u64) -> Self {
+        let folder = Path::new(&self.place);
+        let mut record = self.clone();
+
+        if self.sample_paths.iter().all(|path| path.exists()) {
+            record.presence = Presence::Connected;
+            record.is_separate = is_on_other_disk(folder, home);
+            // An idle computer must not write at each look.
+            if now.abs_diff(self.seen_ms) >= DAY_MS {
+                record.seen_ms = now;
+            }
+        } else if mount_point(folder).as_deref() == self.disk.as_deref().map(Path::new) {
+            record.presence = Presence::Gone;
+        } else {
+            // Taking the disk out does not bring back what was missing on it.
+            record.presence = self.presence.max(Presence::Away);
+        }
+        record
+    }
+}
+
+fn disk_number(path: &Path) -> Option<u64> {
+    let real_path = platform::dirs::canonical(path).ok()?;
+    platform::disk::file_id(&real_path).ok().map(|(disk, _)| disk)
+}
+
+/// Whether a folder shares its disk neither with the home nor with the home's originals, which may be linked to another one.
+pub(super) fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
+    let disk = disk_number(folder);
+
+    disk.is_some() && disk != disk_number(home) && disk != disk_number(&home.join("blobs"))
+}
+
+/// The topmost folder of the disk on which a path is, or would be made. Blocks.
+pub fn mount_point(path: &Path) -> Option<PathBuf> {
+    let existing = path.ancestors().find_map(|folder| platform::dirs::canonical(folder).ok())?;
+    let disk = disk_number(&existing)?;
+
+    let on_that_disk = existing.ancestors().take_while(|folder| disk_number(folder) == Some(disk));
+    on_that_disk.last().map(Path::to_owned)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_copy_on_another_disk_that_was_seen_in_180_days_counts() {
+        let stick = CopyRecord {
+            kind: CopyKind::Backup,
+            place: String::new(),
+            disk: None,
+            is_separate: true,
+            presence: Presence::Away,
+            written_ms: 0,
+            seen_ms: 0,
+            sample_paths: Vec::new(),
+            version: None,
+            digests: Vec::new(),
+        };
+
+        assert!(stick.counts(180 * DAY_MS - 1));
+        assert!(!stick.counts(180 * DAY_MS));
+        assert!(!CopyRecord { is_separate: false, ..stick.clone() }.counts(0));
+        assert!(!CopyRecord { presence: Presence::Gone, ..stick }.counts(0));
+    }
+}
