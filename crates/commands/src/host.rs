@@ -278,10 +278,7 @@ impl Control {
 pub fn warn_if_home_is_missing(settings: &Settings) {
     let home = &settings.home.value;
     if missing_home::is_missing(home) {
-        warn(
-            &format!("{}, and start again; making an empty one for now\n", missing_home::no_home_text(home)),
-            settings,
-        );
+        warn(&format!("{}; making an empty home\n", missing_home::no_home_text(home)), settings);
     }
 }
 

@@ -57,5 +57,7 @@ pub(crate) fn stand_in(settings: &Settings) -> Result<(TempDir, Settings)> {
 pub(crate) fn no_home_text(home: &Path) -> String {
     let home = home.to_string_lossy();
     let home = terminal::clean(&home);
-    format!("there is no home at {home}; if yours is on a disk that is not mounted, mount it")
+    format!(
+        "there is no home at {home}: either calotype is new here, or the disk with your home is not mounted"
+    )
 }

@@ -93,8 +93,8 @@ impl BareCommand {
             false => format!("{} is a command of the shell: {command_line}", self.name),
         };
         let hint = match &self.chat_line {
-            Some(chat_line) => format!("nobody was told; to say it to the album: {}", clean(chat_line)),
-            None => "nobody was told".to_owned(),
+            Some(chat_line) => format!("it was not sent as chat; to send it: {}", clean(chat_line)),
+            None => "it was not sent as chat".to_owned(),
         };
         Failure::new(Code::Usage, message, hint)
     }

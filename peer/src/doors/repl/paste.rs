@@ -78,7 +78,11 @@ impl Prompt<'_> {
             1 => " (the up arrow brings it back)",
             _ => " (the up arrow brings both back)",
         };
-        let hint = format!("{}{brought_back}", slip.failure.hint);
+
+        // Without an account there is no chat, so a hint about it would only puzzle.
+        let has_use_for_hint = self.last_facts.user.is_some() || slip.is_secret;
+        let hint =
+            if has_use_for_hint { format!("{}{brought_back}", slip.failure.hint) } else { String::new() };
         report_failure(&self.ui, &Failure { hint, ..slip.failure.clone() });
         AfterLine::Stopped
     }

@@ -242,14 +242,14 @@ fn without_slash(command: bare::BareCommand) -> Slip {
 
 fn copied_with_prompt(typed: &str) -> Slip {
     let message = format!("the prompt was copied too; type only: {typed}");
-    let failure = Failure::new(Code::Usage, message, "nobody was told");
+    let failure = Failure::new(Code::Usage, message, "it was not sent as chat");
     Slip { failure, possible_lines: vec![typed.to_owned()], is_secret: false }
 }
 
 /// The slip for a line with a word of another program. `arguments` is what follows that word.
 fn advise(line: &str, advice: Advice, arguments: &str) -> Slip {
     let chat_line = format!("/say {line}");
-    let hint = format!("nobody was told; to say it to the album: {chat_line}");
+    let hint = format!("it was not sent as chat; to send it: {chat_line}");
     let mut possible_lines = vec![chat_line];
 
     let mut suggest = |command: &str| {
