@@ -242,6 +242,12 @@ pub trait Show {
         Ok(self.page(paint, columns))
     }
 
+    /// A shorter page, which is printed instead on a terminal unless `-v` is given.
+    #[doc(hidden)]
+    fn brief_page(&self, _keys: &AddedKeys, _paint: Paint) -> Option<Page> {
+        None
+    }
+
     /// The failure to report to a script if the reply is incomplete or not as it should be.
     fn shortfall(&self) -> Option<Failure> {
         None

@@ -52,11 +52,8 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
 async fn ask_state(control: &Control, person: &mut HouseholdPerson) -> Result<LibraryHealth> {
     let connections: ConnectionList = control.get(Connections::default()).await?;
     let reply = control.reading_keys().ask_at_once(Request::Health).await?;
-    let cautions = reply.keys::<commands::CautionKeys>()?.cautions;
-    let health = LibraryHealth::try_from(reply)?;
 
-    person.note_state_with(connections, &health, &cautions);
-    Ok(health)
+    person.note_reply(connections, reply)
 }
 
 /// A home that fails gets a warning, so that the others are still listed.

@@ -87,7 +87,7 @@ fn a_sitting_at_the_prompt() {
     assert!(!alice.screen.has("removed late.jpg"));
     peers[0].signal(Signal::CONT);
     wait_for("her image", || bob.names().contains(&"late.jpg".to_owned()).then_some(()));
-    alice.types("/status\r");
+    alice.types("/status -v\r");
     alice.above(&format!("process      {}", alice.child.id()));
     alice.line("");
     alice.types("\x04");
@@ -166,7 +166,7 @@ fn whatever_happens_the_prompt_stays() {
     alice.types("our at night.jpg' 4\r");
     alice.above("rated harbour at night.jpg 4");
     alice.line("");
-    alice.types("/status\r");
+    alice.types("/status -v\r");
     alice.above(&format!("process      {}", alice.child.id()));
     alice.line("");
 
@@ -188,7 +188,7 @@ fn whatever_happens_the_prompt_stays() {
         let all = above + &screen.text(screen.row);
         all.contains("/rateImage 'harbour at night.jpg'")
     });
-    alice.types("\x15/status\r");
+    alice.types("\x15/status -v\r");
     alice.until("the state", |screen| screen.has("on disk  ") && screen.text(screen.row) == "alice@trip >");
     alice.resize(120);
     alice.types("\r");

@@ -9,6 +9,7 @@ mod cutting_off;
 mod delivery;
 mod devices;
 mod for_adders;
+mod further_copies;
 mod health;
 mod heirs;
 mod household;

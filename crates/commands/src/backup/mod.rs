@@ -97,6 +97,9 @@ impl Command for Backup {
         let mut given_back = recovered.images;
         let mut edits = recovered.edits;
         let mut kept_states = Vec::from_iter(recovered.kept_state.map(|folder| folder.display().to_string()));
+        if !report.stopped {
+            node::custody::further::remember_backup(node, &dir).await;
+        }
 
         for person in people {
             if report.stopped {

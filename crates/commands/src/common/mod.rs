@@ -4,6 +4,7 @@ pub(crate) mod absent_albums;
 pub(crate) mod apart;
 pub(crate) mod codes;
 pub(crate) mod covering;
+pub(crate) mod further_copies;
 pub(crate) mod holders;
 pub(crate) mod named;
 pub(crate) mod only_here;

@@ -3,6 +3,7 @@
 use node::fsck::HomeReport;
 
 use super::absent_albums::AbsentAlbum;
+use super::further_copies::FurtherReport;
 use super::safety::{Safety, SafetyCaution};
 use crate::prelude::*;
 
@@ -25,6 +26,9 @@ pub struct PersonsReport {
     /// Of `status`: the person's albums that their home lacks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_albums: Vec<AbsentAlbum>,
+    /// Of `status`: the backups and trees of the home.
+    #[serde(skip_serializing_if = "FurtherReport::is_empty")]
+    pub further_copies: FurtherReport,
     /// Of `fsck`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checked: Option<HomeReport>,

@@ -1,6 +1,8 @@
 //! What is left to download and to send, in images and bytes, for `status` and `sync`; and the wait for one image that somebody
 //! has opened.
 
+use std::collections::VecDeque;
+
 use messages::Progress;
 use node::custody::Custody;
 use node::keep;
@@ -14,6 +16,8 @@ pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(crate) const STALL_WAIT: Duration = Duration::from_secs(60);
 /// How long it waits in a large album for a member who has the image to be found.
 const SEARCH_WAIT: Duration = Duration::from_secs(10);
+/// How long members have to say that they do not want a file.
+const DECLINED_WAIT: Duration = Duration::from_millis(300);
 
 /// Some images, and the bytes of them and their previews that have yet to travel.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -44,6 +48,8 @@ pub(crate) struct Transfers {
     pub unsent: Amount,
     /// Whether the user has added images to a shared album since the node started.
     pub has_new_images: bool,
+    /// Of each album, the newest of the files that are counted in `unsent`.
+    pub unsent_files: BTreeMap<AlbumId, VecDeque<BlobHash>>,
 }
 
 impl Transfers {
@@ -95,6 +101,7 @@ impl Transfers {
                         let bytes = unsent_bytes(blob, size);
                         if bytes > 0 && counted.insert(blob) {
                             transfers.unsent.add(is_image, bytes);
+                            transfers.note_unsent(album.id(), blob);
                         }
                     }
                 }
@@ -102,6 +109,28 @@ impl Transfers {
         }
         transfers
     }
+
+    fn note_unsent(&mut self, album: AlbumId, file: BlobHash) {
+        let files = self.unsent_files.entry(album).or_default();
+        if files.len() == node::declined::FILES_MAX {
+            files.pop_front();
+        }
+        files.push_back(file);
+    }
+}
+
+/// Whether all members who are online say that they do not want these unsent files. One who is slow to answer may want them.
+pub(crate) async fn is_declined(node: &Handle, unsent_files: BTreeMap<AlbumId, VecDeque<BlobHash>>) -> bool {
+    let has_unsent = !unsent_files.is_empty();
+    let ask_all = async {
+        for (album, files) in unsent_files {
+            if !node::declined::is_declined_by_all(node, album, &Vec::from(files)).await {
+                return false;
+            }
+        }
+        true
+    };
+    has_unsent && tokio::time::timeout(DECLINED_WAIT, ask_all).await.unwrap_or(false)
 }
 
 /// Whether a file is not here and is to come by itself, now or when the disk has room.

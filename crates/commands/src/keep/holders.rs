@@ -1,5 +1,6 @@
 //! `holders`: lists which machines have each image.
 
+use node::custody::further::{CopyKind, FurtherCopies};
 use node::custody::{Archives, Custody};
 use node::view::Losses;
 
@@ -105,6 +106,9 @@ struct ImageSafety {
     /// Whether it is not safe in this album, but in another one of this home. `status` then counts it as safe.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     safe_in_other_album: bool,
+    /// The kind of further copy that is its second place, or its only one if no member has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    further_copy: Option<CopyKind>,
 }
 
 /// The added keys of `holders`.
@@ -117,6 +121,9 @@ struct HoldersKeys {
     /// The members who use a successor that the user does not follow.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gone_on: Vec<GoneOn>,
+    /// Whether a backup, a tree or another computer's vault may be among the places that are counted.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    counts_further_copies: bool,
 }
 
 impl ReplyKeys for HoldersKeys {}
@@ -151,20 +158,27 @@ impl Command for Holders {
             let custody = Custody::of(node, album);
             let archives = Archives::of(node, album.id());
             let others = other_albums(node, album.id());
+            let further = FurtherCopies::of(node);
             let mut verdicts = Vec::new();
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let verdict = custody.verdict(&blob);
                 let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
-                let safe_in_other_album = !verdict.is_safe()
+                let is_safe = further.is_safe(&blob, &verdict);
+                let further_copy = match verdict.exists() {
+                    true => further.second_place(&blob, &verdict),
+                    false => further.best_kind_with(&blob),
+                };
+                let safe_in_other_album = !is_safe
                     && others
                         .iter()
                         .any(|(other, custody)| other.names_blob(&blob) && custody.verdict(&blob).is_safe());
                 verdicts.push(ImageSafety {
-                    places: verdict.places(),
-                    safe: verdict.is_safe(),
+                    places: further.places(&blob, &verdict),
+                    safe: is_safe,
                     in_old_album,
                     safe_in_other_album,
+                    further_copy,
                 });
 
                 let holders = holders_in(node, &custody, &blob);
@@ -198,7 +212,8 @@ impl Command for Holders {
                 in_album: self.select.count_in(album),
             };
             let gone_on = Vec::from_iter(crate::common::holders::gone_on_from(node, album));
-            Ok(Reply::Holders(list).with_keys(&HoldersKeys { verdicts, gone_on }))
+            let counts_further_copies = further.records().any(|record| record.counts(clock_ms()));
+            Ok(Reply::Holders(list).with_keys(&HoldersKeys { verdicts, gone_on, counts_further_copies }))
         };
         node.read_snapshot(read).await?
     }
@@ -223,11 +238,17 @@ impl HolderList {
             let verdict = keys.verdicts.get(position);
             let is_in_old_album = verdict.is_some_and(|verdict| verdict.in_old_album);
             let is_safe_elsewhere = verdict.is_some_and(|verdict| verdict.safe_in_other_album);
+            let further_copy = verdict.and_then(|verdict| verdict.further_copy).map(|kind| match kind {
+                CopyKind::Backup => "a backup",
+                CopyKind::Tree => "an export",
+                _ => "a vault of another computer of yours",
+            });
             let here = image.local.then(|| if image.pinned { "here (pinned)" } else { "here" }.to_owned());
             let places = list(
                 here.into_iter()
                     .chain(image.vaults.iter().map(HoldingVault::text))
                     .chain(image.holders.iter().map(Holder::text))
+                    .chain(further_copy.map(str::to_owned))
                     .chain(is_in_old_album.then(|| "the old album (not counted)".to_owned())),
             );
             let copies = verdict.map(|verdict| verdict.places).or(image.computers).unwrap_or(image.copies);
@@ -238,6 +259,8 @@ impl HolderList {
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
                 left(if let Some(gone) = gone_on.filter(|_| !image.lost && places.is_empty()) {
                     gone.advice()
+                } else if let Some(copy) = further_copy.filter(|_| image.lost) {
+                    format!("no member has the original, but {copy} had it")
                 } else if image.lost {
                     "lost: no member has the original".to_owned()
                 } else if places.is_empty() {

@@ -93,6 +93,10 @@ impl Show for ExtendedReply {
         })
     }
 
+    fn brief_page(&self, _keys: &AddedKeys, paint: Paint) -> Option<Page> {
+        self.reply.as_show().brief_page(&self.keys, paint)
+    }
+
     fn details(&self) -> Option<String> {
         self.reply.as_show().details()
     }

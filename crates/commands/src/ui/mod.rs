@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::{self, Spelling};
+use crate::extension::AddedKeys;
 use crate::registry::LocalAnswer;
 
 pub mod failure;
@@ -170,7 +171,7 @@ impl Ui {
 
     /// The page of a reply. Values are masked in the parts that may offer commands, so these have to go through `spell_offers`.
     fn render_with_masked_values(&self, reply: &Reply) -> Page {
-        let page = render_reply(reply, self.out, screen_columns());
+        let page = self.render(reply);
         let has_offers_in_out = reply.as_show().names_commands();
 
         // Masking reads the whole reply, which a script that lists 100,000 images should not wait for.
@@ -180,8 +181,21 @@ impl Ui {
         }
 
         let Some(masked_reply) = verbatim::mask_values(reply) else { return page };
-        let masked = render_reply(&masked_reply, self.out, screen_columns());
+        let masked = self.render(&masked_reply);
         if has_offers_in_out { masked } else { Page { out: page.out, ..masked } }
+    }
+
+    fn render(&self, reply: &Reply) -> Page {
+        let columns = screen_columns();
+
+        // A pipe gets everything, since scripts read it.
+        if !self.is_verbose && io::stdout().is_terminal() {
+            let brief = || reply.as_show().brief_page(&AddedKeys::default(), self.out);
+            if let Some(page) = terminal::table::with_screen_width(columns, brief) {
+                return page;
+            }
+        }
+        render_reply(reply, self.out, columns)
     }
 
     fn scope(&self) -> offers::Scope {

@@ -19,6 +19,7 @@ mod memory;
 mod one_album;
 mod owner;
 mod people;
+pub(crate) mod remembering;
 mod report;
 mod root;
 mod wanted;
@@ -164,5 +165,7 @@ async fn write_tree(
         }
         reports.push(report);
     }
+
+    remembering::remember(node, &dir).await;
     Ok(reports)
 }

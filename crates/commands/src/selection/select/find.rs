@@ -178,9 +178,10 @@ impl SelectFlags {
             sum_ratings(album, view).mean().is_some_and(|mean| mean >= min_rating)
         };
         let custody = Custody::of(node, album);
+        let further = std::cell::LazyCell::new(|| node::custody::further::FurtherCopies::of(node));
         let count_copies = |file: &BlobHash| {
             if self.by_computer {
-                custody.verdict(file).places()
+                further.places(file, &custody.verdict(file))
             } else {
                 custody.verdict_of_homes(file).homes
             }

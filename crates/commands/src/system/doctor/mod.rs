@@ -118,14 +118,15 @@ impl Command for Doctor {
         if node.is_offline() {
             add_offline(&mut diagnosis);
         }
+        Box::pin(node::custody::further::refresh(node)).await;
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
         diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
 
         let whole_home = node.load_whole_home().await?;
-        let safety = node.read_snapshot(move |node| Safety::of(node, whole_home)).await?;
+        let (safety, further) = node.read_snapshot(move |node| Safety::of(node, whole_home)).await?;
         let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");
         let household = household.await.map_err(not_asked)?;
-        photos::add_findings(&mut diagnosis, &safety, &household);
+        photos::add_findings(&mut diagnosis, &safety, &further, &household);
 
         Ok(Reply::Diagnosis(diagnosis))
     }

@@ -2,17 +2,23 @@
 
 use node::diagnose::{Diagnosis, Finding, PassedCheck};
 
+use crate::common::further_copies::FurtherReport;
 use crate::common::persons_report::PersonsReport;
 use crate::system::health::{RiskKind, Safety};
 
-pub(super) fn add_findings(diagnosis: &mut Diagnosis, own: &Safety, household: &[PersonsReport]) {
+pub(super) fn add_findings(
+    diagnosis: &mut Diagnosis,
+    own: &Safety,
+    further: &FurtherReport,
+    household: &[PersonsReport],
+) {
     if let Some(lost) = own.risk(RiskKind::Lost) {
         diagnosis.healthy = false;
         diagnosis.findings.push(Finding {
             check: "photos".to_owned(),
             kind: "loss".to_owned(),
             about: None,
-            what: lost.text(&[]),
+            what: lost.text(&[], further),
             why: "no member has the original".to_owned(),
             next: "/status names what is lost, and says how to put it back".to_owned(),
         });
@@ -26,7 +32,7 @@ pub(super) fn add_findings(diagnosis: &mut Diagnosis, own: &Safety, household: &
 fn add_person(diagnosis: &mut Diagnosis, person: &PersonsReport) {
     let lost = person.safety.as_ref().and_then(|safety| safety.risk(RiskKind::Lost));
 
-    let mut troubles = Vec::from_iter(lost.map(|risk| ("loss", risk.text(&[]))));
+    let mut troubles = Vec::from_iter(lost.map(|risk| ("loss", risk.text(&[], &person.further_copies))));
     troubles.extend(person.error.iter().chain(&person.problems).map(|why| ("failing", why.clone())));
 
     if troubles.is_empty() {

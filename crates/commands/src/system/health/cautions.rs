@@ -93,7 +93,7 @@ pub(crate) fn new_device(node: &Snapshot, device: &PublicKey, since_ms: u64) -> 
 }
 
 /// `laptop (9f86d081)`. A computer and the one that has replaced it often have the same label.
-fn device_name(node: &Snapshot, device: &PublicKey) -> String {
+pub(super) fn device_name(node: &Snapshot, device: &PublicKey) -> String {
     let id = human::short_id(&device.hex());
     match node.known_devices.get(device).and_then(|known| known.label.as_ref()) {
         Some(label) => format!("{label} ({id})"),
@@ -107,7 +107,8 @@ fn silent_place(node: &Snapshot, album: &Album, place: Place) -> Option<SafetyCa
         Place::Home(home) => Some(silent_computer(node, &home)),
         Place::Vault(place) => {
             let vault = node.handle.vaults.of(album.id()).into_iter().find(|vault| vault.id == place.id)?;
-            let fix = format!("make the vault reachable; /sync{} reads it", album_flag(album.name()));
+            let sync = super::jobs::sync_command(node.handle.is_offline(), album.name());
+            let fix = format!("make the vault reachable; {sync} reads it");
             let date = Some(rfc3339(place.contact.heard_ms));
 
             Some(SafetyCaution { kind: Kind::SilentVault, name: vault.name(), date, fix })

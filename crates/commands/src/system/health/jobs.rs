@@ -2,6 +2,7 @@
 
 use node::jobs::{Job, JobHealth, JobKind, JobState};
 
+use super::absent_disks;
 use crate::common::holders::{LOST_HINT, lost_hint_in};
 use crate::prelude::*;
 use crate::published::keeper;
@@ -52,14 +53,18 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
         reports.extend(crate::vaults::for_household::reports_of_keys(node));
 
         let jobs = node.handle.jobs();
-        jobs.replace(JobKind::Vault, reports);
         // A watched folder goes on when its album has gone, and has to report that it adds nothing.
         jobs.retain(|job| job.kind == JobKind::Watch || job.album.is_none_or(is_here));
 
         let homes = node::household::Household::of(node.home.path()).folder();
         jobs.retain(|job| job.kind != JobKind::Home || homes.join(&job.id).is_dir());
+        reports
     };
-    node.with(report_vaults).await
+    let reports = node.with(report_vaults).await?;
+
+    let reports = absent_disks::excuse_vaults(node, reports).await?;
+    node.jobs().replace(JobKind::Vault, reports);
+    Box::pin(absent_disks::excuse_export_folder(node)).await
 }
 
 fn report_of_vault(vault: &node::vaults::Vault, engine: &engine::Engine) -> (Job, JobHealth) {
@@ -89,7 +94,15 @@ pub(crate) async fn describe(node: &Handle, reports: Vec<(Job, JobHealth)>) -> R
     let describe_all = move |node: &mut Node| {
         let describe_one = |(job, health): (Job, JobHealth)| {
             let album = job.album.and_then(|id| node.engine.album(&id));
-            JobStatus::new(job, health, album.map(|album| album.name().to_owned()), clock_ms())
+            let mut status =
+                JobStatus::new(job, health, album.map(|album| album.name().to_owned()), clock_ms());
+
+            // Neither kind of job can try again while this peer is offline.
+            let needs_sync = matches!(status.kind, JobKind::Vault | JobKind::Link) && status.lost == 0;
+            if needs_sync && node.handle.is_offline() {
+                status.fix = status.fix.map(|fix| format!("type /online first; {fix}"));
+            }
+            status
         };
         reports.into_iter().map(describe_one).collect()
     };
@@ -157,6 +170,11 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
         Some(error) => format!("{}; {command}", error.hint),
         None => command,
     }
+}
+
+/// The command that syncs an album. While this peer is offline, `sync` alone would only fail.
+pub(super) fn sync_command(is_offline: bool, album: &str) -> String {
+    if is_offline { "/online".to_owned() } else { format!("/sync{}", album_flag(album)) }
 }
 
 /// ` --album trip`, to follow a command.

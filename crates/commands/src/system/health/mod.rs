@@ -1,8 +1,11 @@
 //! Answers "are my photos safe?" for the whole library. `safety` counts where the photos are, and `jobs` says how the background
-//! jobs are doing. `cautions` has the warnings, and `people` asks the household.
+//! jobs are doing. `cautions` has the warnings, and `people` asks the household. `further` looks into backups and exported trees,
+//! and `absent_disks` decides which disk may stay in its drawer.
 //! `status` shows all of that; the gallery asks for them by [`Health`].
 
+mod absent_disks;
 pub(crate) mod cautions;
+mod further;
 pub(crate) mod jobs;
 pub(crate) mod people;
 pub(crate) mod safety;
@@ -12,6 +15,7 @@ use node::jobs::{Job, JobHealth};
 pub use self::jobs::JobStatus;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::common::absent_albums::{self, AbsentAlbum};
+use crate::common::further_copies::FurtherReport;
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::SafetyCaution;
 pub use crate::common::safety::{Risk, RiskKind, Safety};
@@ -43,6 +47,9 @@ pub(crate) struct HealthKeys {
     /// The user's albums that this computer lacks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missing_albums: Vec<AbsentAlbum>,
+    /// Backups, exported trees, and the vaults of the user's other computers.
+    #[serde(skip_serializing_if = "FurtherReport::is_empty")]
+    pub further_copies: FurtherReport,
 }
 
 impl ReplyKeys for HealthKeys {}
@@ -54,14 +61,15 @@ impl Command for Health {
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        Box::pin(node::custody::further::refresh(node)).await;
         let jobs = jobs::statuses(node).await?;
         let whole_home = node.load_whole_home().await?;
-        let (safety, cautions) =
+        let ((safety, further_copies), cautions) =
             node.read_snapshot(move |node| (Safety::of(node, whole_home), cautions::of(node))).await?;
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
         let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
-        let keys = HealthKeys { cautions, missing_albums, ..HealthKeys::default() };
+        let keys = HealthKeys { cautions, missing_albums, further_copies, ..HealthKeys::default() };
         Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
     }
 }
@@ -73,9 +81,11 @@ impl LibraryHealth {
         jobs: &[JobStatus],
         keys: &HealthKeys,
     ) -> Vec<(&'static str, String)> {
-        let mut rows = vec![("photos", safety.line(&keys.cautions, &keys.missing_albums))];
+        let mut rows =
+            vec![("photos", safety.line(&keys.cautions, &keys.missing_albums, &keys.further_copies))];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
         rows.extend(absent_albums::rows(&keys.missing_albums));
+        rows.extend(keys.further_copies.rows());
 
         for group in jobs::needing_attention(jobs) {
             rows.push(("PROBLEM", group.line()));

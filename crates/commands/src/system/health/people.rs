@@ -69,7 +69,7 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
     let reply =
         covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
-    let HealthKeys { cautions, missing_albums, .. } = reply.keys::<HealthKeys>()?;
+    let HealthKeys { cautions, missing_albums, further_copies, .. } = reply.keys::<HealthKeys>()?;
     let health = LibraryHealth::try_from(reply)?;
 
     let problems = jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
@@ -78,6 +78,7 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
         cautions,
         problems,
         missing_albums,
+        further_copies,
         ..PersonsReport::about(person)
     })
 }
@@ -111,6 +112,17 @@ impl PersonsReport {
         format!("`calotype --home {} status` says what to do", quote_if_needed(&home))
     }
 
+    /// Whether all photos are safe, and nothing needs attention.
+    pub(crate) fn is_well(&self) -> bool {
+        let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
+
+        is_safe
+            && self.error.is_none()
+            && self.problems.is_empty()
+            && self.cautions.is_empty()
+            && self.missing_albums.is_empty()
+    }
+
     /// The rows of `status`, each with its label.
     pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
         let name = shorten(&self.name, USER_NAME_COLUMNS);
@@ -119,11 +131,9 @@ impl PersonsReport {
         };
 
         let mut rows = Vec::new();
-        rows.extend(
-            self.safety
-                .iter()
-                .map(|safety| row("household", &safety.line(&self.cautions, &self.missing_albums))),
-        );
+        rows.extend(self.safety.iter().map(|safety| {
+            row("household", &safety.line(&self.cautions, &self.missing_albums, &self.further_copies))
+        }));
         rows.extend(
             self.error
                 .iter()
@@ -133,8 +143,7 @@ impl PersonsReport {
         rows.extend(self.cautions.iter().map(|caution| row("warning", &caution.text())));
         rows.extend(self.missing_albums.iter().map(|absent| row("warning", &absent.text)));
 
-        let is_safe = self.safety.as_ref().is_some_and(|safety| safety.risks.is_empty());
-        if !is_safe || rows.len() > 1 {
+        if !self.is_well() {
             rows.push(("to fix", self.advice()));
         }
         rows

@@ -2,12 +2,15 @@
 
 use crdt::{EntryRef, Outline};
 use node::albums::Inventory;
+use node::custody::further::{CopyKind, FurtherCopies, Presence};
 use node::custody::{Custody, Level, Verdict, was_removed_from};
 use node::loading::WholeHome;
 use node::view::Losses;
 
-use super::jobs::album_flag;
+use super::further;
+use super::jobs::{album_flag, sync_command};
 use crate::common::absent_albums::AbsentAlbum;
+use crate::common::further_copies::FurtherReport;
 use crate::common::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
@@ -81,8 +84,10 @@ impl<'a> SafetyCount<'a> {
         });
     }
 
-    pub(crate) fn finish(self, node: &Snapshot, _: WholeHome) -> Safety {
+    pub(crate) fn finish(self, node: &Snapshot, _: WholeHome) -> (Safety, FurtherReport) {
         let SafetyCount { albums, mut files } = self;
+        let copies = FurtherCopies::of(node);
+        let mut report = look_for_lost(node, &copies, &albums, &files);
 
         // A file of several albums is as safe as the album that keeps it best.
         let rank = |found: &Whereabouts| (std::cmp::Reverse(found.verdict.places()), found.album);
@@ -90,13 +95,42 @@ impl<'a> SafetyCount<'a> {
             one.file.cmp(&other.file).then_with(|| rank(one).cmp(&rank(other)))
         });
         files.dedup_by_key(|found| found.file);
-        Safety::count(node, &albums, &files)
+        let safety = Safety::count(node, &albums, &files, &copies, &mut report);
+        (safety, report)
     }
+}
+
+/// Lists the further copies, and the lost originals that they have.
+fn look_for_lost(
+    node: &Snapshot,
+    copies: &FurtherCopies<'_>,
+    albums: &[&Album],
+    files: &[Whereabouts],
+) -> FurtherReport {
+    let places = copies.records().map(|record| further::describe(node, record)).collect();
+    let mut report = FurtherReport { places, ..FurtherReport::default() };
+    if report.is_empty() {
+        return report;
+    }
+
+    let mut lost_by_album: BTreeMap<usize, BTreeSet<BlobHash>> = BTreeMap::new();
+    for lost in files.iter().filter(|found| found.is_lost) {
+        lost_by_album.entry(lost.album).or_default().insert(lost.file);
+    }
+
+    let found = further::find(node, copies, lost_by_album.values().flatten().copied().collect());
+    if !found.is_empty() {
+        report.recoverable = found.len() as u64;
+        for (position, lost) in &lost_by_album {
+            report.missing.extend(further::missing_in(node, albums[*position], lost, &found));
+        }
+    }
+    report
 }
 
 impl Safety {
     /// Looks at each entry of each album once, so it belongs in `Handle::read_snapshot`.
-    pub(crate) fn of(node: &Snapshot, whole_home: WholeHome) -> Self {
+    pub(crate) fn of(node: &Snapshot, whole_home: WholeHome) -> (Self, FurtherReport) {
         let mut count = SafetyCount::default();
 
         for album in Inventory::of(node).albums() {
@@ -112,7 +146,13 @@ impl Safety {
         count.finish(node, whole_home)
     }
 
-    fn count(node: &Snapshot, albums: &[&Album], files: &[Whereabouts]) -> Self {
+    fn count(
+        node: &Snapshot,
+        albums: &[&Album],
+        files: &[Whereabouts],
+        copies: &FurtherCopies<'_>,
+        report: &mut FurtherReport,
+    ) -> Self {
         let mut safety = Safety {
             photos: files.len() as u64,
             computers: files.iter().map(|found| found.verdict.computers).min().unwrap_or(0),
@@ -121,8 +161,12 @@ impl Safety {
 
         let mut tallies: BTreeMap<RiskKind, Tally> = BTreeMap::new();
         for found in files {
-            safety.in_vault += u64::from(found.verdict.vaults > 0);
-            let Some(kind) = found.risk() else {
+            let second_place = copies.second_place(&found.file, &found.verdict);
+            safety.in_vault += u64::from(found.verdict.vaults > 0 || second_place == Some(CopyKind::Vault));
+            report.in_backup += u64::from(second_place == Some(CopyKind::Backup));
+            report.in_tree += u64::from(second_place == Some(CopyKind::Tree));
+
+            let Some(kind) = found.risk().filter(|_| second_place.is_none()) else {
                 safety.safe += 1;
                 continue;
             };
@@ -143,7 +187,7 @@ impl Safety {
                 albums: by_album.iter().map(|(album, _)| album.name().to_owned()).collect(),
                 in_several_homes: tally.in_several_homes,
                 in_vault_on_own_disk: tally.in_vault_on_own_disk,
-                fix: fix_for(kind, node, by_album[0].0),
+                fix: fix_for(kind, node, by_album[0].0, report),
             });
         }
         safety
@@ -155,9 +199,14 @@ impl Safety {
 
     /// `41,200 photos: all on 2 computers and in a vault`, or `312 photos of camera exist only here`. It calls the photos
     /// safe only if no album of the user's may be missing.
-    pub(crate) fn line(&self, cautions: &[SafetyCaution], missing_albums: &[AbsentAlbum]) -> String {
+    pub(crate) fn line(
+        &self,
+        cautions: &[SafetyCaution],
+        missing_albums: &[AbsentAlbum],
+        further: &FurtherReport,
+    ) -> String {
         if !self.risks.is_empty() {
-            return self.risks.iter().map(|risk| risk.text(cautions)).collect::<Vec<_>>().join("; ");
+            return self.risks.iter().map(|risk| risk.text(cautions, further)).collect::<Vec<_>>().join("; ");
         }
         if !missing_albums.is_empty() {
             let photos = human::count(self.photos, "photo", "photos");
@@ -171,6 +220,9 @@ impl Safety {
 
         let places = match (self.computers, self.in_vault == self.photos) {
             (1, true) => "on 1 computer and in a vault".to_owned(),
+            (1, _) if further.in_backup == self.photos => "on 1 computer and in a backup".to_owned(),
+            (1, _) if further.in_tree == self.photos => "on 1 computer and in an export".to_owned(),
+            (0 | 1, _) if further.in_backup + further.in_tree > 0 => "in 2 places".to_owned(),
             (0 | 1, _) => "in 2 places, on computers or in vaults".to_owned(),
             (computers, true) => format!("on {computers} computers and in a vault"),
             (computers, false) => format!("on {computers} computers"),
@@ -182,12 +234,25 @@ impl Safety {
     /// The command for the worst risk. It leaves out lost photos, since `status` names them with advice of their own.
     pub(crate) fn fix(&self) -> Option<String> {
         let worst = self.risks.iter().find(|risk| risk.kind != RiskKind::Lost)?;
-        Some(shorten(&worst.fix, REASON_COLUMNS))
+        Some(shorten(&worst.fix, 2 * REASON_COLUMNS))
     }
 }
 
-fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album) -> String {
+fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album, report: &FurtherReport) -> String {
     let in_album = album_flag(album.name());
+    let sync = sync_command(node.handle.is_offline(), album.name());
+    // Whoever makes backups or exports to another disk needs only to make the next one.
+    let write_again = || {
+        let on_other_disks = report.places.iter().filter(|place| place.is_separate);
+        let mut commands = on_other_disks.filter_map(|place| Some((place, further::writing_command(place)?)));
+        let (place, command) = commands.next()?;
+
+        Some(if place.presence == Presence::Away {
+            format!("connect the disk; then {command}")
+        } else {
+            command
+        })
+    };
     let has_vault_for_originals = || {
         let custody = Custody::of(node, album);
         let separate: Vec<_> =
@@ -204,9 +269,9 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album) -> String {
         RiskKind::Lost => "/addImage FILE".to_owned(),
         RiskKind::Unlocated => format!("/holders --copies 0{in_album}"),
         _ if was_removed_from(node, album) => super::cautions::copy_command(album),
-        RiskKind::OnlyHere if has_vault_for_originals() => format!("/sync{in_album}"),
-        RiskKind::OnlyHere => ADD_VAULT.to_owned(),
-        RiskKind::OnlyInVault | RiskKind::OnlyElsewhere if is_downloading() => format!("/sync{in_album}"),
+        RiskKind::OnlyHere if has_vault_for_originals() => sync,
+        RiskKind::OnlyHere => write_again().unwrap_or_else(|| ADD_VAULT.to_owned()),
+        RiskKind::OnlyInVault | RiskKind::OnlyElsewhere if is_downloading() => sync,
         RiskKind::OnlyInVault | RiskKind::OnlyElsewhere => format!("/storage keep all{in_album}"),
     }
 }
@@ -221,7 +286,7 @@ impl Risk {
     }
 
     /// `312 photos of camera exist only here`
-    pub(crate) fn text(&self, cautions: &[SafetyCaution]) -> String {
+    pub(crate) fn text(&self, cautions: &[SafetyCaution], further: &FurtherReport) -> String {
         let photos = human::count(self.photos, "photo", "photos");
         let albums = human::list_names(&self.albums, ALBUMS_NAMED);
         let (are, exist, have) =
@@ -234,6 +299,15 @@ impl Risk {
             }
         };
         let state = match self.kind {
+            RiskKind::Lost if further.recoverable >= self.photos => {
+                format!("{are} on no computer, but a copy is known")
+            }
+            RiskKind::Lost if further.recoverable > 0 => {
+                format!(
+                    "{are} on no computer; a copy is known of {}",
+                    human::group_digits(further.recoverable)
+                )
+            }
             RiskKind::Lost => format!("{are} lost"),
             RiskKind::OnlyHere => only("here"),
             RiskKind::Unlocated => format!("{have} no known copy that counts"),

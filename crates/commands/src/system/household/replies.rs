@@ -6,7 +6,7 @@ use crate::account::recovery_words_text;
 use crate::common::safety::SafetyCaution;
 use crate::phones::connections::ConnectionList;
 use crate::prelude::*;
-use crate::system::health::{LibraryHealth, jobs};
+use crate::system::health::{HealthKeys, LibraryHealth, jobs};
 use crate::web::gallery::PhonePage;
 
 /// Width to which a link or a path is cut, in columns.
@@ -50,6 +50,20 @@ impl HouseholdPerson {
         health: &LibraryHealth,
         cautions: &[SafetyCaution],
     ) {
+        self.note(list, health, &HealthKeys { cautions: cautions.to_vec(), ..HealthKeys::default() });
+    }
+
+    /// The same from the reply to `Health`, with all of its added keys.
+    #[doc(hidden)]
+    pub fn note_reply(&mut self, list: ConnectionList, reply: Reply) -> Result<LibraryHealth> {
+        let keys: HealthKeys = reply.keys()?;
+        let health = LibraryHealth::try_from(reply)?;
+
+        self.note(list, &health, &keys);
+        Ok(health)
+    }
+
+    fn note(&mut self, list: ConnectionList, health: &LibraryHealth, keys: &HealthKeys) {
         for connection in list.connections {
             // Times in RFC 3339 and UTC sort as their texts do.
             self.last_upload = self.last_upload.take().max(connection.last_file);
@@ -67,7 +81,8 @@ impl HouseholdPerson {
         self.warnings.extend(problems.map(|group| group.line()));
 
         if !health.safety.risks.is_empty() {
-            self.warnings.push(health.safety.line(cautions, &[]));
+            self.warnings
+                .push(health.safety.line(&keys.cautions, &keys.missing_albums, &keys.further_copies));
         }
     }
 

@@ -1,5 +1,8 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
 
+mod brief;
+mod counts;
+
 use node::custody::{Custody, Level};
 use node::diagnose::Finding;
 use node::disk_room::{NoRoomFor, no_room_for};
@@ -12,10 +15,12 @@ use node::vaults::{VaultState, VaultStatus};
 use node::version_audit::VersionCounts;
 use node::view::Losses;
 
+use self::counts::{refused_text, versions_text};
 use crate::common::absent_albums::{self, AbsentAlbum};
+use crate::common::further_copies::{MISSING_NAMED, MissingImages, originals_text};
 use crate::common::holders::{GoneOn, lost_hint_in};
 use crate::common::safety::SafetyCautionKind;
-use crate::common::transfers::{Amount, Transfers};
+use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
@@ -29,19 +34,17 @@ use crate::system::offline::OfflineKey;
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.
 const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
-/// How many kinds of refused things the page names. `--json` has all of them.
-const REFUSED_KINDS_SHOWN: usize = 4;
-/// Most lost images of an album that are named.
-const LOST_NAMED: usize = 5;
 
 /// Show the state of your photos, account, downloads, connections
 ///
 /// It begins by saying whether the photos of all albums are safe, and what to type if they are not. It names each vault,
 /// link, phone and folder that needs attention. The first home of a household tells this of all its people.
-/// Also tells when you may switch off after adding images, how much disk is used, whether filtered versions are what they say, and what
-/// was refused from others (docs/errors.md explains the words).
+/// It shows your last backup and export, and looks there for lost photos.
+/// On a terminal it leaves out what is as it should be. With -v, or in a pipe, it also tells when you may switch off after adding images,
+/// how much disk is used, and whether filtered versions are what they say (docs/errors.md explains the words).
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
+  calotype status -v
   calotype status --json
   /status")]
 pub struct Status {}
@@ -143,17 +146,6 @@ pub struct LostImages {
     pub names: Vec<String>,
 }
 
-impl LostImages {
-    fn text(&self) -> String {
-        let (count, album) = (human::count(self.count, "image", "images"), shorten(&self.album, 40));
-        let more = if self.count > self.names.len() as u64 { ", among them" } else { ":" };
-        format!(
-            "no member has the original of {count} in {album}{more} {}",
-            human::list_names(&self.names, LOST_NAMED)
-        )
-    }
-}
-
 /// Those fields of [`NodeState`] that take a look at each image.
 #[derive(Default)]
 struct CopyCounts {
@@ -247,7 +239,7 @@ impl CopyCounts {
         if !names.is_empty() {
             let count = names.len() as u64;
             names.sort();
-            names.truncate(LOST_NAMED);
+            names.truncate(MISSING_NAMED);
             self.lost.push(LostImages { album: album.name().to_owned(), count, names });
         }
     }
@@ -282,6 +274,9 @@ struct StatusKeys {
     /// What is wrong with the central and needs a person, as `doctor` reports it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     central_problems: Vec<Finding>,
+    /// Whether all members who are online decline what is counted in `to_send`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_unsent_declined: bool,
 }
 
 impl ReplyKeys for StatusKeys {}
@@ -307,8 +302,9 @@ impl Status {
             let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
         }
         Box::pin(learn_own_devices(node)).await?;
-        let (vaults, ()) = tokio::join!(
-            crate::vaults::waiting::first_look(node, current),
+        let (vaults, (), ()) = tokio::join!(
+            Box::pin(crate::vaults::waiting::first_look(node, current)),
+            Box::pin(node::custody::further::refresh(node)),
             absent_albums::search_vaults_briefly(node)
         );
         let vaults = vaults?;
@@ -338,8 +334,9 @@ impl Status {
         let count_transfers = |node: &Snapshot| Transfers::of(node, node.engine.albums());
         let (transfers, counted) =
             tokio::join!(node.read_snapshot(count_transfers), node.read_snapshot(count));
-        let Transfers { missing, coming, unsent, has_new_images } = transfers?;
-        let (counts, safety, cautions) = counted?;
+        let Transfers { missing, coming, unsent, has_new_images, unsent_files } = transfers?;
+        let is_unsent_declined = Box::pin(is_declined(node, unsent_files)).await;
+        let (counts, (safety, further_copies), cautions) = counted?;
         let CopyCounts {
             only_copies,
             safe_images,
@@ -402,7 +399,8 @@ impl Status {
 
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
-        let mut health = HealthKeys { cautions, household: Vec::new(), successions, missing_albums };
+        let mut health =
+            HealthKeys { cautions, household: Vec::new(), successions, missing_albums, further_copies };
         Box::pin(health.add_household(node)).await;
 
         let read_problems =
@@ -417,6 +415,7 @@ impl Status {
             purged_by_others: node.read_snapshot(purged_by_others).await?,
             gone_on,
             central_problems: node.with(read_problems).await?,
+            is_unsent_declined,
         };
         Ok(Reply::Status(state).with_keys(&keys))
     }
@@ -436,12 +435,16 @@ async fn learn_own_devices(node: &Handle) -> Result<()> {
 
 impl Show for NodeState {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&StatusKeys::default(), paint)
+        self.page_of(self.rows(&StatusKeys::default()), paint)
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
         let keys: StatusKeys = keys.read()?;
-        Ok(keys.offline.mark(self.render(&keys, paint)))
+        Ok(keys.offline.mark(self.page_of(self.rows(&keys), paint)))
+    }
+
+    fn brief_page(&self, keys: &AddedKeys, paint: Paint) -> Option<Page> {
+        Some(brief::page(self, keys.read().ok()?, paint))
     }
 
     fn names_commands(&self) -> bool {
@@ -450,7 +453,8 @@ impl Show for NodeState {
 }
 
 impl NodeState {
-    fn render(&self, keys: &StatusKeys, paint: Paint) -> Page {
+    /// All rows of the page, each with its label.
+    fn rows(&self, keys: &StatusKeys) -> Vec<(&'static str, String)> {
         let or_word = |value: &Option<String>, other: &str| value.clone().unwrap_or_else(|| other.to_owned());
         let was_removed_from = |album: &String| {
             keys.health
@@ -486,6 +490,9 @@ impl NodeState {
         let to_send = self.to_send.filter(|unsent| unsent.bytes == 0 || self.peers > 0);
         let may_stay_unsent = to_send.is_some_and(|unsent| unsent.bytes > 0) && !keys.gone_on.is_empty();
         let mut to_send = to_send.map(|unsent| to_send_text(&unsent, self.still_lacking(keys)));
+        if let Some(unsent) = self.to_send.filter(|_| keys.is_unsent_declined) {
+            to_send = Some(format!("nothing; the computers that are online do not want {}", unsent.text()));
+        }
         if let Some(text) = to_send.as_mut().filter(|_| may_stay_unsent) {
             text.push_str(
                 ", but members who switched to another album never download what they have purged there",
@@ -557,17 +564,13 @@ impl NodeState {
         let before_disk = lines.iter().take_while(|(label, _)| *label != "on disk").count();
         lines.splice(
             before_disk..before_disk,
-            self.vaults.iter().map(|it| ("vault", crate::vaults::state_line(it))),
+            self.vaults.iter().map(|it| ("vault", vault_text(it, keys.offline.offline))),
         );
         lines.splice(0..0, keys.central_problems.iter().flat_map(problem_rows));
         if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, &keys.health));
         }
-        if !self.lost.is_empty() {
-            let lost =
-                self.lost.iter().flat_map(|lost| [("LOST", lost.text()), ("", lost_hint_in(&lost.album))]);
-            lines = lost.chain(lines).collect();
-        }
+        lines.splice(0..0, self.lost_rows(&keys.health.further_copies.missing));
         lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
@@ -581,6 +584,22 @@ impl NodeState {
             lines.push(("refused", refused));
         }
         lines.retain(|(_, value)| !value.is_empty());
+        lines
+    }
+
+    /// If backups or trees have some of the lost originals, `missing` has all of them.
+    fn lost_rows(&self, missing: &[MissingImages]) -> Vec<(&'static str, String)> {
+        if !missing.is_empty() {
+            return missing.iter().flat_map(MissingImages::rows).collect();
+        }
+
+        let rows = |lost: &LostImages| {
+            [("LOST", originals_text(&lost.album, lost.count, &lost.names)), ("", lost_hint_in(&lost.album))]
+        };
+        self.lost.iter().flat_map(rows).collect()
+    }
+
+    fn page_of(&self, lines: Vec<(&'static str, String)>, paint: Paint) -> Page {
         let rows: Vec<_> = lines
             .iter()
             .map(|(label, value)| vec![left(label).paint(|t| paint.dim(t)), left(value)])
@@ -673,7 +692,7 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
         None => "all your images have reached other members; you may switch off",
         Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
         Some(StillLacking::OtherComputer) => {
-            "some photos have no copy on another computer: the members who have them share this computer"
+            "some photos have no copy on another computer, because the other members' homes are on this one too"
         }
         Some(StillLacking::CopyThatCounts) => {
             "nothing, but the copies of members who switched to another album do not count"
@@ -685,43 +704,13 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
     text.to_owned()
 }
 
-/// `12 verified, 1 FALSE, 3 not checked yet, 4 made again here`.
-fn versions_text(versions: &VersionCounts) -> String {
-    let counts = [
-        (versions.verified, "verified"),
-        (versions.not_as_stated, "FALSE"),
-        (versions.unverified, "not checked yet"),
-        (versions.not_verifiable, "cannot be checked here"),
-        (versions.rebuilt, "made again here"),
-    ];
-    let parts = counts.iter().filter(|(count, _)| *count > 0);
-    parts
-        .map(|(count, what)| format!("{} {what}", human::group_digits(*count)))
-        .collect::<Vec<_>>()
-        .join(", ")
-}
-
-/// `12 op_signature, 3 hello (most from bob)`; `None` if nothing was refused that people need to see.
-fn refused_text(state: &NodeState) -> Option<String> {
-    let mut kinds: Vec<_> =
-        state.refused.iter().filter(|(kind, count)| **count > 0 && !refused::is_harmless(kind)).collect();
-    if kinds.is_empty() {
-        return None;
+/// While this peer is offline, neither waiting nor `sync` helps a vault.
+fn vault_text(vault: &VaultStatus, is_offline: bool) -> String {
+    let has_work = matches!(vault.state, VaultState::Unread | VaultState::Sending | VaultState::Fetching);
+    if is_offline && has_work {
+        return format!("{}: waits until you type /online", shorten(&vault.name, USER_NAME_COLUMNS));
     }
-    kinds.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
-    let kinds_shown = kinds.iter().take(REFUSED_KINDS_SHOWN);
-    let mut line = kinds_shown.map(|(kind, count)| format!("{count} {kind}")).collect::<Vec<_>>().join(", ");
-    if kinds.len() > REFUSED_KINDS_SHOWN {
-        let other_kinds = (kinds.len() - REFUSED_KINDS_SHOWN) as u64;
-        line.push_str(&format!(" and {}", human::count(other_kinds, "other kind", "other kinds")));
-    }
-    if let Some(worst) = state.refused_from.first() {
-        let refused_from_worst: u64 = worst.kinds.values().sum();
-        let refused_total: u64 = state.refused.values().sum();
-        let share_word = if 2 * refused_from_worst > refused_total { "most" } else { "some" };
-        line.push_str(&format!(" ({share_word} from {})", shorten(&worst.user, USER_NAME_COLUMNS)));
-    }
-    Some(line)
+    crate::vaults::state_line(vault)
 }
 
 /// The rows about one problem with the central. Its reason may quote the central, so it is cleaned and shortened.

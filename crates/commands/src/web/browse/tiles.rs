@@ -155,9 +155,14 @@ impl Tiles {
         let shelved: Vec<_> = files.take(self.limit).filter_map(entry_of).collect();
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
         let mut custodies = BTreeMap::new();
+        let further = node::custody::further::FurtherCopies::of(shelf.node);
         let tiles = places.into_iter().zip(shelf.entries(shelved)).filter_map(|((at, file), entry)| {
             let custody = custodies.entry(at).or_insert_with(|| Custody::of(shelf.node, albums[at]));
-            let copies = custody.verdict(&file).places();
+            let copies = match further.places(&file, &custody.verdict(&file)) {
+                // The tile of a photo that no member has then says that it is not lost for good.
+                0 if entry.lost => u32::from(further.best_kind_with(&file).is_some()),
+                places => places,
+            };
             let tile = Tile {
                 is_new: new_files.contains(&file),
                 copies,

@@ -1,0 +1,132 @@
+//! What replies say about backups, exported trees, and the vaults of the user's other computers. `system/health` fills these in.
+
+use node::custody::further::{CopyKind, Presence};
+
+use crate::prelude::*;
+
+/// Most images of an album that a line names.
+pub(crate) const MISSING_NAMED: usize = 5;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct FurtherReport {
+    /// Those that are connected come first, and among those the newest.
+    pub places: Vec<FurtherPlace>,
+    /// Number of photos whose second copy is in a backup, and of those whose second copy is in a tree.
+    pub in_backup: u64,
+    pub in_tree: u64,
+    /// Number of the photos that no member has, but one of these places.
+    pub recoverable: u64,
+    /// If there are such photos: all that no member has, by album and by the place that has them.
+    pub missing: Vec<MissingImages>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FurtherPlace {
+    pub kind: CopyKind,
+    /// The folder, or the computer that has the vaults.
+    pub name: String,
+    /// Where the folder's disk was mounted.
+    pub disk: Option<String>,
+    pub presence: Presence,
+    /// When the folder was last written, or the vaults were last read; RFC 3339 UTC.
+    pub date: String,
+    /// Whether it would outlast this computer's disk.
+    pub is_separate: bool,
+    /// Whether it is a second copy of the photos that it has.
+    pub counts: bool,
+}
+
+/// Images of one album whose originals no member has.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MissingImages {
+    pub album: String,
+    pub count: u64,
+    /// The first few.
+    pub names: Vec<String>,
+    /// Where they are; `null` if they are lost.
+    pub place: Option<FurtherPlace>,
+    /// How to get them back.
+    pub fix: String,
+}
+
+impl FurtherReport {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.places.is_empty()
+    }
+
+    /// A row of `status` for each place, with its label.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (&'static str, String)> {
+        self.places.iter().map(FurtherPlace::row)
+    }
+}
+
+impl FurtherPlace {
+    fn row(&self) -> (&'static str, String) {
+        let name = shorten(&self.name, REASON_COLUMNS);
+        let date = shorten(&terminal::time::date(&self.date), USER_NAME_COLUMNS);
+        let disk = shorten(self.disk.as_deref().unwrap_or_default(), REASON_COLUMNS);
+
+        if self.kind == CopyKind::Vault {
+            let remark = if self.counts { "" } else { ", so it no longer counts" };
+            return ("vault", format!("kept by {name}, last read on {date}{remark}"));
+        }
+
+        let state = match self.presence {
+            Presence::Gone => "but files are missing there, so it does not count".to_owned(),
+            _ if !self.is_separate => "on this computer's own disk, so it is no second copy".to_owned(),
+            _ if !self.counts => format!("but the disk {disk} has been away too long to count"),
+            Presence::Connected => format!("on the disk {disk}"),
+            _ => format!("on the disk {disk}, which is not connected"),
+        };
+        let label = if self.kind == CopyKind::Backup { "backup" } else { "export" };
+        (label, format!("{name}, written on {date}, {state}"))
+    }
+
+    /// `the backup in /media/stick/calotype`
+    fn title(&self) -> String {
+        let name = shorten(&self.name, REASON_COLUMNS);
+
+        match self.kind {
+            CopyKind::Backup => format!("the backup in {name}"),
+            CopyKind::Tree => format!("the export in {name}"),
+            _ => format!("a vault of {name}"),
+        }
+    }
+}
+
+impl MissingImages {
+    /// The rows at the top of `status`, each with its label.
+    pub(crate) fn rows(&self) -> [(&'static str, String); 2] {
+        let originals = originals_text(&self.album, self.count, &self.names);
+        let fix = shorten(&self.fix, 4 * REASON_COLUMNS);
+        let Some(place) = &self.place else { return [("LOST", originals), ("", fix)] };
+
+        let title = place.title();
+        let them = if self.count == 1 { "it" } else { "them" };
+        let date = shorten(&terminal::time::date(&place.date), USER_NAME_COLUMNS);
+        let found = match (place.kind, place.presence) {
+            (CopyKind::Vault, _) => format!("{title} had {them} on {date}"),
+            (_, Presence::Away) => {
+                format!("look in {title}, which had {them} on {date} and is not connected")
+            }
+            _ => format!("{title} has {them}"),
+        };
+        [("MISSING", format!("{originals}; {found}")), ("to fix", fix)]
+    }
+}
+
+/// `no member has the original of 1 image in trip: lake.jpg`
+pub(crate) fn originals_text(album: &str, count: u64, names: &[String]) -> String {
+    let images = human::count(count, "image", "images");
+    let album = shorten(album, 40);
+    let more = if count > names.len() as u64 { ", among them" } else { ":" };
+
+    format!(
+        "no member has the original of {images} in {album}{more} {}",
+        human::list_names(names, MISSING_NAMED)
+    )
+}

@@ -1,0 +1,220 @@
+//! What `status` says of backups, exported trees and the vaults of the user's other computers, and how calm it is when all is well.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use serde_json::json;
+
+use super::health::{other_disk, verdict, wait_for_verdict};
+use super::vaults::{begin, files_in};
+use crate::world::terminal::Person;
+use crate::world::{Home, World, bitmap, wait_for};
+
+/// Another disk, which is reached by the link `stick`. Without the link, that path is on the homes' disk, as after an unmount.
+struct Stick {
+    disk: tempfile::TempDir,
+    link: PathBuf,
+}
+
+impl Stick {
+    fn new(world: &World) -> Self {
+        let stick = Stick { disk: other_disk(), link: world.path("stick") };
+        stick.plug_in();
+        stick
+    }
+
+    fn plug_in(&self) {
+        std::os::unix::fs::symlink(self.disk.path(), &self.link).unwrap();
+    }
+
+    fn pull_out(&self) {
+        fs::remove_file(&self.link).unwrap();
+    }
+
+    /// The file on it that has the bytes of a photo.
+    fn copy_of(&self, photo: &[u8]) -> PathBuf {
+        files_in(self.disk.path()).into_iter().find(|path| fs::read(path).unwrap() == photo).unwrap()
+    }
+}
+
+/// Adds a photo that is large enough to have a preview of its own, and returns its bytes.
+fn add_photo(world: &World, home: &Home<'_>, name: &str, width: u32) -> Vec<u8> {
+    let photo = bitmap(width, 400);
+    fs::write(world.path(name), &photo).unwrap();
+    home.ok(&["add-image", name]);
+    photo
+}
+
+fn lose(world: &World, photo: &[u8]) {
+    let hash = blake3::hash(photo).to_hex();
+    fs::remove_file(world.path(&format!("alice/blobs/{}/{hash}", &hash[..2]))).unwrap();
+}
+
+/// The lines of a command on a terminal.
+fn on_terminal(home: &Home<'_>, words: &[&str]) -> Vec<String> {
+    let command = home.command(&[words, &["--color", "never"]].concat());
+    let (screen, code) = Person::start(&command, 200, 60).last();
+    assert_eq!(code, 0, "{screen}");
+    screen.lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_backup_on_another_disk_makes_photos_safe_until_it_is_emptied_and_permits_no_deletion() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    add_photo(&world, &alice, "a.bmp", 400);
+
+    alice.ok(&["backup", "same-disk"]);
+    assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+    assert!(alice.ok(&["status"]).contains("on this computer's own disk"));
+
+    alice.ok(&["backup", "stick/calotype"]);
+    assert_eq!(verdict(&alice), "1 photo: on 1 computer and in a backup");
+    let place = alice.json(&["status"])["further_copies"]["places"][0].take();
+    assert_eq!((&place["kind"], &place["counts"]), (&json!("backup"), &json!(true)));
+    assert!(place["disk"].is_string() && place["date"].is_string(), "{place}");
+
+    // The gallery reads these.
+    let verdicts = json!([{"places": 2, "safe": true, "further_copy": "backup"}]);
+    assert_eq!(alice.json(&["holders"])["verdicts"], verdicts);
+    assert!(!alice.ok(&["holders", "--copies", "1"]).contains("a.bmp"));
+
+    alice.run(&["free-space"], "");
+    assert_eq!(alice.json(&["get-images"])["images"][0]["local"], true);
+
+    stick.pull_out();
+    assert_eq!(verdict(&alice), "1 photo: on 1 computer and in a backup");
+    add_photo(&world, &alice, "b.bmp", 404);
+    let status = alice.ok(&["status"]);
+    assert!(status.contains("1 photo of holidays exists only here"), "{status}");
+    assert!(status.contains("connect the disk; then `calotype backup "), "{status}");
+
+    stick.plug_in();
+    fs::remove_dir_all(stick.link.join("calotype/blobs")).unwrap();
+    assert_eq!(verdict(&alice), "2 photos of holidays exist only here");
+    stick.pull_out();
+    assert_eq!(verdict(&alice), "2 photos of holidays exist only here");
+}
+
+/// Loses a photo that `write` has copied to a stick, gets it back by that command, and then loses both copies.
+fn check_way_back(write: &[&str], offered: &str) {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(write);
+    assert!(verdict(&alice).starts_with("1 photo: on 1 computer and in a"));
+
+    lose(&world, &photo);
+    let status = alice.ok(&["status"]);
+    assert!(status.starts_with("MISSING") && status.contains("stick/copy has it"), "{status}");
+    assert!(status.contains(offered) && !status.to_lowercase().contains("lost"), "{status}");
+    assert_eq!(alice.json(&["status"])["further_copies"]["missing"][0]["names"], json!(["lake.bmp"]));
+
+    stick.pull_out();
+    let status = alice.ok(&["status"]);
+    assert!(status.contains("look in the") && status.contains("connect that disk"), "{status}");
+
+    stick.plug_in();
+    alice.ok(write);
+    assert!(verdict(&alice).starts_with("1 photo: on 1 computer and in a"));
+
+    lose(&world, &photo);
+    let copy = stick.copy_of(&photo);
+    fs::remove_file(&copy).unwrap();
+    fs::write(&copy, vec![0; photo.len()]).unwrap();
+    assert!(alice.ok(&["status"]).starts_with("LOST"));
+    stick.pull_out();
+    assert!(alice.ok(&["status"]).starts_with("LOST"));
+}
+
+#[test]
+fn status_looks_in_a_backup_before_it_says_lost() {
+    check_way_back(&["backup", "stick/copy"], "calotype backup ");
+}
+
+#[test]
+fn status_looks_in_a_tree_before_it_says_lost() {
+    check_way_back(&["export", "stick/copy", "--all-albums"], "calotype export ");
+}
+
+#[test]
+fn a_laptop_with_previews_knows_the_vault_of_the_users_other_computer() {
+    let world = World::new();
+    let _stick = Stick::new(&world);
+    let alice = begin(&world);
+    let laptop = world.home("laptop");
+    laptop.ok(&["recover", "alice", "--words-file", "words", "--password-file", "pw"]);
+    laptop.ok(&["storage", "keep", "previews", "--album", "holidays"]);
+
+    let peers = [alice.up(&[]), laptop.up(&[])];
+    add_photo(&world, &alice, "a.bmp", 400);
+    wait_for_verdict(&laptop, "1 photo of holidays exists only on one other computer");
+
+    alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
+    wait_for_verdict(&laptop, "1 photo: on 1 computer and in a vault");
+    wait_for("the laptop's answer", || alice.ok(&["status"]).contains("do not want 1 image").then_some(()));
+    assert!(!on_terminal(&alice, &["status"]).concat().contains("to send"));
+
+    peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
+    assert_eq!(verdict(&laptop), "1 photo: on 1 computer and in a vault");
+
+    let _peers = [alice.up(&[]), laptop.up(&[])];
+    alice.ok(&["remove-vault", "vault", "--all-albums", "--yes"]);
+    wait_for_verdict(&laptop, "1 photo of holidays exists only on one other computer");
+}
+
+#[test]
+fn a_stick_in_a_drawer_is_a_problem_only_when_it_lacks_a_photo_that_is_not_safe() {
+    let Ok(library) = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output()
+    else {
+        return crate::skip::skip("faketime is not installed");
+    };
+    let library = String::from_utf8(library.stdout).unwrap();
+
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let status_in_three_days = || {
+        let mut command = alice.command(&["status"]);
+        command.env("LD_PRELOAD", library.trim()).env("FAKETIME", "+3d");
+        String::from_utf8(command.env("FAKETIME_DONT_FAKE_MONOTONIC", "1").output().unwrap().stdout).unwrap()
+    };
+    add_photo(&world, &alice, "a.bmp", 400);
+    alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
+    alice.ok(&["sync"]);
+
+    stick.pull_out();
+    alice.ok(&["rate-image", "a.bmp", "5"]);
+    alice.run(&["sync"], "");
+    let status = status_in_three_days();
+    assert!(status.contains("behind") && !status.contains("PROBLEM"), "{status}");
+
+    add_photo(&world, &alice, "b.bmp", 404);
+    let status = status_in_three_days();
+    assert!(status.contains("PROBLEM"), "{status}");
+
+    // Offline, `sync` would only fail.
+    alice.ok(&["offline"]);
+    let status = alice.ok(&["status"]);
+    assert!(status.contains("calotype online") && !status.contains("calotype sync"), "{status}");
+}
+
+#[test]
+fn a_healthy_status_is_short_on_a_terminal_and_whole_with_the_flag_or_in_a_pipe() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    add_photo(&world, &alice, "a.bmp", 400);
+    wait_for_verdict(&alice, "1 photo: on 2 computers");
+    wait_for("the end of sending", || alice.ok(&["status"]).contains("you may switch off").then_some(()));
+
+    let lines = on_terminal(&alice, &["status"]);
+    let labels: Vec<&str> = lines.iter().filter_map(|line| line.split(' ').next()).collect();
+    assert_eq!(labels, ["photos", "user", "album", "more"], "{lines:?}");
+
+    assert!(on_terminal(&alice, &["status", "-v"]).iter().any(|line| line.starts_with("process")));
+    assert!(alice.ok(&["status"]).contains("process"));
+}
