@@ -11,6 +11,7 @@ import { date, dateTime, listed } from "../core/text.js";
 /** @typedef {Health["jobs"][number]} Job */
 /** @typedef {NonNullable<Health["cautions"]>[number]} Caution */
 /** @typedef {NonNullable<Health["household"]>[number]} Person */
+/** @typedef {Health["further_copies"]} FurtherCopies */
 
 /** No news tells of a new copy or of a job's failure, so the page asks again after this time. */
 const ASK_AGAIN_MS = 5000;
@@ -31,9 +32,10 @@ function safeText({ photos, computers, in_vault: inVault }) {
   return tn(photos, "{n} file: on {computers} computers", "{n} files: all on {computers} computers", values);
 }
 
-/** @type {(risk: Risk, cautions: Caution[]) => string} */
-function riskText({ kind, photos, albums: names }, cautions) {
+/** @type {(risk: Risk, cautions: Caution[], further: FurtherCopies) => string} */
+function riskText({ kind, photos, albums: names }, cautions, further) {
   const values = { albums: someOf(names) };
+  if (kind === "lost" && further?.recoverable) return tn(photos, "{n} file of {albums} is on no computer", "{n} files of {albums} are on no computer", values);
   if (kind === "lost") return tn(photos, "{n} file of {albums} is lost", "{n} files of {albums} are lost", values);
   if (kind === "unlocated") return tn(photos, "{n} file of {albums} has no known copy that counts", "{n} files of {albums} have no known copy that counts", values);
 
@@ -45,8 +47,12 @@ function riskText({ kind, photos, albums: names }, cautions) {
   return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
 }
 
-/** @param {Risk} risk */
-function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }) {
+/** @type {(risk: Risk, further: FurtherCopies) => string} */
+function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }, further) {
+  if (kind === "lost" && further?.recoverable) {
+    const places = new Set(further.missing.flatMap(({ place }) => (place ? [place.name] : [])));
+    return tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where: someOf([...places]) });
+  }
   if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
   if (kind === "unlocated") return t("The files arrive when a member who has them is online.");
   const sentences = [
@@ -135,9 +141,9 @@ function missingTexts(missing) {
  * The rows about another home of the household. Only a browser on the computer itself is told of those.
  * @param {Person} person
  */
-function personRows({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [] }) {
+function personRows({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [], further_copies: further }) {
   const about = (/** @type {string} */ text) => `${name}: ${text}`;
-  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk, cautions))));
+  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk, cautions, further))));
   rows.push(...missingTexts(missing).map((text) => row("warning", about(text))));
 
   if (safety && !rows.length) rows.push(row("safe", about(safeText(safety))));
@@ -156,8 +162,8 @@ export async function libraryHealth(signal) {
   let previousAnswerMs = 0;
 
   async function load() {
-    const { safety, jobs, cautions = [], household = [], missing_albums: missing = [] } = await home.run("health", {}, null, { signal });
-    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk, cautions), riskAdvice(risk)));
+    const { safety, jobs, cautions = [], household = [], missing_albums: missing = [], further_copies: further } = await home.run("health", {}, null, { signal });
+    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk, cautions, further), riskAdvice(risk, further)));
     risks.push(...missingTexts(missing).map((text) => row("warning", text)));
     const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
     const warnings = cautions.map((caution) => row("warning", ...cautionTexts(caution)));

@@ -44,7 +44,7 @@ function verdict([none, one, two, three], areAllHere, isComputerShared) {
 }
 
 /**
- * As `verdict`, for an album with a vault.
+ * As `verdict`, for an album with a vault, a backup or an export.
  * @param {number[]} counts
  * @returns {[string, string]}
  */
@@ -102,12 +102,12 @@ export function safety(context) {
   }
 
   async function load() {
-    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, gone_on?: unknown[], verdicts?: {in_old_album?: boolean}[]}>} */
+    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, counts_further_copies?: boolean, gone_on?: unknown[], verdicts?: {in_old_album?: boolean}[]}>} */
     const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
     /** @type {Promise<import("../core/types.js").Home>} */
     const asked = home.get("api/home", {}, signal);
     const [none, one, two, known, vaults] = await Promise.all([atMost(0, limit), atMost(1, limit), atMost(2, 0), asked, loadVaults(api, signal)]);
-    const hasVault = vaults.some(({ state }) => state !== "unused");
+    const hasVault = vaults.some(({ state }) => state !== "unused") || Boolean(two.counts_further_copies);
     const total = two.in_album;
     // The answers are from three moments, between which copies may have arrived.
     const counts = [none.total, one.total - none.total, two.total - one.total, total - two.total].map((n) => Math.max(0, n));

@@ -23,7 +23,8 @@ function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, cop
     hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} version", "{n} versions") },
     mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },
-    lost && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },
+    lost && !copies && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },
+    lost && copies && { place: "lost", icon: "warning", text: t("On no computer"), says: t("A backup, an export or a vault had a copy") },
     local && copies === 1 && { place: "safety", icon: "laptop", says: t("only the copy on this computer counts") },
   ].flatMap((mark) => (mark ? [mark] : []));
 }

@@ -4,7 +4,7 @@ import { t } from "../core/language.js";
 import { machineName } from "../core/people.js";
 
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
-/** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean}, mayHaveMoreCopies?: boolean, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
+/** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean, further_copy?: string | null}, mayHaveMoreCopies?: boolean, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
 
 /**
  * @param {import("./image.js").Api} api
