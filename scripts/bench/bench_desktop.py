@@ -30,6 +30,7 @@ from driver import Driver, Process, environment, stop
 SAMPLES = Path(__file__).resolve().parents[2] / "samples"
 ONE_SHOT_ENTRIES = 100_000
 STATUS_ENTRIES = 150_000
+START_ENTRIES = 300_000
 ONE_SHOT_ROUNDS = 15
 STARTS = 5
 # What a start leaves to the background is not charged to the first command.
@@ -166,6 +167,16 @@ def first_sync(program: Path, _homes: Path) -> Figures:
     return {title: times[case] for case, title in titles.items()}
 
 
+def start_and_status(program: Path, folder: Path) -> Figures:
+    home = Home(program, folder, START_ENTRIES)
+
+    # The first one also has the filters test themselves.
+    costs = [home.cost("status") for _ in range(1 + STARTS)][1:]
+    clock = median(cost.clock for cost in costs)
+    processor = median(cost.processor for cost in costs)
+    return {f"a start and `status` with {START_ENTRIES:,} entries": f"{clock * 1000:.0f} ms; processor time {processor * 1000:.0f} ms"}
+
+
 def single_row(title: str, measure: Callable[[Path, Path], float], form: str) -> Callable[[Path, Path], Figures]:
     def figures(program: Path, _homes: Path) -> Figures:
         with tempfile.TemporaryDirectory() as folder:
@@ -180,6 +191,7 @@ ROWS: dict[str, Callable[[Path, Path], Figures]] = {
     "wake-ups": single_row("wake-ups of an idle node with one linked peer, in a local network, with the default settings", idle_rows.wake_ups, "{:.1f} a second"),
     "household": single_row("processor time of an idle household", idle_rows.household_percent, "{:.3f} %"),
     "status": first_status,
+    "start": start_and_status,
     "spread": single_row("26 MB from one of 12 homes to all, in times of one upload", idle_rows.spread_ratio, "{:.2f} ×"),
 }
 
