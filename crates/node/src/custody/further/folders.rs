@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crdt::id::BlobHash;
+use platform::disk::mount_point;
 use store::backup::Backup;
 
 use super::file_list::FileList;
-use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk, mount_point};
+use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::run::{Handle, Node, clock_ms};

@@ -23,7 +23,7 @@ use crdt::id::{BlobHash, PublicKey};
 
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
 use memory::{Memory, Remembered};
-pub use record::{CopyKind, CopyRecord, Presence, mount_point};
+pub use record::{CopyKind, CopyRecord, Presence};
 
 use super::Verdict;
 use crate::run::{Handle, Snapshot, clock_ms};

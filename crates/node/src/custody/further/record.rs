@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use platform::disk::mount_point;
 use serde::{Deserialize, Serialize};
 
 use crate::custody::SILENT_DAYS;
@@ -93,15 +94,6 @@ pub(super) fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
     let disk = disk_number(folder);
 
     disk.is_some() && disk != disk_number(home) && disk != disk_number(&home.join("blobs"))
-}
-
-/// The topmost folder of the disk on which a path is, or would be made. Blocks.
-pub fn mount_point(path: &Path) -> Option<PathBuf> {
-    let existing = path.ancestors().find_map(|folder| platform::dirs::canonical(folder).ok())?;
-    let disk = disk_number(&existing)?;
-
-    let on_that_disk = existing.ancestors().take_while(|folder| disk_number(folder) == Some(disk));
-    on_that_disk.last().map(Path::to_owned)
 }
 
 #[cfg(test)]
