@@ -132,3 +132,89 @@ fn repetitions_in_note<S: Source + ?Sized>(
     }
     Some(ranges)
 }
+
+#[cfg(test)]
+mod tests {
+    use containers::boxes::make_box;
+
+    use crate::NameMask;
+
+    /// A little-endian directory of entries with a tag, a type, a count and a value or position.
+    fn directory(entries: &[(u16, u16, u32, u32)]) -> Vec<u8> {
+        let mut bytes = (entries.len() as u16).to_le_bytes().to_vec();
+        for (tag, kind, count, value) in entries {
+            bytes.extend([tag.to_le_bytes(), kind.to_le_bytes()].concat());
+            bytes.extend([count.to_le_bytes(), value.to_le_bytes()].concat());
+        }
+        bytes.extend([0; 4]);
+        bytes
+    }
+
+    /// Canon's EXIF with the owner in a field of the notes, and once more in their private data.
+    fn canon_exif() -> Vec<u8> {
+        let first = directory(&[(0x010f, 2, 6, 38), (0x8769, 4, 1, 44)]);
+        let second = directory(&[(0x927c, 7, 39, 62)]);
+        let notes = directory(&[(0x0009, 2, 8, 80)]);
+        [&b"II*\0\x08\0\0\0"[..], &first, b"Canon\0", &second, &notes, b"Grandma\0", b"lensGrandma\0\0"]
+            .concat()
+    }
+
+    fn png_chunk(kind: &[u8; 4], content: &[u8]) -> Vec<u8> {
+        let checked = [&kind[..], content].concat();
+        [&(content.len() as u32).to_be_bytes()[..], &checked, &crc32fast::hash(&checked).to_be_bytes()]
+            .concat()
+    }
+
+    fn masked(file: &[u8]) -> Vec<u8> {
+        let fetch = |start: u64, len: usize| Ok(file[start as usize..][..len].to_vec());
+        let mut masked = file.to_vec();
+        NameMask::of(file.len() as u64, fetch).unwrap().apply(0, &mut masked);
+        masked
+    }
+
+    fn has(bytes: &[u8], text: &str) -> bool {
+        bytes.windows(text.len()).any(|window| window == text.as_bytes())
+    }
+
+    #[test]
+    fn the_owner_goes_from_a_makers_notes_and_the_rest_stays() {
+        let tiff = masked(&canon_exif());
+        assert!(!has(&tiff, "Grandma") && has(&tiff, "lens") && has(&tiff, "Canon"));
+
+        // The chunk keeps its kind, and gets a right checksum.
+        let png = |exif: &[u8]| [&b"\x89PNG\r\n\x1a\n"[..], &png_chunk(b"eXIf", exif)].concat();
+        assert_eq!(masked(&png(&canon_exif())), png(&tiff));
+    }
+
+    #[test]
+    fn a_png_loses_only_the_texts_that_name_its_author() {
+        let texts: [&[u8]; 3] = [b"Author\0Grandma", b"exif:Artist\0Grandma", b"Title\0Birthday"];
+        let chunks = texts.map(|text| png_chunk(b"tEXt", text)).concat();
+
+        let png = masked(&[&b"\x89PNG\r\n\x1a\n"[..], &chunks].concat());
+        assert!(!has(&png, "Grandma") && has(&png, "Birthday"));
+    }
+
+    #[test]
+    fn a_film_loses_its_author_also_if_it_has_no_keywords() {
+        let film = |name: &[u8; 4]| {
+            let index = make_box(b"udta", &make_box(name, b"\0\x07\0\0Grandma"));
+            [make_box(b"ftyp", b"qt  \0\0\0\0"), make_box(b"moov", &index)].concat()
+        };
+
+        assert!(!has(&masked(&film(b"\xa9ART")), "Grandma"));
+        assert_eq!(masked(&film(b"\xa9nam")), film(b"\xa9nam"));
+    }
+
+    #[test]
+    fn the_owner_goes_from_the_boxes_of_a_cr3() {
+        let block =
+            |tag: u16| [&b"II*\0\x08\0\0\0"[..], &directory(&[(tag, 2, 8, 26)]), b"Grandma\0"].concat();
+        let canon =
+            [vec![0; 16], make_box(b"CMT2", &block(0xa430)), make_box(b"CMT3", &block(0x0009))].concat();
+        let file =
+            [make_box(b"ftyp", b"crx \0\0\0\0"), make_box(b"moov", &make_box(b"uuid", &canon))].concat();
+
+        assert!(!has(&masked(&file), "Grandma"));
+    }
+}

@@ -46,9 +46,8 @@ fn no_answer_or_file_names_anybody_when_read_back() {
     exiftool(&[&WORDS[..], &KINDS].concat());
     let authors =
         ["-EXIF:Artist=Grandma", "-EXIF:OwnerName=Grandma", "-XMP:Creator=Grandma", "-IPTC:By-line=Grandma"];
-    exiftool(
-        &[&authors[..], &["-overwrite_original", "motion-photo.jpg", "420.heic", "like-a.nef"]].concat(),
-    );
+    let elsewhere = ["-PNG:Author=Grandma", "-Keys:Author=Grandma", "-UserData:Artist=Grandma"];
+    exiftool(&[&authors[..], &elsewhere, &["-overwrite_original"], &KINDS].concat());
     // That is too long for one segment of a JPEG.
     exiftool(&[&format!("-XMP:Subject={}", "Grandma".repeat(10_000)), KINDS[0], "-o", "extended.jpg"]);
     alice.run(&[&["add-image", "extended.jpg"], &KINDS[..]].concat(), "");
