@@ -38,6 +38,10 @@ pub(crate) async fn exchange(
 ) -> Result<Vec<VaultStatus>> {
     node::vaults::refresh(node).await?;
 
+    if until != Until::Sent {
+        node.vaults.of(album).iter().for_each(|vault| vault.ask_for_listing());
+    }
+
     let mut albums = BTreeSet::from([album]);
     for vault in node.vaults.all() {
         // After a command only its own changes are waited for. It may have changed two albums.

@@ -144,13 +144,14 @@ impl<'a> Custody<'a> {
     }
 }
 
-/// Whether the user was a member of an album and is none now. The central server's word is enough, since members tell a removed
-/// user nothing; a lie of it can only make photos seem less safe than they are.
+/// Whether the user was a member of an album and is none now. The word of the central server or of a vault is enough, since
+/// members send a removed user no ops; a lie can only make photos seem less safe than they are.
 pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     let Some(me) = node.user() else { return false };
     let album_says_so = album.role_of(&me) == Role::None && album.members().any(|member| member.user == me);
+    let vault_says_so = || node.handle.vaults.of(album.id()).iter().any(|vault| vault.tells_of_removal());
 
-    album_says_so || node.uninvited(album).is_some()
+    album_says_so || node.uninvited(album).is_some() || vault_says_so()
 }
 
 fn vault_places(

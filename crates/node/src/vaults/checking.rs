@@ -10,7 +10,7 @@ use messages::{Code, Progress};
 use rand::seq::SliceRandom;
 use vault::{Listing, Marker, Name, Pack, Piece};
 
-use super::schedule::{Pace, is_a_week_ago};
+use super::schedule::Pace;
 use super::sending::read_piece;
 use super::visiting::Work;
 use super::{Result, Vault, remember};
@@ -27,12 +27,10 @@ const DAMAGED: &str = "has missing or damaged files, which /vaults --check repai
 const SAMPLED_FILES: usize = 2;
 /// A node looks this often whether that check is due, and not at its start.
 const CHECK_PAUSE: Duration = Duration::from_secs(20 * 60);
-/// For so long after another computer has written to a folder, a sync program may still be bringing its packs.
-const SYNCING_MS: u64 = 60 * 60_000;
 
 /// How much of a vault is read back.
 #[derive(Clone, Copy)]
-enum Depth<'a> {
+pub(super) enum Depth<'a> {
     /// Only the packs that the listing does not show whole.
     Listing,
     /// Also a few others.
@@ -91,35 +89,13 @@ impl Vault {
                 if let Err(failure) = self.check(None).await {
                     tracing::info!("a vault is checked later: {}", failure.message);
                 }
+            } else if !is_away
+                && self.place().is_folder()
+                && let Err(failure) = self.list_packs_if_due().await
+            {
+                tracing::info!("the packs of a vault are listed later: {}", failure.message);
             }
         }
-    }
-
-    /// Whether its packs were not listed for a week.
-    pub fn is_listing_due(&self) -> bool {
-        is_a_week_ago(clock_ms(), self.handle.vaults.choices((self.album, self.id)).listed)
-    }
-
-    /// Lists the packs if that is due, and notes those that are gone. A computer that only runs single commands never gets to
-    /// the weekly check.
-    pub(super) async fn list_packs_if_due(&self) -> Result<()> {
-        if !self.is_listing_due() || self.may_be_syncing().await? {
-            return Ok(());
-        }
-
-        if self.survey().packs().next().is_some() {
-            self.check_packs(Depth::Listing).await?;
-        }
-        remember(&self.handle, (self.album, self.id), |choices| choices.listed = Some(clock_ms())).await;
-        Ok(())
-    }
-
-    async fn may_be_syncing(&self) -> Result<bool> {
-        let device = self.me().await?.author.certificate.device;
-        let survey = self.survey();
-        let mut others = survey.visits.values().filter(|visit| visit.by.device != device);
-
-        Ok(self.place().is_folder() && others.any(|visit| clock_ms().abs_diff(visit.at) < SYNCING_MS))
     }
 
     /// Looks for missing and damaged files, and repairs all that can be repaired from here. For a person, who gets the progress,
@@ -231,7 +207,7 @@ impl Vault {
     }
 
     /// Reads a pack. A renamed one is put back, and a damaged one is noted. Returns whether it was either.
-    async fn check_pack(&self, pack: &Pack, listing: &Listing, depth: Depth<'_>) -> Result<bool> {
+    pub(super) async fn check_pack(&self, pack: &Pack, listing: &Listing, depth: Depth<'_>) -> Result<bool> {
         let path = pack.name.pack_path();
         let found = self.find_pack(pack).await?;
         if found.bad_paths.is_empty() {

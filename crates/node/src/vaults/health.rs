@@ -159,13 +159,22 @@ impl Vault {
             other => other,
         };
 
+        let overdue_since =
+            record.lacking_since.map(|since| since.saturating_add(super::standstill::WAIT_MS));
+        let overdue_since = overdue_since.filter(|since| *since <= clock_ms());
+        let error = error.or_else(|| state.removal_failure()).or_else(|| {
+            overdue_since?;
+            state.unsent_originals_failure(engine, engine.album(&self.album)?)
+        });
+        let failing_since = record.failing_since.or(overdue_since);
+
         let lacking_files = state.lacking_count();
         let (lost_files, lost_names) = state.lost_names(engine);
 
         VaultHealth {
             name: state.settings.name.clone(),
             last_success: record.last_success,
-            failing_since: error.as_ref().map(|_| record.failing_since.unwrap_or_else(clock_ms)),
+            failing_since: error.as_ref().map(|_| failing_since.unwrap_or_else(clock_ms)),
             error,
             lacking_files,
             lacking_since: (lacking_files > 0).then(|| record.lacking_since.unwrap_or_else(clock_ms)),

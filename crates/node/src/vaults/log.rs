@@ -368,7 +368,10 @@ impl Vault {
                     (keys(&[LinkState::Open]), keys(&[LinkState::Used, LinkState::Closed]));
                 let writer =
                     Writer { certificate, known, links, ended_links, claim, now, merge_at: vault::MERGE_AT };
-                (Survey::new(&catalog, &album).next_log(&album, &writer, &news), is_member, news)
+
+                let survey = Survey::new(&catalog, &album);
+                let draft = survey.next_log(&album, &writer, &news);
+                (draft.or_else(|| survey.next_removal_notice(&album, &writer.certificate)), is_member, news)
             });
             let (draft, is_member, told) = plan.await;
             let Some(draft) = draft else {

@@ -91,6 +91,8 @@ pub struct Choices {
     pub(super) used: u64,
     /// The lost packs from which all that can be saved has been saved.
     pub(super) rescued: BTreeSet<vault::Name>,
+    /// The packs that were missing or too short at the last listing and may still arrive, each with the time since when.
+    pub(super) awaited_packs: BTreeMap<vault::Name, u64>,
     pub(super) record: Record,
     /// Since when each file has been of no use, by this machine's clock: that of a share may be anything.
     pub(super) unnamed: BTreeMap<String, u64>,

@@ -79,7 +79,7 @@ impl Vault {
         });
         let (album, catalog, mut files, previews_only) = copied.await?;
         let (op_count, last_basis) = (album.op_count(), last.basis.clone());
-        let home = self.handle.with(|node| node.home.path().to_owned()).await?;
+        let (home, user) = self.handle.with(|node| (node.home.path().to_owned(), node.user())).await?;
         let id = self.id;
         let is_shelved = self.is_shelved();
         let is_offered = self.is_offered();
@@ -119,6 +119,7 @@ impl Vault {
         {
             let state = &mut *self.state();
             state.lost = lost;
+            state.tells_of_removal = user.is_some_and(|user| survey.tells_of_removal(&state.catalog, &user));
             state.lacks_ops = lacks_ops;
             state.progress.had_new_ops |= lacks_ops;
             (state.survey, state.files, state.lacking, state.op_count) = (survey, files, lacking, op_count);

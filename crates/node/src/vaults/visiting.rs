@@ -65,6 +65,8 @@ pub(super) struct State {
     pub lacks_ops: bool,
     /// The originals that it has lost, with their names.
     pub lost: Vec<(BlobHash, String)>,
+    /// Whether a member says in it that this user was removed.
+    pub tells_of_removal: bool,
     pub unlogged: Unlogged,
     /// The same, as the database has it.
     pub stored_unlogged: Unlogged,
@@ -146,6 +148,7 @@ impl Vault {
             op_count: 0,
             lacks_ops: false,
             lost: Vec::new(),
+            tells_of_removal: false,
             unlogged: Unlogged::default(),
             stored_unlogged: Unlogged::default(),
             progress: Progress::default(),

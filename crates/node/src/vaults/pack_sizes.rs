@@ -1,0 +1,108 @@
+//! Compares the packs that a vault's log names with a listing of its storage. That finds missing and cut packs without reading
+//! the others.
+//!
+//! In a folder, a sync program may bring a log file before the packs that it names. So a pack that another computer has written
+//! counts as lost only when this computer has missed it for an hour.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use vault::{DAY_MS, Name, Pack};
+
+use super::checking::Depth;
+use super::schedule::is_a_week_ago;
+use super::{Result, Vault, remember};
+use crate::run::clock_ms;
+
+/// How long a pack may be on its way.
+const ARRIVAL_MS: u64 = 60 * 60_000;
+
+/// The difference has no sign, so that a clock that was set back does not make the wait endless.
+fn is_overdue(missed_since: u64, now: u64) -> bool {
+    now.abs_diff(missed_since) >= ARRIVAL_MS
+}
+
+impl Vault {
+    /// Whether its packs are to be listed: weekly on a server, where that costs money, and daily in a folder.
+    pub fn is_listing_due(&self) -> bool {
+        let choices = self.handle.vaults.choices((self.album, self.id));
+        let now = clock_ms();
+        if !self.place().is_folder() {
+            return is_a_week_ago(now, choices.listed);
+        }
+
+        choices.listed.is_none_or(|listed| now.abs_diff(listed) >= DAY_MS)
+            || choices.awaited_packs.values().any(|since| is_overdue(*since, now))
+    }
+
+    /// Has the next exchange list the packs, since a person is about to be told that the vault is complete.
+    #[doc(hidden)]
+    pub fn ask_for_listing(&self) {
+        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.listed = None);
+    }
+
+    /// Lists the packs if that is due, and notes those that are lost.
+    pub(super) async fn list_packs_if_due(&self) -> Result<()> {
+        if !self.is_listing_due() {
+            return Ok(());
+        }
+
+        let survey = self.survey();
+        let sound = survey.packs().filter(|pack| survey.is_sound(&pack.name));
+        let packs: Vec<Arc<Pack>> = sound.cloned().collect();
+        let awaited = if packs.is_empty() { BTreeMap::new() } else { self.compare_sizes(packs).await? };
+
+        remember(&self.handle, (self.album, self.id), |choices| {
+            choices.listed = Some(clock_ms());
+            choices.awaited_packs = awaited;
+        })
+        .await;
+        Ok(())
+    }
+
+    /// Returns the packs that may still arrive, each with the time since which it is missed.
+    async fn compare_sizes(&self, mut packs: Vec<Arc<Pack>>) -> Result<BTreeMap<Name, u64>> {
+        self.marked_store().await?;
+        let listing = self.list_packs().await?;
+        packs.retain(|pack| !listing.has(&pack.name.pack_path(), pack.file_bytes()));
+
+        let awaited_before = self.handle.vaults.choices((self.album, self.id)).awaited_packs;
+        let may_arrive = self.packs_that_may_arrive(&packs).await?;
+        let now = clock_ms();
+
+        let mut awaited = BTreeMap::new();
+        for pack in packs {
+            let missed_since = awaited_before.get(&pack.name).copied().unwrap_or(now);
+
+            if may_arrive.contains(&pack.name) && !is_overdue(missed_since, now) {
+                awaited.insert(pack.name, missed_since);
+            } else if let Err(failure) = self.check_pack(&pack, &listing, Depth::Listing).await {
+                // One file that gives an error must not hide the others.
+                super::files::require_reachable(&self.store()?).await?;
+                tracing::info!("a pack of a vault is checked later: {}", failure.message);
+            }
+        }
+        Ok(awaited)
+    }
+
+    /// Those of the packs that a sync program may still be bringing from another computer.
+    async fn packs_that_may_arrive(&self, packs: &[Arc<Pack>]) -> Result<BTreeSet<Name>> {
+        if packs.is_empty() || !self.place().is_folder() {
+            return Ok(BTreeSet::new());
+        }
+        let device = self.me().await?.author.certificate.device;
+        let mut names: BTreeSet<Name> = packs.iter().map(|pack| pack.name).collect();
+
+        let state = self.state();
+        for file in state.catalog.present() {
+            // A merged file repeats what its earlier writers have said.
+            let mut writers = file.log.earlier_visits.iter().chain([&file.log.visit]);
+            if writers.all(|visit| visit.by.device == device) {
+                for pack in &file.log.packs.added {
+                    names.remove(&pack.name);
+                }
+            }
+        }
+        Ok(names)
+    }
+}
