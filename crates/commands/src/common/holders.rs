@@ -56,6 +56,48 @@ pub(crate) fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
     })
 }
 
+/// Those who have quit an album or were removed from it. Their computers keep an original that no member has: a quit sets it aside.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FormerMembers {
+    pub album: String,
+    pub users: Vec<String>,
+}
+
+impl FormerMembers {
+    /// Also those whom an heir has left out.
+    pub(crate) fn of(node: &Snapshot, album: &Album) -> Option<Self> {
+        let mut users = node::albums::quitters(album);
+
+        let archive_ids = node.predecessors_of(album.id());
+        for known in archive_ids.iter().filter_map(|id| node.engine.album(id)).chain([album]) {
+            let ever_members = known.members().map(|member| member.user);
+            users.extend(ever_members.filter(|user| !album.may(user, Role::Viewer)));
+        }
+        users.retain(|user| Some(*user) != node.user());
+
+        let mut users: Vec<String> = users.iter().map(|user| node.name_of(user)).collect();
+        users.sort();
+        (!users.is_empty()).then(|| FormerMembers { album: album.name().to_owned(), users })
+    }
+
+    /// What to do first about a lost original.
+    pub(crate) fn advice(&self) -> String {
+        format!(
+            "{} left {} and may still have a copy, in the album or in the folder set-aside: ask them first",
+            human::list_names(&self.users, 5),
+            shorten(&self.album, IMAGE_NAME_COLUMNS)
+        )
+    }
+}
+
+/// [`LOST_HINT`], after the former members who may have the original.
+pub(crate) fn lost_hint_of(node: &Snapshot, album: &Album) -> String {
+    match FormerMembers::of(node, album) {
+        Some(former) => format!("{}; {LOST_HINT}", former.advice()),
+        None => LOST_HINT.to_owned(),
+    }
+}
+
 /// [`LOST_HINT`] in a reply that is about several albums. Such a reply's line has not named the album.
 pub(crate) fn lost_hint_in(album: &str) -> String {
     let separator = if album.starts_with('-') { '=' } else { ' ' };
@@ -116,7 +158,10 @@ pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
         [] if is_in_any_vault(node, blob) => {
             "a vault has it; /vaults shows whether that is within reach".to_owned()
         }
-        [] if is_lost(node, blob) => format!("it is lost: {LOST_HINT}"),
+        [] if is_lost(node, blob) => {
+            let hint = node.engine.album_showing(blob).map(|album| lost_hint_of(node, album));
+            format!("it is lost: {}", hint.as_deref().unwrap_or(LOST_HINT))
+        }
         [] if albums().any(|album| was_removed_from(node, album)) => {
             "you were removed from its album, so its members no longer send it; ask one of them for the file"
                 .to_owned()

@@ -13,7 +13,7 @@ use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::when::parse_duration;
-use crate::common::holders::LOST_HINT;
+use crate::common::holders::lost_hint_of;
 use crate::common::only_here::count_copied_only_here;
 use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
 use crate::prelude::*;
@@ -390,7 +390,7 @@ fn refuse_lost(node: &Snapshot, id: AlbumId) -> Result<()> {
         return Ok(());
     }
     let message = format!("no member has the original of {}", human::list_names(&names, 5));
-    Err(Failure::new(Code::Partial, message, LOST_HINT))
+    Err(Failure::new(Code::Partial, message, lost_hint_of(node, album)))
 }
 
 /// The user's originals that no other machine has, and that those online do not have among them in parts.

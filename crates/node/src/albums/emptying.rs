@@ -143,6 +143,9 @@ impl Emptying {
         let (mut outcome, now, purger) = (Outcome::default(), node.now(), node.readable.purging.purger());
         let decision = self.plan.decide(&node.engine, purger, blobs, &freeing);
         for unproven in decision.map(|(_, unproven)| unproven).unwrap_or_default() {
+            if unproven.other_use != OtherUse::Shown {
+                self.note_adder(node, unproven.original.blob);
+            }
             if unproven.other_use != OtherUse::None {
                 outcome.staying.push(unproven);
                 continue;
@@ -176,6 +179,16 @@ impl Emptying {
         gone.retain(|blob| node.engine.is_here(blob));
         node.engine.end_freeing(now, freeing, &gone);
         outcome
+    }
+
+    /// The member who added a photo may have freed it because of this copy. Once the album is gone, nothing else would say so.
+    fn note_adder(&self, node: &Node, file: BlobHash) {
+        let shown = node.engine.album(&self.album).and_then(|album| album.images_of_blob(&file).pop());
+        let purged = node.purging.purger().others_photos_with(file).next().map(|(_, photo)| photo.adder);
+
+        if let Some(adder) = shown.map(|view| view.added_by).or(purged) {
+            crate::purge::keepers::note_adder(node, file, adder);
+        }
     }
 
     /// The trash has a folder of its own, so that adding the other one again brings back nothing that was removed.

@@ -17,6 +17,8 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 /// The database's space that says for a purge since when this computer knows that it lacks photos of it, in milliseconds since 1970.
 const ABSENT_SINCE: &str = "purged-absent-since";
+/// The database's space with the name of the first adder of each file that was set aside. It outlasts the album.
+const ADDERS: &str = "aside-adders";
 /// For how long such photos are named. The user may not want them back.
 const NAMED_MS: u64 = 90 * DAY_MS;
 
@@ -109,26 +111,44 @@ fn last_name_in(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
+/// Remembers who first added a file that is being set aside, unless that is this user.
+pub(crate) fn note_adder(node: &Node, file: BlobHash, adder: UserId) {
+    if node.user() != Some(adder) {
+        node.put(ADDERS, &file.0, node.name_of(&adder).into_bytes());
+    }
+}
+
+/// The names of the members for whom a file is set aside. Blocks.
+fn adders_without_copy(node: &Snapshot, file: BlobHash) -> Vec<String> {
+    let photos: Vec<&PurgedUnasked> =
+        node.purging.purger.others_photos_with(file).map(|(_, photo)| photo).collect();
+    if photos.is_empty() {
+        let noted = node.db().get(ADDERS, &file.0).ok().flatten();
+        return Vec::from_iter(noted.and_then(|name| String::from_utf8(name).ok()));
+    }
+
+    let unconfirmed = photos.into_iter().filter(|photo| !node.purging.confirmations.has(photo));
+    unconfirmed.map(|photo| node.name_of(&photo.adder)).collect()
+}
+
 /// What is set aside here for first adders who have not confirmed a copy of their own.
 pub async fn kept_for_others(handle: &Handle) -> Result<Vec<KeptFor>, Failure> {
     let home = handle.with(|node| node.home.path().to_owned()).await?;
     let files = blocking(move || aside::files_of(&home)).await;
 
     let describe = move |node: &Snapshot| {
-        let mut groups: BTreeMap<(String, UserId), BTreeSet<String>> = BTreeMap::new();
+        let mut groups: BTreeMap<(String, String), BTreeSet<String>> = BTreeMap::new();
         for file in &files {
             let folder = file.path.parent().map(last_name_in).unwrap_or_default();
 
-            for (_, photo) in node.purging.purger.others_photos_with(BlobHash(file.hash)) {
-                if !node.purging.confirmations.has(photo) {
-                    groups.entry((folder.clone(), photo.adder)).or_default().insert(last_name_in(&file.path));
-                }
+            for user in adders_without_copy(node, BlobHash(file.hash)) {
+                groups.entry((folder.clone(), user)).or_default().insert(last_name_in(&file.path));
             }
         }
 
         let mut list = Vec::new();
-        for ((folder, adder), names) in groups {
-            list.push(KeptFor { folder, user: node.name_of(&adder), files: Vec::from_iter(names) });
+        for ((folder, user), names) in groups {
+            list.push(KeptFor { folder, user, files: Vec::from_iter(names) });
         }
         list
     };
