@@ -10,6 +10,8 @@ use crate::entrances::{
     Audience, Guest, Holder, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
     unserved_note,
 };
+use crate::outsiders::left_out::LeftOut;
+use crate::outsiders::{Grant, Outside, Withheld};
 use crate::prelude::*;
 
 /// Number of guest links that are open at once.
@@ -222,11 +224,45 @@ impl Command for MakeGuestLink {
         })
         .await?;
 
+        let withheld = withheld_from(node, &guest).await?;
         let address = guest.address;
         announce(node, guest).await?;
         entry.served = blocking(move || folder.wait_until_served(address)).await;
-        Ok(Reply::GuestLink(entry))
+        Ok(Reply::GuestLink(entry).with_keys(&GuestLinkKeys { withheld }))
     }
+}
+
+/// The added key of `guest-link`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct GuestLinkKeys {
+    /// The photos of the album that guests do not get.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    withheld: Vec<LeftOut>,
+}
+
+impl ReplyKeys for GuestLinkKeys {}
+
+async fn withheld_from(node: &Handle, guest: &Guest) -> Result<Vec<LeftOut>> {
+    let label = guest.album.clone();
+    let grant = Grant { chosen: guest.chosen.clone(), ..Grant::default() };
+
+    let find = move |node: &Snapshot| {
+        let Ok(album) = node.album(Some(&label)) else { return Vec::new() };
+        let stacks = node::stacks::current(node, album);
+        let outside = Outside::of(node, album, grant);
+
+        let mut withheld = Vec::new();
+        for entry in album.entry_refs().filter(|entry| !stacks.is_beneath(&entry.file())) {
+            if let Some(why) = outside.withholds(&entry.file()).filter(|why| *why != Withheld::NotChosen)
+                && let Some(view) = entry.view()
+            {
+                withheld.push(why.left_out(view.name));
+            }
+        }
+        withheld
+    };
+    node.read_snapshot(find).await
 }
 
 /// Tells the members of a new link. If that fails, the link ends.
@@ -243,6 +279,20 @@ async fn announce(node: &Handle, guest: Guest) -> Result<()> {
 }
 
 impl Show for GuestLinkEntry {
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: GuestLinkKeys = keys.read()?;
+        let mut names_by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for LeftOut { name, why } in keys.withheld {
+            names_by_reason.entry(why).or_default().push(name);
+        }
+
+        let mut page = self.page(paint, columns);
+        for (why, names) in names_by_reason {
+            page.notes += &format!("{}: {}\n", human::list_names(&names, 5), clean(&why));
+        }
+        Ok(page)
+    }
+
     /// The address is alone on stdout, so that it can be passed on to another program.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));

@@ -125,16 +125,25 @@ pub(crate) struct Outside<'a> {
     stacks: Arc<Stacks>,
     edits: Edits<'a>,
     grant: Grant,
+    /// The albums that it continues and in which photos were purged, each with its stacks. A successor has no trace of those photos.
+    archives: Vec<(Album, Arc<Stacks>)>,
 }
 
 impl<'a> Outside<'a> {
     pub fn of(node: &Snapshot, album: &'a Album, grant: Grant) -> Self {
-        Self::with_stacks(album, stacks::current(node, album), grant)
+        let mut outside = Self::with_stacks(album, stacks::current(node, album), grant);
+
+        for id in node.predecessors_of(album.id()) {
+            if let Some(archive) = node.engine.album(&id).filter(|archive| archive.knows_purges()) {
+                outside.archives.push((archive.clone(), stacks::current(node, archive)));
+            }
+        }
+        outside
     }
 
     /// For the node's loop, which cannot wait until the stacks are found. If they are out of date, a new edit withholds its photo.
     pub fn with_stacks(album: &'a Album, stacks: Arc<Stacks>, grant: Grant) -> Self {
-        Outside { album, stacks, edits: Edits::of(album), grant }
+        Outside { album, stacks, edits: Edits::of(album), grant, archives: Vec::new() }
     }
 
     /// What outsiders get for an entry that a link or an export has chosen.
@@ -229,8 +238,7 @@ impl<'a> Outside<'a> {
             return Some(Withheld::OriginalRemoved);
         }
 
-        // A film stands by itself once its photo was removed or renamed without it.
-        if self.stacks.photo_as_added(self.album, &top).is_some_and(|photo| is_edited(self.album, &photo)) {
+        if self.is_parted_from_edited_photo(&top) {
             return Some(Withheld::BeneathEdit);
         }
 
@@ -250,6 +258,17 @@ impl<'a> Outside<'a> {
         let edit = edit.image.hash;
         let is_safe = [top, edit].contains(file) || self.stacks.others([edit], Reach::Beneath).contains(file);
         (!is_safe).then_some(Withheld::BeneathEdit)
+    }
+
+    /// A film or a RAW stands by itself once its photo was removed, purged or renamed without it.
+    fn is_parted_from_edited_photo(&self, file: &BlobHash) -> bool {
+        if let Some(photo) = self.stacks.photo_as_added(self.album, file) {
+            return is_edited(self.album, &photo);
+        }
+
+        self.archives.iter().any(|(archive, stacks)| {
+            stacks.photo_as_added(archive, file).is_some_and(|photo| is_edited(archive, &photo))
+        })
     }
 
     /// Such a file may also lie in the stack of a photo that goes out: a visitor can give a film the name and date of any photo.

@@ -24,7 +24,8 @@ impl Stacks {
         self.parted.edits_of_removed.get_or_init(|| find_edits_of_removed(album)).contains(file)
     }
 
-    /// The photo with which a RAW or a film made a pair under the names with which both were added. That photo may be in the trash.
+    /// The photo with which a RAW or a film made a pair under the names with which both were added. That photo may be in the trash,
+    /// or purged.
     pub fn photo_as_added(&self, album: &Album, file: &BlobHash) -> Option<BlobHash> {
         self.parted.pairs_as_added.get_or_init(|| Box::new(find_pairs_as_added(album, self))).top_above(file)
     }
@@ -59,8 +60,10 @@ fn find_pairs_as_added(album: &Album, present: &Stacks) -> Stacks {
     Stacks::of_entries(Some(album), |take| {
         let live = album.entry_refs().map(|entry| (entry.id(), entry.added_by()));
         let removed = album.gone().into_iter().map(|view| (view.id, view.added_by));
+        let purged = album.purged_by(&album.purges()).into_iter();
+        let purged = purged.filter_map(|entry| Some((entry.id, album.added_by(&entry.id)?)));
 
-        for (id, added_by) in live.chain(removed) {
+        for (id, added_by) in live.chain(removed).chain(purged) {
             if let Some(Fact::Image(image)) = album.read_fact(&id)
                 && image.version.is_none()
             {

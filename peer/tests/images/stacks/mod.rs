@@ -2,6 +2,7 @@
 
 mod edits;
 mod finding;
+mod parted;
 mod shown;
 mod turned;
 
