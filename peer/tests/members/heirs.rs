@@ -9,7 +9,7 @@ use super::devices::{recover, words};
 use crate::world::set_ups::{files_in, refused};
 use crate::world::{Home, World, bmp, wait_for};
 
-fn add(world: &World, user: &str, name: &str, seed: u8) {
+pub(super) fn add(world: &World, user: &str, name: &str, seed: u8) {
     world.image(name, seed);
     world.home(user).ok(&["add-image", name]);
 }
@@ -25,7 +25,7 @@ fn wait_for_owner(home: &Home<'_>, owner: &str) {
     wait_for(&format!("the album of {owner}"), || (owners(home) == [owner]).then_some(()));
 }
 
-fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
+pub(super) fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
     wait_for(&format!("{expected:?}"), || {
         let mut names = home.names();
         names.sort();
@@ -33,16 +33,16 @@ fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
     });
 }
 
-fn wait_for_note(home: &Home<'_>, text: &str) {
+pub(super) fn wait_for_note(home: &Home<'_>, text: &str) {
     wait_for(text, || home.json(&["status"])["successions"].to_string().contains(text).then_some(()));
 }
 
-fn has_file(world: &World, user: &str, seed: u8) -> bool {
+pub(super) fn has_file(world: &World, user: &str, seed: u8) -> bool {
     let hash = blake3::hash(&bmp(seed)).to_hex();
     world.path(&format!("{user}/blobs/{}/{hash}", &hash[..2])).exists()
 }
 
-fn free_the_lake(world: &World, user: &str) {
+pub(super) fn free_the_lake(world: &World, user: &str) {
     wait_for("the lake is freed", || {
         world.home(user).run(&["free-space", "lake.bmp"], "");
         (!has_file(world, user, 1)).then_some(())

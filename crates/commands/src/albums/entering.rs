@@ -6,7 +6,6 @@
 
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::albums::heir_warning::HeirWarning;
 use crate::albums::succession_texts::FollowedAlbum;
 use crate::prelude::*;
 use crate::selection::twins;
@@ -162,8 +161,6 @@ pub(crate) struct EnteringKeys {
     /// Why it has only entered an album that claims to be a successor.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_followed: Option<String>,
-    #[serde(flatten)]
-    pub heir: HeirWarning,
 }
 
 impl ReplyKeys for EnteringKeys {}
@@ -195,7 +192,6 @@ impl Show for EnteredAlbum {
         if let Some(why) = &keys.not_followed {
             page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));
         }
-        page.notes.extend(keys.heir.line());
         Ok(page)
     }
 }

@@ -99,6 +99,48 @@ pub(crate) async fn warning_for(node: &Handle, label: Option<String>) -> Result<
     node.with(read).await
 }
 
+/// The albums that have a warning, as they were before a command ran. A command may write to others than the one that it names.
+pub(crate) struct WarningsBefore(Vec<AlbumBefore>);
+
+struct AlbumBefore {
+    id: AlbumId,
+    op_count: usize,
+    warning: String,
+}
+
+impl WarningsBefore {
+    pub(crate) async fn read(node: &Handle) -> Result<Self> {
+        let read = |node: &mut Node| {
+            let mut albums = Vec::new();
+            for album in node.engine.albums() {
+                if let Some(note) = warning(node, album) {
+                    let op_count = album.op_count();
+                    albums.push(AlbumBefore { id: album.id(), op_count, warning: note.sentence() });
+                }
+            }
+            WarningsBefore(albums)
+        };
+        node.with(read).await
+    }
+
+    /// Adds the warning of an album to which the command has written. The command has succeeded, so this does not fail.
+    pub(crate) async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
+        if self.0.is_empty() {
+            return reply;
+        }
+
+        let find = move |node: &Snapshot| {
+            let was_written_to = |before: &AlbumBefore| {
+                let Some(album) = node.engine.album(&before.id) else { return false };
+                album.op_views().skip(before.op_count).any(|op| node.engine.is_own_actor(&op.actor))
+            };
+            self.0.into_iter().find(was_written_to).map(|album| album.warning)
+        };
+        let heir_warning = node.read_snapshot(find).await.ok().flatten();
+        reply.with_keys(&HeirWarning { heir_warning })
+    }
+}
+
 /// Ends the warning on this computer. Returns what it was about, so that the reply can say it a last time.
 pub(crate) async fn stay(node: &Handle, id: AlbumId) -> Result<Option<String>> {
     let read = move |node: &mut Node| {
@@ -128,7 +170,7 @@ pub(crate) fn announce(node: &Node, told: &BTreeSet<String>) -> BTreeSet<String>
     holding
 }
 
-/// The added key of `enter-album` and `add-image`.
+/// The added key of `enter-album`, and of any command that writes to such an album.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct HeirWarning {

@@ -87,6 +87,9 @@ pub struct FollowedAlbum {
     /// How many photos of the album that is left it lacks, if any. Those that go along with this user do not count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<u64>,
+    /// The names of the photos that leave it, because the user has removed or purged them in the album that is left.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removes: Vec<String>,
     /// Whether the user returns to an album that the present one continues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_back: bool,
@@ -117,8 +120,15 @@ impl FollowedAlbum {
         let lacks = self.lacks.map_or_else(String::new, |count| {
             format!("  it lacks {} of the album that you leave\n", human::count(count, "photo", "photos"))
         });
+        let removes = match self.removes.as_slice() {
+            [] => String::new(),
+            names => format!(
+                "  your removals go along, and take out of it for all members: {}\n",
+                human::list_names(names, 20)
+            ),
+        };
         format!(
-            "{album}: owned by {owner} instead of {former}, with you as {}\n  {former} {word}\n  left out: {}; new: {}\n{lacks}",
+            "{album}: owned by {owner} instead of {former}, with you as {}\n  {former} {word}\n  left out: {}; new: {}\n{lacks}{removes}",
             clean(&self.role),
             all(&self.left_out),
             all(&self.new)

@@ -2,10 +2,11 @@
 //! explains the envelope.
 //!
 //! Two things in it belong to no single command. Every request that selects images takes `--rating`, and the reply to any edit
-//! may warn of published links. All else is passed to the command.
+//! may warn of published links and of an heir. All else is passed to the command.
 
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 
+use crate::albums::heir_warning::HeirWarning;
 use crate::extension::{AddedFlags, ParsedLine};
 use crate::prelude::*;
 use crate::published::still_shown::StillShownKeys;
@@ -79,6 +80,9 @@ impl ExtendedReply {
 
         let links: StillShownKeys = self.keys.read()?;
         page.notes += &links.notes();
+
+        let heir: HeirWarning = self.keys.read()?;
+        page.notes.extend(heir.line());
         Ok(page)
     }
 }

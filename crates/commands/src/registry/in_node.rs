@@ -12,6 +12,7 @@ use node::{ProgressSender, Requests, RunningNode};
 
 use super::{Reply, Request};
 use crate::account::new_device::RecoveryKeys;
+use crate::albums::heir_warning::WarningsBefore;
 use crate::api::{Code, Failure, Result};
 use crate::edits;
 use crate::extension::AddedFlags;
@@ -77,6 +78,7 @@ impl Request {
         short_names::complete_names(&mut self, &node).await?;
         let shown_before =
             if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
+        let warnings_before = if self.changes() { Some(WarningsBefore::read(&node).await?) } else { None };
 
         let run_with_flags =
             self.flag_receiver().map(|receiver| receiver.start(&flags, &node, &progress_sender));
@@ -84,7 +86,10 @@ impl Request {
             Some(run) => run?.await,
             None => self.run(&node, &progress_sender).await,
         };
-        let reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
+        let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
+        if let Some(warnings_before) = warnings_before {
+            reply = Box::pin(warnings_before.add_to(reply, &node)).await;
+        }
 
         match shown_before {
             Some(shown_before) => Ok(Box::pin(shown_before.add_to(reply, &node, &progress_sender)).await),
@@ -116,6 +121,13 @@ impl Requests for Request {
     }
 
     async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
+        // This is not in `check_and_run`, since a succession carries out requests of its own.
+        let request: &Request = match &self {
+            Request::Extended(extended) => &extended.request,
+            request => request,
+        };
+        Box::pin(crate::succession::before_edit::follow_hand_overs(&node, request)).await?;
+
         match self {
             // Nearly every typed command comes in this envelope. It skips `Request::run`, whose frame is large without optimisation.
             Request::Extended(extended) => crate::command::run_boxed(extended, &node, &progress_sender).await,

@@ -4,7 +4,7 @@ use crdt::carry::{Carrying, Scope};
 use crdt::op::Op;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE};
 
-use super::late_purges;
+use super::{late_purges, removals};
 use crate::prelude::*;
 
 /// The database's space for the [`Mark`] of each archive.
@@ -28,7 +28,7 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
         // What the user has written after going back to `from` must not reach the members of `to`. It arrives behind that choice,
         // so the check has to read the same snapshot as the plan.
         if scope == Scope::Own && !node::succession::is_still_chosen(node, to) {
-            return Ok(((0, None), to, Wish::Draft(crdt::Draft::default())));
+            return Ok(((0, None, Vec::new()), to, Wish::Draft(crdt::Draft::default())));
         }
 
         let writer = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
@@ -37,12 +37,13 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
 
         let plan = Carrying { from: old, to: successor, writer, scope, now: clock_ms(), skips_line }.plan();
         let mark = Mark { to, role: node.my_role(successor), received: old.received() };
-        Ok(((plan.photos as u64, Some(mark)), to, Wish::Draft(plan.draft)))
+        let removed = removals::in_draft(successor, &plan.draft);
+        Ok(((plan.photos as u64, Some(mark), removed), to, Wish::Draft(plan.draft)))
     };
 
     let mut carried = 0;
     for _ in 0..PLANS_MAX {
-        let ((photos, mark), edit) = plan_edit(node, Origin::Background, plan).await?;
+        let ((photos, mark, removed), edit) = plan_edit(node, Origin::Background, plan).await?;
         if photos > 0 {
             forget_other_marks(node, from, to).await?;
         }
@@ -51,6 +52,7 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
             break;
         }
         carried += photos;
+        removals::announce(node, to, removed).await?;
     }
     Ok(carried)
 }

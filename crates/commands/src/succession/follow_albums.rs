@@ -262,6 +262,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         new: names_of(node, &new.members_missing_in(old)),
         owner_heard: old.owner().and_then(|owner| last_heard(node, owner)).map(rfc3339),
         lacks: (!missing.is_empty()).then_some(missing.len() as u64),
+        removes: super::removals::if_followed(node, old, new),
         goes_back: node.predecessors_of(from).contains(&id),
         was_deleted: old.is_deleted(),
     };

@@ -7,11 +7,14 @@
 //! | `entering`, `follow_albums` | `enter-album`, where it means to follow |
 //! | `successions` | the gallery's request for what there is to know |
 //! | `keeper` | what a home does unasked |
+//! | `before_edit` | follows a hand-over before a command writes |
 //! | `carrying` | writes the old album's content into the successor |
 //! | `late_purges` | repeats the user's purges there |
+//! | `removals` | names the photos that leave the successor with the user's removals |
 //! | `moves` | moves what this computer has attached to the old album |
 //! | `exchange` | waits for the members, since a node may end with its command |
 
+pub(crate) mod before_edit;
 mod carrying;
 pub(crate) mod continue_album;
 pub(crate) mod entering;
@@ -21,6 +24,7 @@ pub(crate) mod hand_over;
 pub(crate) mod keeper;
 mod late_purges;
 mod moves;
+mod removals;
 pub(crate) mod successions;
 
 use crate::prelude::*;

@@ -140,6 +140,7 @@ function offerCard(offer, isChoice) {
     !offer.handed_over && !offer.goes_back && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
+    offer.removes && h("p", { class: "problem" }, t("Your removals come along, and take these photos out of it: {names}", { names: offer.removes.join(", ") })),
     offer.new.length > 0 && h("p", { class: "problem" }, t("New members: {names}", { names: namesOf(offer.new) })),
     h("p", { class: "muted" }, t("Your role: {role}", { role: ROLES[offer.role]?.label ?? offer.role })),
   );

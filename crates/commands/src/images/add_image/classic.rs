@@ -174,7 +174,7 @@ impl AddedImages {
         let known = self.already.first().filter(|known| known.path == known.name);
         let added_again = known.map(|known| known.name.clone());
 
-        Reply::Added(self).with_keys(&AddKeys { added_again, ..AddKeys::default() })
+        Reply::Added(self).with_keys(&AddKeys { added_again })
     }
 }
 

@@ -29,7 +29,6 @@ pub use self::report::{AddedImages, KnownImage, UnsupportedFiles, UnsureFile};
 use self::sources::Sources;
 pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
-use crate::albums::heir_warning::HeirWarning;
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
@@ -122,7 +121,6 @@ impl Command for AddImage {
         let is_each_meant = again::is_each_meant(&self.paths) && !has_name;
         let found_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
 
-        let heir_warning = crate::albums::heir_warning::warning_for(node, self.album.clone()).await?;
         let (report, command) = self.add_files(found_by, node, progress_sender).await?;
 
         // Without `--as`, a file that counts as added is new to the album.
@@ -131,7 +129,7 @@ impl Command for AddImage {
             Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
             _ => None,
         };
-        Ok(report.into_result()?.with_keys(&AddKeys { heir: HeirWarning { heir_warning }, added_again }))
+        Ok(report.into_result()?.with_keys(&AddKeys { added_again }))
     }
 }
 

@@ -5,7 +5,6 @@ use node::import::{FailedFile, KnownFile};
 
 use super::removed::{self, RemovedFile};
 use super::words::{LostWords, WordCounts};
-use crate::albums::heir_warning::HeirWarning;
 use crate::entrances::announcements::{Publication, audience_line};
 use crate::images::adding::KnownEntry;
 use crate::prelude::*;
@@ -291,8 +290,6 @@ impl AddedImages {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct AddKeys {
-    #[serde(flatten)]
-    pub heir: HeirWarning,
     /// The name of an image that the album had already, and that has got a new entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub added_again: Option<String>,
@@ -353,7 +350,6 @@ impl AddedImages {
         if !(all_failed && self.failed.len() == 1) {
             notes.push_str(&self.failures_text());
         }
-        notes.extend(keys.heir.line());
 
         if let Some(name) = &keys.added_again {
             return Page { out, notes, next: Some(format!("/why {}", as_argument(name))) };
