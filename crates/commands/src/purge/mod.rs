@@ -5,6 +5,7 @@ pub(crate) mod call_back;
 pub(crate) mod empty_trash;
 pub(crate) mod expiry;
 mod kept_by_adder;
+mod other_albums;
 pub(crate) mod purge_images;
 pub(crate) mod purges;
 pub(crate) mod restore;

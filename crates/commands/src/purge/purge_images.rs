@@ -12,6 +12,7 @@ use node::stacks::{Reach, Stacks};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::kept_by_adder::KeptByAdder;
+use super::other_albums::AlsoInAlbum;
 use super::purges::{DeviceState, device_rows, device_states};
 use crate::albums::succession_notes::of_purges_out_of_reach;
 use crate::albums::succession_texts::{SuccessionKind, SuccessionNote};
@@ -160,12 +161,18 @@ impl Purge {
         let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !plans.is_empty());
         let keys = PurgeKeys {
             set_aside_by,
+            also_in: AlsoInAlbum::find(node, album.id(), &plans),
             successions: out_of_reach.into_iter().collect(),
             ..PurgeKeys::default()
         };
+        let stays_for_other_album = |file: &BlobHash| {
+            let mut others = keys.also_in.iter().filter_map(|other| AlbumId::from_hex(&other.album_id));
+            node.engine.is_here(file)
+                && others.any(|id| node.engine.album(&id).is_some_and(|it| it.names_blob(file)))
+        };
         let last_copies = plans
             .iter()
-            .filter(|plan| !kept_here.contains(&plan.file))
+            .filter(|plan| !kept_here.contains(&plan.file) && !stays_for_other_album(&plan.file))
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
             .count() as u64;
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
@@ -201,6 +208,9 @@ struct PurgeKeys {
     /// The members whose computers set some of the images aside.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     set_aside_by: Vec<KeptByAdder>,
+    /// The other albums that go on showing some of the images.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    also_in: Vec<AlsoInAlbum>,
     /// The vaults from before the album was continued that keep some of the files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_vaults: Vec<FormerVault>,
@@ -518,6 +528,7 @@ impl Show for PurgeQuestion {
         }
         page.out.extend(keys.successions.iter().map(|note| note.line()));
         page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
+        page.out.extend(keys.also_in.iter().map(AlsoInAlbum::line));
         page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
         Ok(page)
     }
@@ -563,6 +574,7 @@ impl PurgedImages {
         let mut page = self.report(paint, nobody);
         page.notes.extend(keys.successions.iter().map(|note| note.line()));
         page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
+        page.out.extend(keys.also_in.iter().map(AlsoInAlbum::line));
         page.notes.extend(keys.former_vaults.iter().map(FormerVault::line));
         page
     }

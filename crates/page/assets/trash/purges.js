@@ -81,6 +81,9 @@ export async function deleteForGood(api, images) {
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
     h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
     ...keptLines,
+    ...(question.also_in ?? []).map(({ album, images: shown }) =>
+      problemLine(t("The album {album} still shows {names}.", { album, names: namesOf(shown.map((name) => ({ name }))) })),
+    ),
     ...outOfReachTexts(question).map(problemLine),
     question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
