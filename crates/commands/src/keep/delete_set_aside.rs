@@ -1,5 +1,6 @@
 //! `delete-set-aside`: deletes the files that are set aside. Also how `storage` and `status` show them.
 
+use node::keep::aside::ENDINGS_OF_REMOVED;
 use node::purge::keepers::{KeptFor, kept_for_others};
 use platform::deleting::{Permit, Reason};
 
@@ -65,18 +66,45 @@ impl SetAsideFolder {
         blocking(move || aside.folders().into_iter().map(Self::from).collect()).await
     }
 
-    pub(crate) fn advice(&self, kept_for: &[KeptFor]) -> String {
+    /// For each of these folders whose album is on this computer: that album's name.
+    pub(crate) async fn albums_of(node: &Handle, folders: &[Self]) -> Result<BTreeMap<String, String>> {
+        let folders: Vec<String> = folders.iter().map(|folder| folder.name.clone()).collect();
+        let find = move |node: &mut Node| {
+            let mut albums = BTreeMap::new();
+            for album in node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id())) {
+                let is_its_folder = |folder: &&String| {
+                    let ending = folder.strip_prefix(album.name());
+                    ending.is_some_and(|ending| ending == "-answers" || ENDINGS_OF_REMOVED.contains(&ending))
+                };
+                for folder in folders.iter().filter(is_its_folder) {
+                    albums.insert(folder.clone(), album.name().to_owned());
+                }
+            }
+            albums
+        };
+        node.with(find).await
+    }
+
+    /// `album` is the one that the files come from, if it is here.
+    pub(crate) fn advice(&self, kept_for: &[KeptFor], album: Option<&String>) -> String {
+        // Without the flag the photos would go to the members of whichever album is the current one.
+        let adding = match album {
+            Some(album) => {
+                format!("add again: /addImage {} --album {}", as_argument(&self.path), as_argument(album))
+            }
+            None => format!("add to the current album: /addImage {}", as_argument(&self.path)),
+        };
+
         let mut owners = String::new();
         for kept in kept_for.iter().filter(|kept| kept.folder == self.name) {
             owners += &format!("  {}: ask them before you delete it\n", kept_for_text(kept));
         }
 
         format!(
-            "set aside from {} ({}), kept until you delete it: {}\n{owners}  add again: /addImage {}\n  delete now: /deleteSetAside {} --yes\n",
+            "set aside from {} ({}), kept until you delete it: {}\n{owners}  {adding}\n  delete now: /deleteSetAside {} --yes\n",
             clean(&self.name),
             human::bytes(self.bytes),
             human::list_names(&self.files, NAMES_SHOWN),
-            as_argument(&self.path),
             as_argument(&self.name)
         )
     }

@@ -207,6 +207,9 @@ struct StorageKeys {
     /// How many stored files no album lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     unlisted_files: Option<u64>,
+    /// For the folders of files that are set aside: the album that they come from, if it is on this computer.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    set_aside_from: BTreeMap<String, String>,
 }
 
 impl ReplyKeys for StorageKeys {}
@@ -229,8 +232,9 @@ impl Command for Storage {
         let household = super::household_room::measure(node).await?;
         let kept_for = node::purge::keepers::kept_for_others(node).await?;
         let unlisted_files = Some(node::unlisted::count(node).await?).filter(|count| *count > 0);
+        let set_aside_from = SetAsideFolder::albums_of(node, &SetAsideFolder::all(node).await).await?;
 
-        Ok(reply.with_keys(&StorageKeys { household, kept_for, unlisted_files }))
+        Ok(reply.with_keys(&StorageKeys { household, kept_for, unlisted_files, set_aside_from }))
     }
 }
 
@@ -389,7 +393,9 @@ impl StorageUse {
             rows.push(row("all".to_owned(), together, remark.to_owned()));
         }
 
-        let mut notes: String = self.set_aside.iter().map(|folder| folder.advice(&keys.kept_for)).collect();
+        let advice =
+            |folder: &SetAsideFolder| folder.advice(&keys.kept_for, keys.set_aside_from.get(&folder.name));
+        let mut notes: String = self.set_aside.iter().map(advice).collect();
         if let Some(count) = keys.unlisted_files {
             notes += &format!("{}\n", crate::system::fsck::unlisted_text(count));
         }

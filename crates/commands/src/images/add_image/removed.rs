@@ -3,6 +3,7 @@
 
 use crdt::story::Undos;
 use node::import::UnwantedFiles;
+use node::keep::aside;
 
 use crate::changes::removers::Removers;
 use crate::images::add_image::stated::Stated;
@@ -60,11 +61,41 @@ pub(super) async fn unwanted_files(
     paths: &[PathBuf],
 ) -> Result<UnwantedFiles> {
     let (undos, except) = match found_by {
-        FoundBy::User | FoundBy::UserByName => (Undos::Ignore, paths.iter().cloned().collect()),
+        FoundBy::User | FoundBy::UserByName => (Undos::Ignore, named_files(node, paths).await?),
         FoundBy::FolderSearch | FoundBy::Guest { .. } => (Undos::Ignore, BTreeSet::new()),
         FoundBy::Watcher | FoundBy::Phone(_) | FoundBy::Visitor { .. } => (Undos::Count, BTreeSet::new()),
     };
     Ok(UnwantedFiles { hashes: node::purge::removed_files(node, album, undos).await?, except })
+}
+
+/// The files that count as named one by one. A folder of purged or removed photos that were set aside has nothing else, so
+/// whoever names it means its files.
+async fn named_files(node: &Handle, paths: &[PathBuf]) -> Result<BTreeSet<PathBuf>> {
+    let mut files: BTreeSet<PathBuf> = paths.iter().cloned().collect();
+
+    let has_such_name = |path: &PathBuf| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        aside::ENDINGS_OF_REMOVED.iter().any(|ending| name.ends_with(*ending))
+    };
+    let folders: Vec<PathBuf> = paths.iter().filter(|path| has_such_name(path)).cloned().collect();
+    if folders.is_empty() {
+        return Ok(files);
+    }
+
+    let set_aside = node.with(|node| node.home.path().join(aside::FOLDER)).await?;
+    let add_their_files = move || {
+        let Ok(set_aside) = platform::dirs::canonical(&set_aside) else { return files };
+
+        for folder in folders {
+            if platform::dirs::canonical(&folder).is_ok_and(|real| real.starts_with(&set_aside)) {
+                files.extend(
+                    std::fs::read_dir(&folder).into_iter().flatten().flatten().map(|entry| entry.path()),
+                );
+            }
+        }
+        files
+    };
+    Ok(blocking(add_their_files).await)
 }
 
 /// Looks up in the trash, and among the purged images, the files that were left out. One that was restored meanwhile is passed over.
