@@ -184,6 +184,27 @@ class Story:
         self.take_in()
         assert set(self.alice.images()) == {"lake.jpg"} and not self.comments() and not self.pieces()
 
+    def left_the_link(self) -> None:
+        """a comment arrives although its photo has left the link, and is set aside if the photo is in the trash"""
+        self.alice("tag", "answer/waiting", "lake.jpg")
+        late = self.oma.send_words("lake.jpg", text="late")
+        assert self.take_in()[late] == "arrived" and not Visit(self.link["url"]).items
+        assert [text for _, text in self.comments()] == ["late"], self.comments()
+
+        self.oma.send_words("lake.jpg", text="late", take_back=True)
+        self.take_in()
+        self.alice("untag", "answer/waiting", "lake.jpg")
+
+        self.alice("remove-image", "lake.jpg")
+        later = self.oma.send_words("lake.jpg", text="later")
+        assert self.take_in()[later] == "arrived"
+        [kept] = (self.alice.folder / "home").glob("set-aside/*-answers/comments.txt")
+        assert kept.read_text().endswith(" on lake.jpg: later\n"), kept.read_text()
+
+        kept.unlink()
+        self.alice("restore", "lake.jpg")
+        self.take_in()
+
     def killed(self) -> None:
         """kills while taking in lose nothing and repeat nothing"""
         answers = [Sender(self.link["url"], f"cousin {number}").send_file(f"{number}.jpg", self.photos.pop().read_bytes()) for number in range(3)]
@@ -346,7 +367,8 @@ def play(kind: str) -> None:
         story = Story(world, KINDS[kind](world, stack))
         changes = story.changed, story.switched, story.new_password
         endings = story.restored, story.end, story.right_lost
-        for step in story.begin, story.amid_bad_input, story.in_charge, story.killed, *changes, story.flooded, story.reported, *endings:
+        beginning = story.begin, story.amid_bad_input, story.in_charge, story.left_the_link, story.killed
+        for step in *beginning, *changes, story.flooded, story.reported, *endings:
             step()
             print(f"  ok: {step.__doc__}", flush=True)
     print(f"{kind}: all held in {time.monotonic() - begun:.0f} s")

@@ -19,10 +19,8 @@ use crate::images::add_image::stated::Stated;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::watch_folder::is_fault_of_file;
 use crate::notes::writing::checked_words;
-use crate::outsiders::OutgoingPhoto;
 use crate::prelude::*;
 use crate::published::link::{Link, LinkFiles};
-use crate::published::wanted::Outgoing;
 
 /// In the album's notes, the browser of a visitor begins so. That of a guest is only hex digits, or empty.
 pub(super) const VISITOR_PREFIX: &str = "visitor-";
@@ -43,6 +41,13 @@ pub(crate) fn is_visitor(guest: Guest<'_>) -> bool {
     guest.browser.starts_with(VISITOR_PREFIX)
 }
 
+/// A photo that a visitor may have seen.
+enum Item {
+    InAlbum(BlobHash),
+    /// It has this name in the trash.
+    Removed(String),
+}
+
 pub(super) struct AlbumOfLink {
     node: Handle,
     files: LinkFiles,
@@ -52,8 +57,8 @@ pub(super) struct AlbumOfLink {
     has_right: bool,
     /// Whether the user was told that answers are set aside.
     has_told: AtomicBool,
-    /// The photos that the link shows, by the ids that visitors know. It is read for the first comment.
-    items: OnceCell<BTreeMap<String, BlobHash>>,
+    /// The photos of the album and of its trash, by the ids that visitors know. It is read for the first comment.
+    items: OnceCell<BTreeMap<String, Item>>,
     /// What senders have said of the files that are added next.
     stated: Mutex<BTreeMap<PathBuf, Stated>>,
     progress_sender: ProgressSender,
@@ -153,31 +158,51 @@ impl AlbumOfLink {
         Ok(paths.iter().map(|path| outcome_of(&path.display().to_string(), &report, &hashes)).collect())
     }
 
-    async fn read_items(&self) -> Result<BTreeMap<String, BlobHash>> {
-        let mut items = BTreeMap::new();
-        let take = |photo: OutgoingPhoto| {
-            items.insert(self.link.keys.item_id(&photo.file()), photo.file());
-        };
-
+    /// A comment may have waited for weeks, so its photo need not be one that the link shows now.
+    async fn read_items(&self) -> Result<BTreeMap<String, Item>> {
         let album = self.album_id().await?;
-        Box::pin(Outgoing::read(&self.node, album, Some(&self.link), &self.progress_sender, take)).await?;
-        Ok(items)
+        let link = self.link.clone();
+
+        let read = move |node: &Snapshot| -> Result<BTreeMap<String, Item>> {
+            let album = album_here(node, album)?;
+            let mut items = BTreeMap::new();
+            for gone in album.gone() {
+                items.insert(link.keys.item_id(&gone.image.hash), Item::Removed(gone.name));
+            }
+            for file in album.entry_refs().map(|entry| entry.file()) {
+                items.insert(link.keys.item_id(&file), Item::InAlbum(file));
+            }
+            Ok(items)
+        };
+        self.node.read_snapshot(read).await?
+    }
+
+    /// `photo` is the name of the photo that they are about, if that is known.
+    async fn set_words_aside(&self, sender: &Sender, words: &Words, photo: Option<&str>) -> Result<()> {
+        let about = photo.map(|name| format!(" on {}", clean(name))).unwrap_or_default();
+        let verb = if words.take_back { " takes back" } else { "" };
+        let text = clean(words.text.as_deref().unwrap_or("a heart"));
+        let line = format!("{}{about}{verb}: {text}", clean(&sender.name));
+
+        self.write_aside(move |files, folder| files.keep_line(folder, WORDS_FILE, &line)).await
     }
 
     async fn write_words(&self, sender: Sender, words: Words, stored_ms: Option<u64>) -> Result<Outcome> {
         if !self.has_right {
-            let verb = if words.take_back { " takes back" } else { "" };
-            let line = format!(
-                "{}{verb}: {}",
-                clean(&sender.name),
-                clean(words.text.as_deref().unwrap_or("a heart"))
-            );
-            self.write_aside(move |files, folder| files.keep_line(folder, WORDS_FILE, &line)).await?;
+            self.set_words_aside(&sender, &words, None).await?;
             return Ok(Outcome::NotAllowed);
         }
 
         let items = self.items.get_or_try_init(|| self.read_items()).await?;
-        let Some(&file) = items.get(&words.item) else { return Ok(Outcome::Removed) };
+        let file = match items.get(&words.item) {
+            Some(Item::InAlbum(file)) => *file,
+            // It counts as arrived, so that the link's limit on comments bounds the file too. Taking back costs nothing.
+            Some(Item::Removed(name)) if !words.take_back => {
+                self.set_words_aside(&sender, &words, Some(name)).await?;
+                return Ok(Outcome::Arrived);
+            }
+            Some(Item::Removed(_)) | None => return Ok(Outcome::Removed),
+        };
 
         let speaker = Speaker {
             link: self.link.id.clone(),
