@@ -18,6 +18,7 @@ pub(crate) mod moving;
 mod probe;
 pub(crate) mod publish;
 pub(crate) mod restored;
+mod same_disk;
 mod selection;
 mod selection_text;
 mod space;

@@ -6,6 +6,7 @@ use rand::rngs::OsRng;
 use remote::{Address, Deletion, Options, Served, Store};
 
 use super::link::{Link, LinkFiles};
+use super::same_disk::SameDisk;
 use crate::prelude::*;
 
 /// What a link shows was made for its visitors. It never counts as a copy of a photo, and what was taken off the link must go.
@@ -21,13 +22,19 @@ pub(super) struct WebSpace {
     /// With a slash at its end.
     folder: String,
     files: LinkFiles,
+    same_disk: SameDisk,
 }
 
 impl WebSpace {
     pub fn open(link: &Link, files: &LinkFiles) -> Result<Self> {
         let options = Options { retry_for: RETRY_FOR, ..Options::default() };
         let store = Store::open(&link.place.address, &link.place.credentials, options)?;
-        Ok(WebSpace { store, folder: format!("{}/", link.folder), files: files.clone() })
+        Ok(WebSpace {
+            store,
+            folder: format!("{}/", link.folder),
+            files: files.clone(),
+            same_disk: SameDisk::default(),
+        })
     }
 
     pub async fn create(&self) -> Result<()> {
@@ -54,6 +61,13 @@ impl WebSpace {
             let path = top.join(&self.folder);
             blocking(move || remove_empty_folders(path)).await;
         }
+    }
+
+    async fn require_same_disk(&self) -> Result<()> {
+        let Address::Folder(top) = self.store.address() else { return Ok(()) };
+        let (top, same_disk) = (top.clone(), self.same_disk.clone());
+
+        blocking(move || same_disk.require(&top)).await
     }
 
     fn path(&self, name: &str) -> String {
@@ -84,7 +98,10 @@ impl Space for WebSpace {
         };
         // Private, or a CDN would go on serving what was deleted.
         let cache_control = if is_piece(name) { "private, max-age=31536000, immutable" } else { "no-cache" };
-        self.store.put_served(&self.path(name), bytes.into(), Served { content_type, cache_control }).await
+
+        self.require_same_disk().await?;
+        self.store.put_served(&self.path(name), bytes.into(), Served { content_type, cache_control }).await?;
+        self.require_same_disk().await
     }
 
     async fn get(&self, name: &str) -> Result<Option<Vec<u8>>> {
