@@ -16,6 +16,7 @@ use node::custody::Custody;
 use super::duplicates::{GroupChoice, unseen_note};
 use super::undecided::{self, UndecidedPair};
 use crate::changes::effects::RemovedEntry;
+use crate::entrances::announcements::{Publication, links_text};
 use crate::images::remove_image::is_own;
 use crate::images::remove_image::require_right_to_remove;
 use crate::outsiders::is_edited;
@@ -154,7 +155,7 @@ impl Command for KeepBest {
             let keep: BTreeSet<FactId> = keep.iter().map(|view| view.id).collect();
             Ok(groups.into_iter().filter_map(|copies| Group::keeping(copies, &keep)).collect())
         });
-        Ok(Reply::KeptBest(KeptBest { compared, undecided, ..reply.await? }))
+        with_chosen_links(node, id, KeptBest { compared, undecided, ..reply.await? }).await
     }
 }
 
@@ -181,8 +182,30 @@ impl Command for KeepCopies {
             }
             Ok(found)
         });
-        Ok(Reply::KeptBest(reply.await?))
+        with_chosen_links(node, id, reply.await?).await
     }
+}
+
+/// The added key of `keep-best`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct KeptBestKeys {
+    /// The album's links for chosen photos. They lose a copy that was chosen, and do not get the one that stays.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    chosen_links: Vec<Publication>,
+}
+
+impl ReplyKeys for KeptBestKeys {}
+
+async fn with_chosen_links(node: &Handle, album: AlbumId, report: KeptBest) -> Result<Reply> {
+    let read = move |node: &mut Node| {
+        let album = node.engine.album(&album)?;
+        Some(Publication::all_of(album, |user| node.name_of(user)))
+    };
+    let mut chosen_links = node.with(read).await?.unwrap_or_default();
+    chosen_links.retain(|link| link.is_chosen && !link.is_ending && !report.groups.is_empty());
+
+    Ok(Reply::KeptBest(report).with_keys(&KeptBestKeys { chosen_links }))
 }
 
 /// A whole hash means all entries of its file.
@@ -260,8 +283,12 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
         left.extend(staying);
 
         // With the tags of a cropped copy, the one that stays would take its place on links, and show what was cropped away.
-        let has_own_edit =
-            |view: &mut ImageView| view.image.hash != kept.image.hash && is_edited(album, &view.image.hash);
+        let has_own_edit = |view: &mut ImageView| {
+            // A RAW may have been cropped before its photo came.
+            let mut pair = stacks.others([view.image.hash], Reach::PairBeneath);
+            pair.push(view.image.hash);
+            view.image.hash != kept.image.hash && pair.iter().any(|file| is_edited(album, file))
+        };
         edited.extend(going.extract_if(.., has_own_edit).map(|view| view.name));
         if going.is_empty() {
             continue;
@@ -298,9 +325,7 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
 
     let selects =
         |gain: &Gain| matches!(gain, Gain::Stars | Gain::Date | Gain::Place | Gain::Tags | Gain::People);
-    let is_published = crate::entrances::announcements::Publication::following(node, album)
-        .iter()
-        .any(|link| !link.is_guest_link);
+    let is_published = Publication::following(node, album).iter().any(|link| !link.is_guest_link);
     let may_join_links = is_published && kept_groups.iter().any(|group| group.gained.iter().any(selects));
 
     let album = album.name().to_owned();
@@ -342,6 +367,19 @@ const GROUPS_SHOWN_MAX: usize = 20;
 impl Show for KeptBest {
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: KeptBestKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        if !keys.chosen_links.is_empty() {
+            page.notes += &format!(
+                "if a removed copy was chosen for {}, that no longer shows the photo; choose the copy that stays\n",
+                links_text(&keys.chosen_links)
+            );
+        }
+        Ok(page)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
