@@ -18,7 +18,7 @@ use node::view::Losses;
 use self::counts::{refused_text, versions_text};
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::further_copies::{MISSING_NAMED, MissingImages, originals_text};
-use crate::common::holders::{GoneOn, lost_hint_in};
+use crate::common::holders::{FormerMembers, GoneOn, lost_hint_in};
 use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
@@ -155,6 +155,7 @@ struct CopyCounts {
     unlocated_images: u64,
     previews_only: u64,
     lost: Vec<LostImages>,
+    former_members: Vec<FormerMembers>,
     gone_on: Vec<GoneOn>,
 }
 
@@ -241,6 +242,7 @@ impl CopyCounts {
             names.sort();
             names.truncate(MISSING_NAMED);
             self.lost.push(LostImages { album: album.name().to_owned(), count, names });
+            self.former_members.extend(FormerMembers::of(node, album));
         }
     }
 }
@@ -271,6 +273,9 @@ struct StatusKeys {
     /// The members who use a successor that the user does not follow.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gone_on: Vec<GoneOn>,
+    /// For the albums in `lost`: those who have left them, and may still have the originals.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_members: Vec<FormerMembers>,
     /// What is wrong with the central and needs a person, as `doctor` reports it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     central_problems: Vec<Finding>,
@@ -344,6 +349,7 @@ impl Status {
             unlocated_images,
             previews_only,
             lost,
+            former_members,
             gone_on,
         } = counts;
         let read_state = move |node: &mut Node| {
@@ -414,6 +420,7 @@ impl Status {
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
             gone_on,
+            former_members,
             central_problems: node.with(read_problems).await?,
             is_unsent_declined,
         };
@@ -570,6 +577,7 @@ impl NodeState {
         if let Some(safety) = self.safety.as_ref().filter(|_| self.user.is_some()) {
             lines.splice(0..0, LibraryHealth::rows(safety, &self.jobs, &keys.health));
         }
+        lines.splice(0..0, keys.former_members.iter().map(|former| ("ask", former.advice())));
         lines.splice(0..0, self.lost_rows(&keys.health.further_copies.missing));
         lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
