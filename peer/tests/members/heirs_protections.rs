@@ -115,3 +115,27 @@ fn each_command_that_gives_something_to_a_removed_heir_warns() {
         assert!(run.code == 0 && run.err.matches(WARNING).count() == 1, "{run:?}");
     }
 }
+
+#[test]
+fn a_single_command_follows_a_hand_over_that_only_a_vault_tells_of() {
+    let world = World::new();
+    let alice = super::vaults::begin(&world);
+    let [bob, carol] = ["bob", "carol"].map(|user| world.home(user));
+    alice.ok(&["add-vault", "stick"]);
+    for (user, home) in [("bob", &bob), ("carol", &carol)] {
+        let link = alice.ok(&["invite", "--link"]);
+        home.ok(&["join", link.trim(), "--user", user, "--password-file", "pw", "--vault", "stick"]);
+        alice.ok(&["sync"]);
+    }
+    alice.ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
+    bob.ok(&["sync"]);
+    bob.ok(&["continue-album", "--without", "carol"]);
+    bob.ok(&["sync"]);
+
+    alice.ok(&["add-image", "photo1.bmp"]);
+    for home in [&bob, &carol] {
+        home.ok(&["sync"]);
+    }
+    assert_eq!(bob.names(), ["photo1.bmp"]);
+    assert!(carol.names().is_empty() && !has_file(&world, "carol", 1));
+}

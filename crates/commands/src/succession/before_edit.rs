@@ -3,11 +3,38 @@
 //! The heir may have removed members from the successor. They are still members of the old album, and every follower's computer
 //! goes on serving that. So whatever a request wrote there would reach them.
 //!
-//! A single command has heard from the members before it gets here (`system/first_sync`). This file is for a node that keeps running.
+//! A single command has heard from the members and has read the vaults before it gets here (`system/first_sync`).
+
+use tokio::time::{Instant, timeout_at};
 
 use super::exchange;
 use crate::albums::succession_notes::leaves_me_out;
 use crate::prelude::*;
+
+/// How long an edit waits for an album's vaults to be read.
+const VAULT_WAIT: Duration = Duration::from_secs(2);
+
+/// Reads the vaults that an album's members share. Those who meet nowhere else hear of a hand-over there.
+pub(crate) async fn read_shared_vaults(node: &Handle, id: AlbumId) -> Result<()> {
+    let find = move |node: &mut Node| {
+        let album = node.engine.album(&id).filter(|album| album.roles().len() > 1);
+        album.map(node::vaults::shared_vaults).unwrap_or_default()
+    };
+    let shared = node.with(find).await?;
+    if shared.is_empty() || node.is_offline() {
+        return Ok(());
+    }
+
+    node::vaults::refresh(node).await?;
+    let deadline = Instant::now() + VAULT_WAIT;
+    for vault in node.vaults.of(id) {
+        if shared.contains_key(&vault.id) {
+            // A vault that is away is reported after the edit, when it cannot be written to.
+            let _ = timeout_at(deadline, vault.look()).await;
+        }
+    }
+    Ok(())
+}
 
 /// Waits while this computer is about to follow an heir. The caller must not have the turn of successions.
 pub(crate) async fn follow_hand_overs(node: &Handle, request: &Request) -> Result<()> {
@@ -29,6 +56,14 @@ pub(crate) async fn follow_hand_overs(node: &Handle, request: &Request) -> Resul
     if albums.is_empty() {
         return Ok(());
     }
+
+    let read_vaults = async {
+        for album in albums.clone() {
+            read_shared_vaults(node, album).await?;
+        }
+        Ok::<_, Failure>(())
+    };
+    tokio::time::timeout(VAULT_WAIT, read_vaults).await.unwrap_or(Ok(()))?;
     exchange::hear_about(node, albums).await
 }
 

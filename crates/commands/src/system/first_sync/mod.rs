@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use self::prospect::{Prospect, other_devices};
 use crate::prelude::*;
-use crate::succession::{exchange, keeper};
+use crate::succession::{before_edit, exchange, keeper};
 
 /// The longest wait.
 const WAIT_MAX: Duration = Duration::from_secs(2);
@@ -34,7 +34,6 @@ pub(crate) struct FirstSync {
 impl FirstSync {
     /// Returns a line for the user if the command's album may be out of date.
     pub(crate) async fn run(self, node: &Handle) -> Result<Option<String>> {
-        let began = Instant::now();
         let FirstSync { album: label, is_one_album, is_edit } = self;
 
         let choose_albums = move |node: &mut Node| {
@@ -46,10 +45,14 @@ impl FirstSync {
             (own_album, shared)
         };
         let (own_album, albums) = node.with(choose_albums).await?;
+        if is_edit && let Some(album) = own_album {
+            Box::pin(before_edit::read_shared_vaults(node, album)).await?;
+        }
         if albums.is_empty() || node.is_offline() {
             return Ok(None);
         }
 
+        let began = Instant::now();
         let mut deadline = began + WAIT_MAX;
         let _ = timeout_at(deadline, wait_for_changes(node, &albums)).await;
 
