@@ -182,3 +182,23 @@ async fn a_clip_that_becomes_a_still_has_a_note() {
     assert_eq!(note_for("animate", &png(&raster(9, 9, 1))).await, about_result);
     assert_eq!(note_for("animate", &clip(Media::Gif, 4)).await, format!("{about_source}; {about_result}"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn filter_says_that_a_clip_has_become_a_still() {
+    let service = Service::start(0, &[]);
+    let Some(album) = Album::new(service.path()) else { return };
+    let _worker = service.worker("studio", &[COPY]);
+    workers_are(&service.login("ann").await, 1).await;
+
+    std::fs::write(service.path().join("dance.gif"), clip(Media::Gif, 4)).unwrap();
+    album.done(&["add-image", "dance.gif"]);
+    let note = "dance.gif: the source has several frames or pages; only the first was filtered";
+
+    let one = album.run(&["filter", "dance.gif", "copy:a", "--lab", &service.address]);
+    let said = String::from_utf8_lossy(&one.stderr);
+    assert!(one.status.success() && said.contains(note), "{said}");
+
+    // The album's five still pictures get no note.
+    let all = album.done(&["filter", "--all", "copy:b", "--lab", &service.address]);
+    assert_eq!(all["lab_notes"], json!([note]));
+}

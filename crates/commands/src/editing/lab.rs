@@ -7,8 +7,8 @@
 //!
 //! Waiting, reconnecting and cleaning up after Ctrl-C are the work of the crate `lab_client`.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use codec::Media;
 use crdt::fact::Image;
@@ -78,6 +78,8 @@ pub struct Lab {
     order: Order,
     /// Set once a version was made here as well, and was the same as the service's.
     comparison: Arc<OnceCell<()>>,
+    /// What the service has said about results that it did deliver, such as that an animation became a still picture.
+    notes: Arc<Mutex<Vec<String>>>,
     /// Removes the workload, also if the command is dropped. Clones have none: they are in tasks, which may outlive the command.
     cleanup: Option<Cleanup>,
 }
@@ -89,6 +91,7 @@ impl Clone for Lab {
             workload_id: self.workload_id.clone(),
             order: self.order.clone(),
             comparison: Arc::clone(&self.comparison),
+            notes: Arc::clone(&self.notes),
             cleanup: None,
         }
     }
@@ -115,7 +118,14 @@ impl Lab {
         };
 
         let (workload_id, cleanup) = session.create_workload(&content_type, &form).await?;
-        Ok(Lab { session, workload_id, order, comparison: Arc::default(), cleanup: Some(cleanup) })
+        Ok(Lab {
+            session,
+            workload_id,
+            order,
+            comparison: Arc::default(),
+            notes: Arc::default(),
+            cleanup: Some(cleanup),
+        })
     }
 
     /// Makes a version of an image, as [`crate::editing::versions::make_version`] does; `None` if it was stopped.
@@ -192,6 +202,12 @@ impl Lab {
         let bytes = self.session.fetch_result(&file.file_id, on_wait).await?;
         let picture = node.decoder.decode(&bytes).await.map_err(|error| error.failure())?;
 
+        // Beside a result, the key `error` has a note about what the result lacks.
+        if let Some(note) = file.error.filter(|note| !note.is_empty()) {
+            let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner);
+            notes.push(format!("{}: {note}", source.name));
+        }
+
         let source_media = source.shape.as_ref().and_then(|shape| Media::from_mime(&shape.media));
         blocking(move || version_of_algorithm(bytes, &picture.decoded, source_media)).await
     }
@@ -223,6 +239,13 @@ impl Lab {
             // The album's entry of the original says it.
             damaged: false,
         })
+    }
+
+    /// The service's notes about the results so far. Each begins with the name of its image.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        let mut notes = self.notes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        notes.sort();
+        notes
     }
 
     /// Deletes at the service everything that this command has left there.

@@ -26,7 +26,6 @@ use node::together::{SharedWork, load_background};
 use self::flags::EditSwitches;
 use self::making::{VersionMaker, filter_images, filter_one};
 use self::plan::plan;
-use self::report::FilterKeys;
 use crate::arguments::recipe_words::{outline, strict_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
@@ -45,6 +44,7 @@ pub(crate) use self::edit::Attention;
 pub use self::edit::EditPhotos;
 pub(crate) use self::flags::EditKind;
 pub use self::named::FilterNamed;
+pub(crate) use self::report::FilterKeys;
 pub use self::report::{FailedVersion, FilteredImage, FilteredImages, KnownVersion};
 pub use crate::editing::together::Share;
 
@@ -278,9 +278,12 @@ impl Command for FilterAtLab {
         let lab = Lab::open(node, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
+        let lab_keys = FilterKeys { lab_notes: lab.notes(), ..FilterKeys::default() };
         lab.leave().await;
+
         let version = version?.ok_or_else(|| FilterError::Cancelled.failure())?;
-        add_version(node, id, source_name, version, new_name).await
+        let reply = add_version(node, id, source_name, version, new_name).await?;
+        Ok(reply.with_keys(&lab_keys))
     }
 }
 
@@ -358,15 +361,24 @@ impl Command for FilterMany {
         }
 
         let show = false;
-        let (report, _) = self.add_versions(node, progress_sender, show).await?;
+        let AddedVersions { report, lab_notes, .. } = self.add_versions(node, progress_sender, show).await?;
         let nobody_found = tokio::select! {
             names = sources_without_person(node, id, &report.made) => names,
             () = progress_sender.closed() => Vec::new(),
         };
 
-        let keys = FilterKeys { nobody: NobodyFound { nobody_found }, ..FilterKeys::default() };
+        let keys = FilterKeys { nobody: NobodyFound { nobody_found }, lab_notes, ..FilterKeys::default() };
         keys.add_to(report.into_result())
     }
+}
+
+/// What came of filtering many images.
+pub(crate) struct AddedVersions {
+    pub report: FilteredImages,
+    /// The command that `undo` takes back, if anything was added.
+    pub command: Option<CommandId>,
+    /// What a job service says about its results.
+    pub lab_notes: Vec<String>,
 }
 
 impl FilterMany {
@@ -390,7 +402,7 @@ impl FilterMany {
         node: &Handle,
         progress_sender: &ProgressSender,
         show: bool,
-    ) -> Result<(FilteredImages, Option<CommandId>)> {
+    ) -> Result<AddedVersions> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let order = match self.lab {
             Some(_) => Order::read(node, self.album.as_deref(), &self.recipe).await?,
@@ -409,13 +421,19 @@ impl FilterMany {
             }
             (_, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
             // There is no image for it.
-            (_, Order::Algorithm(_)) => return Ok((report, None)),
+            (_, Order::Algorithm(_)) => {
+                return Ok(AddedVersions { report, command: None, lab_notes: Vec::new() });
+            }
         };
         let made = filter_images(node, images, progress_sender, &maker).await;
         report.failed.extend(made.failed);
         report.left = made.left;
+        let mut lab_notes = Vec::new();
         match maker {
-            VersionMaker::Lab(lab) => lab.leave().await,
+            VersionMaker::Lab(lab) => {
+                lab_notes = lab.notes();
+                lab.leave().await;
+            }
             VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
             VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => {}
         }
@@ -434,7 +452,7 @@ impl FilterMany {
         }));
         let read_entries = move |node: &mut Node| {
             report.made = entries_of(node, album_here(node, id)?, &outcome.added);
-            Ok::<_, Failure>((report, outcome.command))
+            Ok::<_, Failure>(AddedVersions { report, command: outcome.command, lab_notes })
         };
         node.with(read_entries).await?
     }

@@ -71,14 +71,18 @@ pub(crate) struct FilterKeys {
     /// With `--separate`: the links that may show the new photos.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub public_links: Vec<String>,
+    /// With `--lab`: what the job service says about its results, such as that an animation became a still picture.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lab_notes: Vec<String>,
 }
 
 impl ReplyKeys for FilterKeys {}
 
 impl FilterKeys {
-    fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::from_iter(self.nobody.note());
         warnings.extend(self.hide.warnings());
+        warnings.extend(self.lab_notes.iter().map(|note| clean(note).to_string()));
 
         if !self.public_links.is_empty() {
             let links = self.public_links.join(", ");

@@ -8,8 +8,7 @@ use node::stage::{self, Refusal};
 
 use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
 use crate::command::run_boxed;
-use crate::editing::filter::{Filter, FilterAtLab, FilteredImage, add_version};
-use crate::editing::nobody::NobodyFound;
+use crate::editing::filter::{Filter, FilterAtLab, FilterKeys, FilteredImage, add_version};
 use crate::editing::stage_made::store_shared_result;
 use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::prelude::*;
@@ -22,7 +21,7 @@ pub(super) async fn keep_result(
     new_name: Option<String>,
     named_lab: Option<String>,
     progress_sender: &ProgressSender,
-) -> Result<NobodyFound> {
+) -> Result<FilterKeys> {
     let find_source = move |node: &mut Node| {
         let show = node.stages.of(&id).and_then(|stage| stage.show());
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
@@ -47,7 +46,7 @@ pub(super) async fn keep_result(
         let filter = Filter { album: album_label, name, recipe, new_name, together: false };
         run_boxed(filter, node, progress_sender).await?
     };
-    let keys: NobodyFound = reply.keys()?;
+    let keys: FilterKeys = reply.keys()?;
     let entry = FilteredImage::try_from(reply)?.image;
     let image = BlobHash::from_hex(&entry.hash);
     let image =

@@ -18,8 +18,8 @@ use self::keep::keep_result;
 use self::state::read_state;
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
 use crate::arguments::when::parse_duration;
+use crate::editing::filter::FilterKeys;
 use crate::editing::generated_background::BackgroundWish;
-use crate::editing::nobody::NobodyFound;
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::prelude::*;
@@ -197,7 +197,7 @@ impl Command for Stage {
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
 
-        let mut keys = NobodyFound::default();
+        let mut keys = FilterKeys::default();
         match act {
             StageAct::Look => {}
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,

@@ -5,8 +5,8 @@
 use lab_client::AlgorithmCall;
 use messages::News;
 
+use crate::editing::filter::FilterKeys;
 use crate::editing::lab_hints::warn_of_filter_in_text;
-use crate::editing::nobody::NobodyFound;
 use crate::editing::stage_made::StageMade;
 use crate::editing::together::shares_text;
 use crate::prelude::*;
@@ -169,10 +169,10 @@ impl Show for StageState {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: NobodyFound = keys.read()?;
+        let keys: FilterKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
-        page.notes.extend(keys.line());
+        page.notes.extend(keys.warnings().iter().map(|warning| format!("{warning}\n")));
         Ok(page)
     }
 }

@@ -171,7 +171,8 @@ impl Command for GalleryAct {
 
                 let select = report.find_images(node, id, images, Section::Album).await?.select;
                 let filter = FilterMany { album, recipe, select, lab: None, together: false };
-                let (filtered, command) = filter.add_versions(node, progress_sender, show).await?;
+                let added = filter.add_versions(node, progress_sender, show).await?;
+                let (filtered, command) = (added.report, added.command);
                 if show && command.is_some() && has_hide(&filtered.recipe) {
                     let find_links = move |node: &Snapshot| {
                         album_here(node, id).map(|album| Publication::names_of_others(node, album))
