@@ -127,6 +127,37 @@ fn black_bars_and_a_moving_thing_do_not_hide_the_noise() {
     assert!(last_step(&results) < last_step(&frames) / 10.0);
 }
 
+/// Whether a pixel lies in a square that moves to the right by 3 pixels a frame.
+fn is_in_square(side: i32, frame: i32, x: i32, y: i32) -> bool {
+    (0..side).contains(&(x - 3 * frame)) && (20..20 + side).contains(&y)
+}
+
+#[test]
+fn a_moving_thing_leaves_no_trail() {
+    let bright: Scene = |frame, x, y| if is_in_square(12, frame, x, y) { 230 } else { landscape(x, y) };
+    let shadow: Scene = |frame, x, y| landscape(x, y) - 16 * i32::from(is_in_square(12, frame, x, y));
+    let ball: Scene = |frame, x, y| landscape(x, y) + 90 * i32::from(is_in_square(2, frame, x, y));
+    let scenes = [(bright, 12), (shadow, 12), (ball, 2)];
+
+    for (number, (scene, side)) in scenes.into_iter().enumerate() {
+        let expected = film(scene, 0);
+        let results = steadied(&film(scene, 7));
+
+        for frame in 4..FRAMES - 1 {
+            let (result, expected) = (&results[frame as usize], &expected[frame as usize]);
+            let left = 3 * frame;
+
+            let behind = mean(&differences(result, expected, left - 12..left, 20..20 + side));
+            // The edge of the shadow may be one frame late, which is a quarter of this area.
+            assert!(behind.abs() < 4.0, "scene {number}, frame {frame}: a trail of {behind}");
+
+            // A ball that was missed or left behind would be off by 90 levels.
+            let everywhere = differences(result, expected, 0..WIDTH, 0..HEIGHT);
+            assert!(everywhere.iter().all(|error| error.abs() <= 30.0), "scene {number}, frame {frame}");
+        }
+    }
+}
+
 #[test]
 fn a_slow_change_is_followed_closely_and_without_jumps() {
     let scenes: [Scene; 2] =

@@ -12,11 +12,11 @@ pub(crate) const FULL_WEIGHT: i16 = 16;
 
 /// These differences are tolerated in every film. Compression makes weak noise change slowly, so that successive frames hardly
 /// show it. Over ten frames it still adds up to this much.
-const ALWAYS_TOLERATED: Difference = Difference { detail: 7 * 7 * UNIT, tone: 12 * UNIT };
+const ALWAYS_TOLERATED: Difference = Difference { detail: 7 * 7 * UNIT, tone: 6 * UNIT };
 /// So many times the measured noise is tolerated in addition. The noise is that of the calmest cells, and the others have more.
 const DETAIL_NOISE_FACTOR: u32 = 2;
 /// The same for the tone. That is a single random number and not a mean of many, so it scatters much more.
-const TONE_NOISE_FACTOR: u32 = 16;
+const TONE_NOISE_FACTOR: u32 = 8;
 /// A kept cell follows the light only beyond this shift, half a level. Otherwise it would follow the noise too.
 const SHIFT_IGNORED: i32 = UNIT as i32 / 2;
 /// If more than so many percent of the cells have changed, there was a cut or the camera moves. Then no cell is kept.
