@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 
 use axum::body::Body;
-use axum::extract::multipart::MultipartError;
+use axum::extract::multipart::{Field, MultipartError};
 use axum::extract::{DefaultBodyLimit, FromRequest as _, Multipart, Request};
 use axum::http::StatusCode;
 use axum::http::header::{self, HeaderMap};
@@ -93,8 +93,7 @@ impl Form {
         };
         while let Some(field) = multipart.next_field().await.map_err(to_error)? {
             let name = field.name().unwrap_or_default().to_owned();
-            // Browsers and curl write a quote in a file's name as `%22`, and escape nothing else that a name may keep.
-            let file_name = field.file_name().map(|name| name.replace("%22", "\""));
+            let file_name = file_name_of(&field);
             let bytes = field.bytes().await.map_err(to_error)?;
             if file_name.is_some() || name == "data" {
                 if self.file.is_some() {
@@ -216,6 +215,12 @@ pub async fn read_picture_header(bytes: Vec<u8>) -> Result<(Vec<u8>, PictureHead
         ))
     })
     .await?
+}
+
+/// The name of the file in a field of a form.
+pub(super) fn file_name_of(field: &Field<'_>) -> Option<String> {
+    // Browsers and curl write a quote in a file's name as `%22`, and escape nothing else that a name may keep.
+    field.file_name().map(|name| name.replace("%22", "\""))
 }
 
 #[cfg(test)]

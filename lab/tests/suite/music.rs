@@ -105,6 +105,15 @@ fn a_song_is_named_by_its_tags() {
     assert_eq!((&music["name"], &music["band"]), (&json!("Day"), &json!("Ann")));
 }
 
+#[test]
+fn a_quote_in_the_name_of_a_song_stays_a_quote() {
+    let service = Service::start(0, &[]);
+    let (kind, body) = form("Bowie - %22Heroes%22 live.wav", &wav_file(std::iter::repeat_n(0, 1000)));
+
+    let music = json_of(send_request(&service.address, "POST", "/music", &[("Content-Type", &kind)], &body));
+    assert_eq!(music["name"], "\"Heroes\" live");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_classic_client_gets_its_parts_and_a_mix() {
     let service = Service::start(1, &[]);

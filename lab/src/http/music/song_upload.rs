@@ -13,7 +13,7 @@ use super::Music;
 use crate::error::{self, Result, internal};
 use crate::http::AccountOrLocal;
 use crate::http::images::id_for_request;
-use crate::http::upload::{too_large, unreadable};
+use crate::http::upload::{file_name_of, too_large, unreadable};
 use crate::songs::{self, NewSong};
 use crate::state::{Lab, blocking};
 use crate::tags;
@@ -99,7 +99,7 @@ async fn receive_file(request: Request, song_upload: &mut SongUpload<'_>) -> Res
     let form = Multipart::from_request(request, &()).await;
     let mut form = form.map_err(|error| unreadable(&error.body_text()))?;
     while let Some(mut field) = form.next_field().await.map_err(|error| unreadable(&error.body_text()))? {
-        let name = field.file_name().map(str::to_owned);
+        let name = file_name_of(&field);
         if name.is_none() && field.name() != Some("body") {
             continue;
         }
