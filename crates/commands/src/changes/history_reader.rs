@@ -283,7 +283,7 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
             let removed_names = removed_images.into_iter().map(|view| view.name);
             let names: Vec<String> = present_names.chain(removed_names).collect();
             let list_hint = "/getImages lists what is here, /trash what was removed";
-            let hint = did_you_mean(name, &names, list_hint);
+            let hint = node::view::similar_image_hint(name, names, list_hint);
             let message = format!("{} never had an image {name:?}", album.name());
             Err(Failure::new(Code::NotFound, message, hint))
         }

@@ -249,7 +249,7 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
         return Failure::new(Code::Exists, message, hint);
     }
     let names: Vec<String> = gone.iter().map(|view| view.name.clone()).collect();
-    let hint = did_you_mean(name, &names, "/trash lists what can be restored");
+    let hint = node::view::similar_image_hint(name, names, "/trash lists what can be restored");
     let message = messages::wording::no_image(name, &format!("the trash of {}", album.name()));
     Failure::new(Code::NotFound, message, hint)
 }

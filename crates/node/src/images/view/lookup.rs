@@ -175,11 +175,30 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
             let hint = match album.files_named(name).iter().flat_map(|file| album.images_of_blob(file)).next()
             {
                 Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)),
-                None => terminal::did_you_mean(name, &names, "/getImages lists what is here"),
+                None => similar_image_hint(name, names, "/getImages lists what is here"),
             };
             Err(Failure::new(Code::NotFound, messages::wording::no_image(name, album.name()), hint))
         }
     }
+}
+
+/// A hint with the most similar of these names of images, or else `otherwise`. A camera numbers its photos, so a name that differs
+/// only in digits is that of another photo, and is never suggested.
+#[doc(hidden)]
+pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) -> String {
+    let digits = |name: &str| name.chars().filter(char::is_ascii_digit).collect::<String>();
+    let typed_digits = digits(typed);
+
+    // The typed name may be only the beginning of the real one, or lack its extension, which can have a digit.
+    let is_same_photo = |name: &String| {
+        let stem = name.rsplit_once('.').map_or(name.as_str(), |(stem, _)| stem);
+        digits(name) == typed_digits
+            || digits(stem) == typed_digits
+            || (typed_digits.is_empty() && name.starts_with(typed))
+    };
+    names.retain(is_same_photo);
+
+    terminal::did_you_mean(typed, &names, otherwise)
 }
 
 /// The failure for a name that several images have. `names` tell them apart: longer names or hashes.
@@ -191,6 +210,15 @@ pub fn ambiguous_name_failure(name: &str, names: Vec<String>) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_photo_with_another_number_is_never_suggested() {
+        let hint = |typed| similar_image_hint(typed, vec!["IMG_0021.jpg".into()], "none");
+
+        assert_eq!(hint("IMG_0029.jpg"), "none");
+        assert_eq!(hint("IMG_0029"), "none");
+        assert_eq!(hint("IMG_0021.jgp"), "did you mean IMG_0021.jpg?");
+    }
 
     #[test]
     fn a_label_is_a_name_a_name_with_owner_or_a_prefix() {
