@@ -31,12 +31,19 @@ impl Arguments {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(every) = self.every else { return Ok(DoorTask::Watch) };
         let heading = self.command.join(" ");
+        let typed_name = self.command.first().cloned().unwrap_or_default();
         let mut words = self.command;
         if let Some(first) = words.first_mut() {
             *first = first.trim_start_matches('/').to_owned();
         }
-        let (parsed, parsed_line) = crate::cli::parse::parse_line_with_flags(&words)
-            .map_err(|error| crate::cli::usage::failure(&error, names::Spelling::Slash))?;
+        let (parsed, parsed_line) = crate::cli::parse::parse_line_with_flags(&words).map_err(|error| {
+            let mut failure = crate::cli::usage::failure(&error, names::Spelling::Slash);
+            // A message is printed as it is, and in the shell a command has no slash.
+            if words.first().is_some_and(|name| crate::cli::parse::prompt_command(name).is_none()) {
+                failure.message = format!("unknown command {}", typed_name.escape_debug());
+            }
+            failure
+        })?;
         // The other flags are about questions and passwords. No command that can be repeated needs them.
         let flags = crate::arguments::flags::GlobalFlags {
             album: parsed.flags.album.or_else(|| context.album_flag()),
@@ -54,10 +61,8 @@ impl Arguments {
             _ => None,
         };
         let Some(mut request) = repeatable_request else {
-            let typed_name = words.first().map(String::as_str).unwrap_or_default();
-            let name = names::to_camel_case(&names::to_kebab_case(typed_name));
-            let message = format!("/{} cannot be repeated: it may change something", clean(&name));
-            return Err(Failure::new(Code::Usage, message, "for example /watch 2s /status"));
+            let message = format!("{} cannot be repeated: it may change something", clean(&typed_name));
+            return Err(Failure::new(Code::Usage, message, "for example /watch 2s status"));
         };
         let (added_flags, _) = request.take_typed_flags(&parsed_line);
         let request = if added_flags.is_empty() { request } else { request.with_flags(added_flags) };
@@ -129,7 +134,8 @@ mod tests {
         }
         let why = refused(&["watch", "2s", "/removeImage", "a.jpg"]);
         assert!(why.message.starts_with("/removeImage cannot be repeated"), "{why:?}");
-        assert_eq!(why.hint, "for example /watch 2s /status");
+        assert_eq!(why.hint, "for example /watch 2s status");
+        assert!(refused(&["watch", "2s", "rm", "a.jpg"]).message.starts_with("rm cannot be repeated"));
         assert_eq!(refused(&["watch", "2s"]).code, Code::Usage);
         assert_eq!(
             refused(&["watch", "2s", "/stats"]).hint,

@@ -4,6 +4,7 @@ use node::keep::aside::ENDINGS_OF_REMOVED;
 use node::purge::keepers::{KeptFor, kept_for_others};
 use platform::deleting::{Permit, Reason};
 
+use crate::arguments::offered_line::offered_line;
 use crate::prelude::*;
 
 /// Most names of a folder that people are shown. `--json` has all.
@@ -101,11 +102,11 @@ impl SetAsideFolder {
         }
 
         format!(
-            "set aside from {} ({}), kept until you delete it: {}\n{owners}  {adding}\n  delete now: /deleteSetAside {} --yes\n",
+            "set aside from {} ({}), kept until you delete it: {}\n{owners}  {adding}\n  delete now: {}\n",
             clean(&self.name),
             human::bytes(self.bytes),
             human::list_names(&self.files, NAMES_SHOWN),
-            as_argument(&self.name)
+            offered_line("/deleteSetAside", &[&self.name], &["--yes".to_owned()])
         )
     }
 }

@@ -50,7 +50,9 @@ impl HandOver {
     }
 
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let password_from = Some(context.own_password_source("/setRole USER owner")?);
+        let flag = if self.all_albums { " --all-albums" } else { "" };
+        let line = format!("/setRole {} owner{flag}", quote_if_needed(&self.user));
+        let password_from = Some(context.own_password_source(&line)?);
         Ok(DoorTask::Ask(HandOver { album: context.album(), password_from, ..self }.into()))
     }
 

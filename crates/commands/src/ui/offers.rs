@@ -9,9 +9,10 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use messages::wording::Elsewhere;
-use terminal::{as_argument, quote_if_needed};
+use terminal::as_argument;
 
 use crate::api::{Reply, Request};
+use crate::arguments::offered_line::flag_with_value;
 use crate::cli::names::{CommandName, commands_in};
 use crate::cli::properties::album_in_hints;
 use crate::command::AlbumInHints;
@@ -89,10 +90,10 @@ impl Scope {
             copied = span.end;
 
             if let Some(home) = self.home.as_ref().filter(|_| is_for_user && name != "help") {
-                out.push_str(&flag("--home", home));
+                out.push_str(&format!(" {}", flag_with_value("home", home)));
             }
             if let Some(album) = self.album.as_ref().filter(|album| lacks_album(&name, clause, album)) {
-                out.push_str(&flag("--album", album));
+                out.push_str(&format!(" {}", flag_with_value("album", album)));
             }
         }
 
@@ -109,12 +110,6 @@ fn lacks_album(command: &str, clause: &str, album: &str) -> bool {
         AlbumInHints::FlagOrArgument => !has_flag && clause.trim() != as_argument(album),
         AlbumInHints::Never => false,
     }
-}
-
-fn flag(name: &str, value: &str) -> String {
-    // As a word of its own, such a value would count as another flag.
-    let separator = if value.starts_with('-') { '=' } else { ' ' };
-    format!(" {name}{separator}{}", quote_if_needed(value))
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use node::vaults::{Choices, Library, Place, Site, Vault, shared_vaults};
 use tokio::time::{Instant, timeout_at};
 use vault::continuing;
 
+use crate::arguments::offered_line::offered_line;
 use crate::prelude::*;
 
 /// The database's space of the successors whose members this computer has told of the vaults.
@@ -29,7 +30,7 @@ pub(crate) struct FormerVault {
 
 impl FormerVault {
     pub(crate) fn delete_command(name: &str, album_id: &str) -> String {
-        format!("/removeVault {} --delete --album {}", terminal::as_argument(name), human::short_id(album_id))
+        offered_line("/removeVault", &[name], &[format!("--delete --album {}", human::short_id(album_id))])
     }
 
     pub(crate) fn line(&self) -> String {

@@ -1,5 +1,6 @@
 //! Counts the photos that visitors have sent and that no member has let out yet, for `status`.
 
+use crate::arguments::offered_line::flag_with_value;
 use crate::entrances::announcements::Publication;
 use crate::outsiders::WAITING_TAG;
 use crate::prelude::*;
@@ -26,9 +27,9 @@ impl WaitingPhotos {
     pub(crate) fn text(&self) -> String {
         let count = human::count(self.photos, "photo waits", "photos wait");
         let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
-        let label = as_argument(if self.has_namesake { &self.album_id } else { &self.album });
+        let flag = flag_with_value("album", if self.has_namesake { &self.album_id } else { &self.album });
 
-        format!("{count} in {album} to be let out; see the gallery, or /answers --album {label}")
+        format!("{count} in {album} to be let out; see the gallery, or /answers {flag}")
     }
 }
 

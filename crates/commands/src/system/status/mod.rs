@@ -16,6 +16,7 @@ use node::version_audit::VersionCounts;
 use node::view::Losses;
 
 use self::counts::{refused_text, versions_text};
+use crate::arguments::offered_line::flag_with_value;
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::further_copies::{MISSING_NAMED, MissingImages, originals_text};
 use crate::common::holders::{FormerMembers, GoneOn, lost_hint_in};
@@ -744,5 +745,5 @@ fn purged_rows(photos: &PurgedByOthers) -> [(&'static str, String); 2] {
         format!("{} may still have one to pass on", human::list_names(&photos.kept_by, 5))
     };
 
-    [("purged", what), ("", format!("{keepers}; see /purges --album {}", as_argument(&photos.album)))]
+    [("purged", what), ("", format!("{keepers}; see /purges {}", flag_with_value("album", &photos.album)))]
 }

@@ -10,6 +10,7 @@ use node::stacks::{self, Stacks};
 
 use super::job::Job;
 use super::{Attention, failed};
+use crate::arguments::offered_line::offered_line;
 use crate::common::transfers::{is_within_reach, not_here};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{FilteredImages, KnownVersion};
@@ -172,8 +173,8 @@ impl<'a> Planner<'a> {
 
         let mut refusal = self.edits.refusal(&photo.name, edit);
         if let Some(edit) = self.entry(&edit).filter(|_| self.edits.lost_cut(&photo.image.hash).is_none()) {
-            refusal.hint =
-                format!("start from the edit: /filter {} RECIPE --separate", as_argument(&edit.name));
+            let offer = offered_line("/filter", &[&edit.name, "RECIPE"], &["--separate".to_owned()]);
+            refusal.hint = format!("start from the edit: {offer}");
         }
         Err(refusal)
     }
