@@ -3,6 +3,7 @@
 //!
 //! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
+mod extensions;
 mod offers;
 mod papers;
 mod promises;

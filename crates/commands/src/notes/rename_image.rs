@@ -74,8 +74,7 @@ impl Command for RenameImage {
             for (number, view) in numbers.into_iter().zip(&views) {
                 let stem = if is_numbered { numbered(stem, number, count) } else { stem.to_owned() };
                 let own_ending = ending_of(&view.image.name);
-                let ending =
-                    Some(ending).filter(|typed| is_same_ending(typed, own_ending)).unwrap_or(own_ending);
+                let ending = if fits_image(ending, view) { ending } else { own_ending };
                 let name = check::image_name(&format!("{stem}{ending}"))?;
                 if let Found::One(other) = album.image_named(&name)
                     && other.name == name
@@ -152,16 +151,24 @@ fn is_same_ending(one: &str, other: &str) -> bool {
     short(one) == short(other)
 }
 
-/// The typed name as stem and ending. Only what one of the images ends in is an ending: `St.Peter` has none.
+/// Whether an image may get this ending: it is the one that it has, or that of its real format.
+fn fits_image(ending: &str, view: &ImageView) -> bool {
+    let media = view.image.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));
+    let is_true = media.is_some_and(|media| is_same_ending(ending, &format!(".{}", media.extension())));
+
+    is_true || is_same_ending(ending, ending_of(&view.image.name))
+}
+
+/// The typed name as stem and ending. Only what fits one of the images is an ending: `St.Peter` has none.
 fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a str)> {
     let ending = ending_of(typed);
-    let is_ending = views.iter().any(|view| is_same_ending(ending, ending_of(&view.image.name)));
+    let is_ending = views.iter().any(|view| fits_image(ending, view));
     if !is_ending && IMAGE_ENDINGS.contains(&ending.trim_start_matches('.').to_ascii_lowercase().as_str()) {
         let message = format!("renaming does not convert the file to {ending}");
         return Err(Failure::new(
             Code::Usage,
             message,
-            "leave out the file extension: each image keeps its own",
+            "leave out the file extension: each image keeps its own; /preview NAME brightness:0 --output FILE writes a converted copy",
         ));
     }
     Ok(typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 }))

@@ -1,11 +1,13 @@
 //! Fills the envelope of added flags in the door, opens it in the node, and shows a reply that came in one. `extension/mod.rs`
 //! explains the envelope.
 //!
-//! Two things in it belong to no single command. Every request that selects images takes `--rating`, and the reply to any edit
-//! may warn of published links and of an heir. All else is passed to the command.
+//! Three things in it belong to no single command. Every request that selects images takes `--rating`, the reply to any edit may
+//! warn of published links and of an heir, and any reply may warn of a misleading file extension. All else is
+//! passed to the command.
 
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 
+use super::typed_extension::ExtensionKeys;
 use crate::albums::heir_warning::HeirWarning;
 use crate::extension::{AddedFlags, ParsedLine};
 use crate::prelude::*;
@@ -83,6 +85,9 @@ impl ExtendedReply {
 
         let heir: HeirWarning = self.keys.read()?;
         page.notes.extend(heir.line());
+
+        let extension: ExtensionKeys = self.keys.read()?;
+        page.notes += &extension.notes();
         Ok(page)
     }
 }

@@ -10,6 +10,7 @@ use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
+use super::typed_extension::TypedFile;
 use super::{Reply, Request};
 use crate::account::new_device::RecoveryKeys;
 use crate::albums::heir_warning::WarningsBefore;
@@ -76,6 +77,7 @@ impl Request {
         }
 
         short_names::complete_names(&mut self, &node).await?;
+        let typed_file = TypedFile::of(&self);
         let shown_before =
             if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
         let warnings_before = if self.changes() { Some(WarningsBefore::read(&node).await?) } else { None };
@@ -89,6 +91,9 @@ impl Request {
         let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
         if let Some(warnings_before) = warnings_before {
             reply = Box::pin(warnings_before.add_to(reply, &node)).await;
+        }
+        if let Some(typed_file) = typed_file {
+            reply = Box::pin(typed_file.add_to(reply, &node)).await;
         }
 
         match shown_before {

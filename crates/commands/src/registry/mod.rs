@@ -46,6 +46,7 @@ pub(crate) mod door_task;
 pub(crate) mod extended;
 mod in_node;
 mod one_album;
+mod typed_extension;
 
 pub use door_task::{DoorTask, LocalAnswer, PasswordCommand};
 pub use in_node::start;

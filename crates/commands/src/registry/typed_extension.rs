@@ -1,0 +1,204 @@
+//! Checks that a file has the format which the extension of its typed name promises.
+//!
+//! Neither an entry of an album nor a saved file is ever converted to fit its name. Other members verify a version in the format
+//! that its original implies, and `save` writes exact copies. So the reply says what the file really is, and how to convert it.
+//! `apply`, `preview` and `compare` need no check, because they choose the format by the extension.
+
+use std::io::Read as _;
+use std::path::Path;
+
+use codec::Media;
+use crdt::ShownNames;
+use node::import::IMAGE_ENDINGS;
+
+use crate::api::StageAct;
+use crate::arguments::offered_line::{flag_with_value, offered_line};
+use crate::arguments::spaced_names::file_extension;
+use crate::prelude::*;
+
+/// Extensions that promise a format, besides those of photos and videos. The `Peter` of `St.Peter` promises nothing.
+const OTHER_EXTENSIONS: [&str; 12] =
+    ["zip", "tar", "gz", "tgz", "7z", "rar", "pdf", "svg", "psd", "ico", "html", "txt"];
+/// The extensions of the formats to which `preview` converts.
+const WRITABLE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
+/// A recipe that leaves every pixel as it is.
+const NEUTRAL_RECIPE: &str = "brightness:0";
+
+/// The added key of every command that is given the name of a new file or entry.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ExtensionKeys {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    wrong_extension: Option<WrongExtension>,
+}
+
+impl ReplyKeys for ExtensionKeys {}
+
+#[derive(Serialize, Deserialize)]
+struct WrongExtension {
+    /// The name of the entry, or the path.
+    name: String,
+    /// What it really is, such as `WebP`, `ZIP` or `folder`.
+    format: String,
+    fix: String,
+}
+
+impl ExtensionKeys {
+    pub(super) fn notes(&self) -> String {
+        let Some(WrongExtension { name, format, fix }) = &self.wrong_extension else {
+            return String::new();
+        };
+
+        let what =
+            if format == FOLDER { "a folder".to_owned() } else { format!("in the format {}", clean(format)) };
+        format!("warning: despite its file extension, {} is {what}; {}\n", clean(name), clean(fix))
+    }
+}
+
+const FOLDER: &str = "folder";
+
+/// What a request gives a name to.
+pub(super) enum TypedFile {
+    Entry { album: Option<String>, name: String },
+    Path(PathBuf),
+}
+
+impl TypedFile {
+    pub(super) fn of(request: &Request) -> Option<Self> {
+        let entry = |album: &Option<String>, name: Option<&String>| {
+            Some(TypedFile::Entry { album: album.clone(), name: name?.clone() })
+        };
+        let path = |path: &PathBuf| Some(TypedFile::Path(path.clone()));
+
+        match request {
+            Request::AddImage(add) => entry(&add.album, add.name.as_ref()),
+            Request::Filter(filter) => entry(&filter.album, filter.new_name.as_ref()),
+            Request::FilterAtLab(filter) => entry(&filter.album, filter.new_name.as_ref()),
+            Request::RenameImage(rename) => entry(&rename.album, Some(&rename.new_name)),
+            Request::Stage(stage) => match &stage.act {
+                StageAct::Keep { new_name } | StageAct::KeepAtLab { new_name, .. } => {
+                    entry(&stage.album, new_name.as_ref())
+                }
+                _ => None,
+            },
+            Request::Save(save) => path(&save.path),
+            Request::SaveImages(save) => path(&save.dir),
+            Request::Export(export) => path(&export.dir),
+            Request::ExportZip(export) => path(&export.zip),
+            Request::ExportWeb(export) => path(&export.dir),
+            Request::Backup(backup) => path(&backup.dir),
+            _ => None,
+        }
+    }
+
+    /// The reply of the request, with a warning if the name is misleading.
+    pub(super) async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
+        let wrong_extension = match (self, reply.clone().without_keys()) {
+            (TypedFile::Entry { album, name }, _) => check_entry(node, album, name).await,
+            // The typed path may be the folder into which the file was saved.
+            (TypedFile::Path(_), Reply::Saved(saved)) => {
+                blocking(move || check_path(Path::new(&saved.path), Some(&saved.name))).await
+            }
+            (TypedFile::Path(path), _) => blocking(move || check_path(&path, None)).await,
+        };
+        reply.with_keys(&ExtensionKeys { wrong_extension })
+    }
+}
+
+/// The extension of a name in lower case, if it promises a format.
+fn promised_extension(name: &str) -> Option<String> {
+    let extension = file_extension(name)?.to_ascii_lowercase();
+    let is_known = IMAGE_ENDINGS.iter().chain(&OTHER_EXTENSIONS).any(|known| *known == extension);
+    is_known.then_some(extension)
+}
+
+/// What a file is, by its first bytes.
+struct Content {
+    format: String,
+    /// The extensions that fit it, the usual one first.
+    extensions: &'static [&'static str],
+    is_picture: bool,
+}
+
+impl Content {
+    /// `None` if the format is unknown, or if the path is no ordinary file.
+    fn read(path: &Path) -> Option<Self> {
+        // Opening a named pipe would wait for a writer.
+        if !path.is_file() {
+            return None;
+        }
+
+        let mut head = Vec::new();
+        std::fs::File::open(path).ok()?.take(codec::HEAD_BYTES).read_to_end(&mut head).ok()?;
+        if head.starts_with(b"PK") {
+            return Some(Content { format: "ZIP".to_owned(), extensions: &["zip"], is_picture: false });
+        }
+
+        let extensions = codec::file_name_endings(&head)?;
+        let media = Media::sniff(&head).ok();
+        let format = match media {
+            Some(media) => media.name().to_owned(),
+            None => extensions.first()?.to_ascii_uppercase(),
+        };
+        Some(Content { format, extensions, is_picture: media.is_some() })
+    }
+
+    /// The name with the usual extension of this format.
+    fn true_name(&self, name: &str) -> Option<String> {
+        Some(format!("{}.{}", name.rsplit_once('.')?.0, self.extensions.first()?))
+    }
+
+    /// The command that writes an image in the format of this path.
+    fn conversion(&self, image: &str, path: &str) -> Option<String> {
+        let is_possible =
+            self.is_picture && WRITABLE_EXTENSIONS.contains(&promised_extension(path)?.as_str());
+        is_possible
+            .then(|| offered_line("/preview", &[image, NEUTRAL_RECIPE], &[flag_with_value("output", path)]))
+    }
+}
+
+/// `image` is the name of the image that was saved there.
+fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
+    let name = path.display().to_string();
+    let extension = promised_extension(&name)?;
+
+    if path.is_dir() {
+        let fix = "/export --zip FILE writes the images into one file".to_owned();
+        return Some(WrongExtension { name, format: FOLDER.to_owned(), fix });
+    }
+
+    let content = Content::read(path).filter(|content| !content.extensions.contains(&extension.as_str()))?;
+    let fix = match image.and_then(|image| content.conversion(image, &name)) {
+        Some(conversion) => format!("{conversion} converts it"),
+        None => format!("rename it to {}", quote_if_needed(&content.true_name(&name)?)),
+    };
+    Some(WrongExtension { name, format: content.format, fix })
+}
+
+async fn check_entry(node: &Handle, label: Option<String>, name: String) -> Option<WrongExtension> {
+    let extension = promised_extension(&name)?;
+
+    // Several entries may have the name. The one that was just added is the newest.
+    let typed_name = name.clone();
+    let find_entry = move |node: &Snapshot| {
+        let album = node.album(label.as_deref()).ok()?;
+        let entry = album.entry_refs().rev().find(|entry| entry.name() == typed_name)?;
+        ShownNames::of(album).view(entry)
+    };
+    let view = node.read_snapshot(find_entry).await.ok()??;
+
+    let path = node.blobs.path(&view.image.hash.0)?;
+    let content = blocking(move || Content::read(&path)).await?;
+    if content.extensions.contains(&extension.as_str()) {
+        return None;
+    }
+
+    let renaming = offered_line("/renameImage", &[&view.name, &content.true_name(&name)?], &[]);
+    let mut fix = format!("{renaming} corrects the name");
+
+    // `preview` replaces a file that exists, and one with the entry's own name may well be in the user's folder.
+    if let Some(conversion) = content.conversion(&view.name, &format!("converted-{name}")) {
+        fix += &format!(", and {conversion} writes a converted copy");
+    }
+    Some(WrongExtension { name: view.name, format: content.format, fix })
+}
