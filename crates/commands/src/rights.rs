@@ -60,8 +60,21 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
             Err(failure)
         }
         _ if own_role >= needed_role => Ok(()),
+        _ if own_role > Role::None && needed_role < Role::Owner => Err(Failure {
+            hint: promotion_hint(node, album, needed_role),
+            ..missing_role_failure(needed_role, own_role)
+        }),
         _ => Err(missing_role_failure(needed_role, own_role)),
     }
+}
+
+/// A hint for a member whose role is too low: who can do it instead, and how the owner gives the role.
+pub(crate) fn promotion_hint(node: &Snapshot, album: &Album, needed_role: Role) -> String {
+    let name_of = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
+    let set_role = format!("/setRole {} {needed_role}", as_argument(&name_of(node.user())));
+
+    let ask_owner = format!("ask {} {}", name_of(album.owner()), Elsewhere::TO_TYPE.offer(&set_role));
+    format!("{}; to do it yourself, {ask_owner}", whom_to_ask(node, album, &[]))
 }
 
 /// What is written into an archive would reach those who were left out, and not show here.

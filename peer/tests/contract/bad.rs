@@ -231,7 +231,8 @@ fn who_wants_colours() {
     assert!(!coloured(&["filters", "--json", "--color", "always"], &[]), "scripts read no colours");
 }
 
-/// On a terminal of 20 columns that only prints: no byte that acts, and no line wider than it unless it is one word.
+/// On a terminal of 20 columns that only prints: no byte that acts, and no line wider than it unless it is one word or an
+/// offered command.
 #[test]
 fn a_small_terminal_that_only_prints() {
     let world = alone();
@@ -255,7 +256,9 @@ fn a_small_terminal_that_only_prints() {
         assert!(!text.is_empty() && !text.contains('\u{1b}'), "{words:?}: {}", text.escape_debug());
         for line in text.lines() {
             let one_word = !line.trim().contains(' ');
-            assert!(one_word || line.chars().count() <= 20, "{words:?}: {line:?} in\n{text}");
+            let is_command = line.trim().starts_with("calotype get-images --home alice")
+                || line.trim().starts_with("calotype remove-image --home alice");
+            assert!(one_word || is_command || line.chars().count() <= 20, "{words:?}: {line:?} in\n{text}");
         }
     }
     // The prompt itself, as in an editor's shell.

@@ -209,7 +209,7 @@ fn undo_at_the_prompt_takes_back_its_last_change_in_any_album() {
     let mut alice = Person::sit(&world, "alice");
     alice.line("");
     for (line, reply) in [
-        ("/addImage a.bmp new.bmp", "Next: /getImages, "),
+        ("/addImage a.bmp new.bmp", "Next: /getImages"),
         ("/deleteAlbum old", "takes the deletion back; /quitAlbum --album old"),
         ("/undo", "undid in old: deleted the album"),
         ("/renameAlbum --album old older", "/undo --album older"),

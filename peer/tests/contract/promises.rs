@@ -306,7 +306,8 @@ fn images_are_added_as_people_name_them() {
     // The remarks about single images name commands as the shell spells them, too.
     let run = home.run(&["filter", "--all", "invert"], "");
     assert_eq!(run.code, 7, "{run:?}");
-    assert!(run.err.contains("later.jpg: not downloaded yet; calotype sync"), "{run:?}");
+    assert!(run.err.contains("later.jpg: nobody has brought its file"), "{run:?}");
+    assert!(run.err.contains("brings it with calotype add-image FILE"), "{run:?}");
     assert_eq!(up.end(), 0);
 }
 

@@ -24,6 +24,75 @@ fn a_refused_removal_names_who_can_help_and_how() {
 }
 
 #[test]
+fn a_contributor_who_adds_a_member_is_told_whom_to_ask() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+
+    assert_eq!(
+        world.home("bob").run(&["add-user", "carol"], "").err,
+        "error: this needs the role curator, and yours is contributor\n\
+         hint: ask alice; to do it yourself, ask alice to type calotype set-role bob curator\n"
+    );
+}
+
+#[test]
+fn a_tip_comes_once_and_the_offer_to_undo_always() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    world.image("a.bmp", 1);
+    world.image("b.bmp", 2);
+    world.home("alice").ok(&["add-image", "a.bmp", "b.bmp"]);
+
+    let mut alice = Person::sit(&world, "alice");
+    alice.line("");
+    alice.does("/rateImage a.bmp 3", "Next: /getImages");
+
+    alice.blank();
+    alice.does("/rateImage b.bmp 4", "rated b.bmp");
+    assert!(!alice.screen.has("Next:"));
+
+    for name in ["a.bmp", "b.bmp"] {
+        alice.blank();
+        alice.does(&format!("/rm {name}"), "Next: /undo brings it back");
+    }
+}
+
+#[test]
+fn an_offered_command_is_not_broken_on_a_narrow_terminal() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("on the beach.bmp", 1);
+    alice.ok(&["add-image", "on the beach.bmp"]);
+
+    let command = alice.command(&["--color", "never", "rm", "on", "the", "beach.bmp"]);
+    let (shown, _) = Person::start(&command, 60, 24).last();
+
+    let offer = "calotype remove-image --home alice 'on the beach.bmp'";
+    assert!(shown.lines().any(|line| line.trim() == offer), "{shown}");
+}
+
+#[test]
+fn hints_keep_their_flags_and_an_entry_without_a_file_is_called_so() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "later.jpg", &"ab".repeat(32), "12"]);
+    assert!(alice.ok(&["get-images"]).contains("nobody has brought its file"));
+
+    for (line, expected) in [
+        ("filter later.jpg sepia", "nobody has brought its file\nhint: whoever has the file brings it with"),
+        ("set-role bob owner --all-albums", "calotype set-role bob owner --all-albums --password-file FILE"),
+        ("watch 1s rm a.jpg", "error: rm cannot be repeated"),
+        ("watch 1s rm a.jpg", "calotype watch 2s status\n"),
+        ("watch 1s stats", "error: unknown command stats"),
+    ] {
+        let run = alice.run(&line.split(' ').collect::<Vec<_>>(), "");
+        assert!(run.code != 0 && run.err.contains(expected), "{line}: {run:?}");
+    }
+}
+
+#[test]
 fn turns_name_their_images_and_why_keeps_its_dots() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);

@@ -166,6 +166,9 @@ pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
             "you were removed from its album, so its members no longer send it; ask one of them for the file"
                 .to_owned()
         }
+        [] if was_never_brought(node, blob) => {
+            "whoever has the file brings it with /addImage FILE".to_owned()
+        }
         [] => "/sync fetches what online members have".to_owned(),
         holders if holders[0].online => {
             format!("ask again; a copy is at {}", list(holders.iter().map(Holder::text)))
@@ -174,6 +177,19 @@ pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
             format!("a copy is at {}; try again when that is online", list(holders.iter().map(Holder::text)))
         }
     }
+}
+
+/// Whether a file belongs only to entries that were added as `NAME HASH SIZE`, and no place is known to have it.
+pub(crate) fn was_never_brought(node: &Snapshot, blob: &BlobHash) -> bool {
+    let albums: Vec<&Album> =
+        node.engine.albums_and_archives().filter(|album| album.names_blob(blob)).collect();
+    let entries: Vec<_> = albums.iter().flat_map(|album| album.images_of_blob(blob)).collect();
+    let has_holder = |album: &&Album| !holders_in(node, &Custody::of(node, album), blob).is_empty();
+
+    !entries.is_empty()
+        && entries.iter().all(|entry| entry.image.shape.is_none())
+        && !albums.iter().any(has_holder)
+        && !is_in_any_vault(node, blob)
 }
 
 fn is_lost(node: &Snapshot, blob: &BlobHash) -> bool {

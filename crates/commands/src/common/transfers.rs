@@ -8,7 +8,7 @@ use node::custody::Custody;
 use node::keep;
 use tokio::time::{Instant, sleep};
 
-use crate::common::holders::holders_hint;
+use crate::common::holders::{holders_hint, was_never_brought};
 use crate::prelude::*;
 
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -146,6 +146,7 @@ pub(crate) fn is_within_reach(node: &Snapshot, blob: &BlobHash) -> bool {
 /// The failure for an image that is not here. It says who has it.
 pub(crate) fn not_here(node: &Snapshot, blob: &BlobHash, name: &str) -> Failure {
     let message = match node.engine.is_left_out(blob) {
+        _ if was_never_brought(node, blob) => format!("{name} is only an entry: nobody has brought its file"),
         true => format!("the original of {name} is not on this machine"),
         false => format!("{name} is not downloaded yet"),
     };

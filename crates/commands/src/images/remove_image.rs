@@ -301,7 +301,7 @@ impl Show for RemovedImage {
         let out = format!("removed {} from {}", clean(&self.name), clean(&self.album));
         let names: Vec<String> = self.with.iter().map(|image| image.name.clone()).collect();
         let page = match names.is_empty() {
-            true => page_with_next(out, "/getImages"),
+            true => page_with_next(out, "/undo brings it back"),
             false => page_with_next(
                 format!("{out}, and with it {}", human::list_names(&names, 5)),
                 "/undo brings them back; --no-stacks removes one file alone",

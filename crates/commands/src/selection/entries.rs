@@ -107,6 +107,9 @@ pub fn remarks(image: &ImageEntry) -> String {
             remarks.push("preview only, on no known computer".to_owned())
         }
         "missing" if image.preview_only => remarks.push("preview only".to_owned()),
+        "missing" if image.media.is_none() && image.copies == 0 => {
+            remarks.push("nobody has brought its file".to_owned())
+        }
         "missing" => remarks.push("not downloaded yet".to_owned()),
         other => remarks.push(shorten(other, 20)),
     }

@@ -13,6 +13,7 @@ use crate::extension::AddedKeys;
 use crate::registry::LocalAnswer;
 
 pub mod failure;
+mod folding;
 pub mod help;
 pub mod json;
 mod local;
@@ -22,6 +23,7 @@ pub mod offers;
 pub mod picture;
 mod progress;
 mod screen;
+mod tips;
 mod verbatim;
 
 pub use crate::printing::page::{Page, page_with_next, render_reply, unremoved_place_note};
@@ -128,7 +130,11 @@ impl Ui {
 
     /// Prints a text that is itself the answer, such as the help or the version.
     pub fn print_text(&self, text: &str) -> io::Result<()> {
-        write_folded(text)
+        // The help has laid out its commands itself.
+        match fold::terminal_width(io::stdout()) {
+            Some(columns) => write_out(&fold::fold(text, columns)),
+            None => write_out(text),
+        }
     }
 
     /// Prints a drawing that was made for this terminal.
@@ -209,7 +215,7 @@ impl Ui {
     fn print_page(&self, page: &Page) -> io::Result<()> {
         write_folded(&page.out)?;
         self.print_message(&self.spell_offers(&page.notes));
-        if let Some(next) = &page.next {
+        if let Some(next) = page.next.as_deref().and_then(tips::shorten) {
             self.print_remark(&format!("Next: {next}"));
         }
         Ok(())
@@ -219,7 +225,7 @@ impl Ui {
 /// Breaks the lines of a text at the width of the terminal that a stream leads to, if it leads to one.
 pub fn fold_for_terminal<'a>(text: &'a str, stream: &impl platform::tty::Stream) -> Cow<'a, str> {
     match fold::terminal_width(stream) {
-        Some(columns) => Cow::Owned(fold::fold(text, columns)),
+        Some(columns) => Cow::Owned(folding::fold_around_commands(text, columns)),
         None => Cow::Borrowed(text),
     }
 }

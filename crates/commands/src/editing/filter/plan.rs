@@ -33,10 +33,12 @@ pub(super) fn plan(
         if let Some((name, hash)) = known_versions.get(&view.image.hash) {
             report.already.push(KnownVersion { source: view.name, name: name.clone(), hash: hash.hex() });
         } else if !crate::common::transfers::is_within_reach(node, &view.image.hash) {
+            let is_only_entry = crate::common::holders::was_never_brought(node, &view.image.hash);
+            let message = if is_only_entry { "nobody has brought its file" } else { "not downloaded yet" };
             report.failed.push(FailedVersion {
                 source: view.name,
                 code: Code::NotFound,
-                message: "not downloaded yet".to_owned(),
+                message: message.to_owned(),
                 hint: crate::common::holders::holders_hint(node, &view.image.hash),
             });
         } else if hashes.insert(view.image.hash) {

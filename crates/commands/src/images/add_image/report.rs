@@ -120,7 +120,12 @@ impl AddedImages {
             }
             Some(_) => {
                 let message = format!("{failed_count} of {} could not be added", failed_count + done_count);
-                Failure::new(Code::Partial, message, "the others are in the album; see each message")
+                let undo = if self.added.is_empty() { "" } else { "; /undo takes the new ones back" };
+                Failure::new(
+                    Code::Partial,
+                    message,
+                    format!("the others are in the album; see each message{undo}"),
+                )
             }
         };
         failure.reply = Reply::Added(self).for_failure();
