@@ -67,6 +67,12 @@ impl Control {
         Control { parsed_line: parsed_line.clone(), ..self.clone() }
     }
 
+    /// The line that was given to [`Control::with_flags`].
+    #[doc(hidden)]
+    pub fn parsed_line(&self) -> &ParsedLine {
+        &self.parsed_line
+    }
+
     /// The same connection, for a caller that only prints the reply, or knows `Reply::Extended`.
     #[doc(hidden)]
     pub fn reading_keys(&self) -> Self {

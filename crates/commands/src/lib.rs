@@ -8,7 +8,7 @@
 //!    nor a runtime, so they stay instant.
 //! 2. The parsed command becomes a [`DoorTask`], usually a request for the node. `registry/mod.rs` lists all commands and requests.
 //! 3. The door sends the request over a local socket ([`control`]), and the node runs it (`command.rs`).
-//! 4. The door prints the reply ([`ui`]).
+//! 4. The door prints the reply ([`ui`]). If the line was refused instead, `resolver` first looks for what it may have meant.
 //!
 //! `images/rate_image.rs` is a short command to read first.
 //!
@@ -25,7 +25,7 @@
 //! | features: copies and members | `vaults`, `keep`, `account`, `people` |
 //! | features: sharing | `browsers`, `tv`, `guests`, `published`, `phones` |
 //! | features that gather from many | `purge`, `history`, `backup`, `web`, `succession`, `system`, `quitting` |
-//! | top | `api`, `registry`, `cli`, `page_command`, `ui`, `host`, `missing_home`, `service`, `sharing` |
+//! | top | `api`, `registry`, `cli`, `resolver`, `page_command`, `ui`, `host`, `missing_home`, `service`, `sharing` |
 //!
 //! The parts of the core may also use each other, and so may those of the top. All may use the enums in `registry` that carry
 //! every command: `Request`, `Reply`, and `DoorTask` with its parts `PasswordCommand` and `LocalAnswer`.
@@ -77,6 +77,8 @@ mod published;
 mod purge;
 mod quitting;
 mod registry;
+#[doc(hidden)]
+pub mod resolver;
 pub mod rights;
 mod selection;
 pub mod service;

@@ -62,6 +62,7 @@ mod repeat;
 mod repl;
 mod restore_backup;
 mod script;
+mod second_reading;
 mod serve;
 mod service;
 mod up;
@@ -158,10 +159,8 @@ fn run(words: Vec<OsString>) -> u8 {
         }
         Err(error) => {
             let ui = Ui::new(wants_json, Spelling::Shell, Color::Auto);
-            return report_failure(
-                &ui,
-                &commands::usage::failure_of_line(&error, &typed_words(), Spelling::Shell),
-            );
+            let failure = commands::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);
+            return second_reading::run_again_in_shell(&typed_words(), failure, &ui);
         }
     };
     let (invocation, command) = match read_invocation(cli, parsed_line) {
@@ -170,7 +169,12 @@ fn run(words: Vec<OsString>) -> u8 {
     };
     let result = match command {
         Some(ShellCommand::Common(command)) => {
-            oneshot::run_task(&invocation, command.into_task(&invocation.context(&invocation.flags)))
+            match command.into_task(&invocation.context(&invocation.flags)) {
+                Err(failure) => {
+                    Ok(second_reading::run_again_in_shell(&typed_words(), failure, &invocation.ui()))
+                }
+                task => oneshot::run_task(&invocation, task),
+            }
         }
         Some(ShellCommand::Up(flags)) => up::run(&invocation, flags),
         Some(ShellCommand::Service(arguments)) => service::run(&invocation, arguments),

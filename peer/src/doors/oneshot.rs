@@ -13,7 +13,8 @@ use std::time::Instant;
 
 use super::interrupt::Interrupt;
 use super::password::{self, NoPassword};
-use super::perform::{CommandError, run_until_interrupt};
+use super::perform::CommandError;
+use super::second_reading::run_typed_task;
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
 use commands::api::{Code, Failure, Request, Result, Sync};
@@ -83,7 +84,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
         let code = tokio::select! {
             // An answer that has arrived counts, even if the node has ended.
             biased;
-            result = run_until_interrupt(task.clone(), &control, ui, &mut interrupt) => match result {
+            result = run_typed_task(invocation, task.clone(), &control, ui, &mut interrupt) => match result {
                 // The node belonged to another command, which was just ending. Try again with the next node or our own.
                 Some(Err(error)) if error.was_ending() && Instant::now() < deadline => continue,
                 Some(result) => exit_code_with_note(result, host.missing_home_note(&invocation.settings), ui),

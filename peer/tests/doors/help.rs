@@ -76,9 +76,12 @@ fn the_first_guess_or_its_suggestion_leads_to_the_command() {
 #[test]
 fn suggestions_know_filters_two_words_and_descriptions() {
     for (typed, meant) in [
-        ("/blur a.jpg", "/filter NAME blur:2"),
+        ("/blur a.jpg", "/filter a.jpg blur:2"),
         ("/greyscale", "/filter NAME grayscale"),
-        ("/new album trip", "/createAlbum"),
+        ("/new album trip", "/createAlbum trip"),
+        ("/star a.jpg", "/rateImage a.jpg 5"),
+        ("/delete a.jpg", "/removeImage a.jpg"),
+        ("/applyFilter a.jpg sepia", "/filter a.jpg sepia"),
         ("/album list", "/list"),
         ("/list members", "/members"),
         ("/listAlbums", "/list"),

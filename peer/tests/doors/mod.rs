@@ -23,3 +23,4 @@ mod service;
 mod slips;
 mod sockets;
 mod starting_over;
+mod typed_words;

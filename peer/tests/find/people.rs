@@ -130,7 +130,7 @@ fn bad_names_and_boxes_are_refused_and_change_nothing() {
         ("remove-image --person Grandme", "did you mean Grandma"),
         ("faces --person Grandme", "did you mean Grandma"),
         ("faces Grandma", "after --person"),
-        ("people grandma", "--person=Grandma"),
+        ("people grandma", "get-images --person grandma"),
         ("split-person Grandma a.bmp --to grandma", "the same person"),
     ] {
         assert!(refusal(&home, line).contains(told), "{line}");

@@ -130,12 +130,10 @@ fn offer_ways_in(node: &Node, name: &str, failure: Failure) -> Failure {
         return failure;
     };
 
-    // The usual hint offers the list, which would show nothing.
-    let own_way = if known_albums(node).is_empty() {
-        format!("/createAlbum {} makes it", as_argument(name))
-    } else {
-        failure.hint.clone()
-    };
+    let mut own_way = format!("/createAlbum {} makes it", as_argument(name));
+    if !known_albums(node).is_empty() {
+        own_way += ", and /list shows your albums";
+    }
 
     let user = as_argument(&account.name);
     let let_in = Elsewhere::LET_YOU_IN_WITH.offer("/addUser");

@@ -8,6 +8,7 @@ use messages::{Code, Failure};
 use platform::names::Style;
 
 use crate::arguments::context::Context;
+use crate::arguments::spaced_names::{file_extension, find_spaced_name, spaced_name_failure};
 use crate::command::Result;
 
 /// Makes a path absolute; the file need not exist.
@@ -46,6 +47,57 @@ pub fn resolve_paths(words: &[OsString], context: &Context<'_>) -> Result<Vec<Pa
     let mut known_paths = std::collections::BTreeSet::new();
     paths.retain(|path| known_paths.insert(path.clone()));
     Ok(paths)
+}
+
+/// Whether a typed word is the path of a file or folder, or a pattern that matches one.
+pub(crate) fn exists(word: &str, context: &Context<'_>) -> bool {
+    let path = make_absolute(Path::new(&meant_path(Style::HERE, word.as_ref())), context);
+    let is_there = || path.symlink_metadata().is_ok();
+    let matches_some = || is_pattern(Path::new(word)) && !files_matching(&path).is_empty();
+
+    !word.is_empty() && (is_there() || matches_some())
+}
+
+/// Errors: `not_found` if some of the words together are a path that exists, although not each of them is.
+pub(crate) fn refuse_split_path(words: &[OsString], context: &Context<'_>) -> Result<()> {
+    let Some(words) = several_texts(words) else { return Ok(()) };
+
+    match find_spaced_name(&words, |text| exists(text, context)) {
+        Some(path) => Err(spaced_name_failure(&path)),
+        None => Ok(()),
+    }
+}
+
+/// Refuses `Photos 2042` if only `Photos` exists. The other word may be a misspelt part of the folder's name, or an album, and in
+/// both cases the wrong people would get the photos. A missing `a.jpg` or `/media/card` is plainly a path of its own.
+/// Errors: `not_found`.
+pub(crate) fn refuse_stray_word(words: &[OsString], context: &Context<'_>) -> Result<()> {
+    let Some(words) = several_texts(words) else { return Ok(()) };
+
+    let is_stray = |word: &str| {
+        let first_part = word.split(std::path::is_separator).next().unwrap_or_default();
+        let is_bare = !first_part.is_empty() && !first_part.contains([':', '*', '?']);
+        is_bare && file_extension(first_part).is_none() && !exists(first_part, context)
+    };
+
+    for pair in words.windows(2) {
+        for (word, neighbour) in [(&pair[0], &pair[1]), (&pair[1], &pair[0])] {
+            if is_stray(word) && exists(neighbour, context) {
+                let message = format!("there is no file or folder {word}, so nothing was added");
+                let name = terminal::quote_if_needed(&pair.join(" "));
+                let hint =
+                    format!("if {name} is one name, check its spelling; otherwise leave that word out");
+                return Err(Failure::new(Code::NotFound, message, hint));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// `None` for a single word. Also if a word is not UTF-8, because then a shell has expanded a pattern.
+fn several_texts(words: &[OsString]) -> Option<Vec<String>> {
+    let texts: Option<Vec<String>> = words.iter().map(|word| word.to_str().map(str::to_owned)).collect();
+    texts.filter(|texts| texts.len() > 1)
 }
 
 /// Makes the path of a file that is to be read absolute. It may be a pattern, since the shells of Windows expand none.

@@ -136,6 +136,19 @@ impl TypedRecipe {
     }
 }
 
+/// Reads words such as `sepia blur 3` as the steps `sepia` and `blur:3`. `None` if one of them belongs to no filter.
+pub(crate) fn typed_steps(words: &[&str]) -> Option<Vec<String>> {
+    let mut steps = Vec::new();
+    let mut start = 0;
+
+    while let Some(step) = TypedRecipe::read(words, start) {
+        first_filter(&step.text)?;
+        steps.push(strict_form(&step.text));
+        start = step.end;
+    }
+    Some(steps)
+}
+
 /// `arguments` begin with the command's name.
 fn find_recipes(arguments: &[&str], has_all_flag: bool) -> Vec<TypedRecipe> {
     let earliest_start = match arguments {

@@ -40,7 +40,11 @@ pub fn read(line: &str) -> Result<TypedLine> {
     if let Some(text) = command.strip_prefix("say ").map(str::trim).filter(|text| !text.starts_with('-')) {
         return Ok(TypedLine::Command(vec!["say".to_owned(), "--".to_owned(), text.to_owned()]));
     }
-    let words = split_before_text(command).map_or_else(|| split(command), Ok)?;
+    let words = match split_before_text(command) {
+        Some(words) => words,
+        // The apostrophe of `/addImage Anna's wedding` would begin a quote that never ends.
+        None => split(command).or_else(|failure| words_without_quotes(command).ok_or(failure))?,
+    };
     match words.first() {
         Some(name) if !name.is_empty() => Ok(TypedLine::Command(words)),
         _ => Err(Failure::new(Code::Usage, "a slash needs a command", "/help lists them")),
@@ -53,7 +57,8 @@ fn split_before_text(command: &str) -> Option<Vec<String>> {
     let is_for_text = matches!(command.split_whitespace().next()?, "caption" | "comment");
     let is_flag =
         |word: &str| word.strip_prefix("--").is_some_and(|name| name.starts_with(char::is_alphabetic));
-    if !is_for_text || command.split_whitespace().any(is_flag) {
+    let has_dashed_name = command.split_whitespace().nth(1) == Some("--");
+    if !is_for_text || has_dashed_name || command.split_whitespace().any(is_flag) {
         return None;
     }
     let is_name = |word: &String| word.contains(['.', '*', '?']) && !word.ends_with(['.', '?']);
@@ -93,13 +98,18 @@ fn with_album_text(command: &str) -> Option<Vec<String>> {
     (takes_text && is_plain && text.contains(['\'', '"'])).then(|| vec![name.to_owned(), text.to_owned()])
 }
 
-/// In `/search Anna's dog` the apostrophe is no quote. It is one only if something on the line begins with a quote.
+/// In `/search Anna's and Bob's dog` the apostrophes are no quotes, although they come as a pair.
 fn search_words(command: &str) -> Option<Vec<String>> {
-    let words = || command.split_whitespace();
+    words_without_quotes(command).filter(|words| words.first().is_some_and(|name| name == "search"))
+}
+
+/// The words of a line, with apostrophes as ordinary characters. `None` if a word begins with a quote, or has a backslash.
+fn words_without_quotes(command: &str) -> Option<Vec<String>> {
     let is_quoted =
         |word: &str| word.contains('\\') || word.split('=').any(|part| part.starts_with(['\'', '"']));
-    (words().next() == Some("search") && !words().any(is_quoted))
-        .then(|| words().map(str::to_owned).collect())
+
+    let words = command.split_whitespace();
+    (!words.clone().any(is_quoted)).then(|| words.map(str::to_owned).collect())
 }
 
 /// Whether a line is a command, also one without its slash.
@@ -255,7 +265,8 @@ mod tests {
         check("/say help", command(&["say", "--", "help"]));
         assert!(read("/").is_err());
         assert!(read("/ list").is_ok_and(|t| t == command(&["list"])));
-        assert!(read("/addImage it's").is_err());
+        check("/addImage Anna's wedding", command(&["addImage", "Anna's", "wedding"]));
+        assert!(read("/addImage 'it is").is_err());
     }
 
     #[test]

@@ -32,6 +32,7 @@ where
 {
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let mut arguments = words.split_off(words.len().min(1));
+    let typed_words = arguments.clone();
     dashed_words::protect(&mut arguments, Cli::command);
     crate::arguments::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
@@ -44,7 +45,8 @@ where
         result => result,
     }?;
 
-    let line = ParsedLine::new(&matches);
+    let is_from_shell = true;
+    let line = ParsedLine::new(&matches).typed_as(&typed_words, is_from_shell);
     let parsed = match CommonCommand::from_form(&line)? {
         Some(command) => {
             // The words do not fit the struct of the command under whose name they were typed.
@@ -75,12 +77,14 @@ where
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
+    let typed_words = words.clone();
     crate::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;
 
-    let line = ParsedLine::new(&matches);
+    let is_from_shell = false;
+    let line = ParsedLine::new(&matches).typed_as(&typed_words, is_from_shell);
     let parsed = match CommonCommand::from_form(&line)? {
         Some(command) => PromptLine {
             flags: GlobalFlags::from_arg_matches(&matches)?,

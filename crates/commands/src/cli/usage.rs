@@ -4,6 +4,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 use super::plain_words::plain_words;
 use super::suggest::Suggester;
+use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
 use crate::api::{Code, Failure};
 use crate::cli::names::{self, Spelling};
@@ -19,15 +20,23 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
     let parser = parser_for(spelling);
 
     match (error.kind(), &plain_words(words, parser)[..]) {
-        // A command in two words, such as `new album` or `list members`.
-        (ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument, [first, second, ..])
+        (ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument, [first, second, rest @ ..])
             if !is_about_flag(error) =>
         {
-            let commands = Suggester::new(parser).for_two_words(first, second);
+            let suggester = Suggester::new(parser);
+            let is_unknown = parser.find_subcommand(super::aliases::resolve(first)).is_none();
 
-            // For the command that was typed, its usage says more than its name.
+            // A command in two words, such as `new album` or `list members`. For the command that was typed, its usage says
+            // more than its name.
+            let commands = suggester.for_two_words(first, second);
             if let Some(commands) = commands.filter(|commands| commands.iter().all(|name| name != first)) {
-                failure.hint = suggestion_hint(&commands, spelling);
+                failure.hint = suggestion_hint(&with_arguments(commands, rest), spelling);
+            } else if is_unknown && *first == "apply" {
+                failure.hint.push_str("; /filter NAME RECIPE filters an image of the album");
+            } else if is_unknown && terminal::is_suggestion(&failure.hint) {
+                let arguments = [std::slice::from_ref(second), rest].concat();
+                failure.hint =
+                    suggestion_hint(&with_arguments(suggester.for_word(first), &arguments), spelling);
             }
         }
         // Without the name of an image, people want to open the album.

@@ -1,5 +1,8 @@
 //! A parsed command line, from which commands read the flags for which their released structs have no field.
 
+use std::ffi::OsString;
+use std::sync::Arc;
+
 use clap::{ArgMatches, FromArgMatches};
 
 /// The default is a line without a command, for requests that nobody has typed.
@@ -8,6 +11,9 @@ pub struct ParsedLine {
     /// The command's name as the shell spells it, whichever alias was typed.
     command: String,
     matches: ArgMatches,
+    /// The words after the program's name or the slash, for `resolver`.
+    typed_words: Arc<[String]>,
+    is_from_shell: bool,
 }
 
 // `Control` holds a line, and was released with these two traits. clap's matches lack them only because the types of their values
@@ -18,10 +24,21 @@ impl std::panic::RefUnwindSafe for ParsedLine {}
 impl ParsedLine {
     /// `line` has the matches of the whole line, of which the command is a subcommand.
     pub(crate) fn new(line: &ArgMatches) -> Self {
-        match line.subcommand() {
-            Some((command, matches)) => ParsedLine { command: command.to_owned(), matches: matches.clone() },
-            None => ParsedLine::default(),
-        }
+        let Some((command, matches)) = line.subcommand() else { return ParsedLine::default() };
+        ParsedLine { command: command.to_owned(), matches: matches.clone(), ..ParsedLine::default() }
+    }
+
+    pub(crate) fn typed_as(self, words: &[OsString], is_from_shell: bool) -> Self {
+        let typed_words = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        ParsedLine { typed_words, is_from_shell, ..self }
+    }
+
+    pub fn typed_words(&self) -> &[String] {
+        &self.typed_words
+    }
+
+    pub fn is_from_shell(&self) -> bool {
+        self.is_from_shell
     }
 
     /// The arguments of the line as a struct that derives `clap::Args`. `None` if another command was typed.

@@ -46,15 +46,7 @@ impl Command for Tag {
             // The album keeps one spelling.
             let mut known = album.entry_refs().flat_map(|entry| album.tags(&entry.file()));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
-            let views = which.find_stacked(node, album, Reach::Beneath).map_err(|failure| {
-                match album.image_named(tag) {
-                    crdt::Found::One(_) => {
-                        Failure { hint: "the tag comes first: /tag beach sunset.jpg".into(), ..failure }
-                    }
-                    _ => failure,
-                }
-            });
-            for view in views? {
+            for view in which.find_stacked(node, album, Reach::Beneath)? {
                 // Also an image that has the tag gets it again, so that it stays if somebody takes it off meanwhile.
                 plan.write(&view, tag, Some(YES.to_owned()));
             }

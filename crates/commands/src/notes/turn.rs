@@ -33,25 +33,26 @@ pub struct Arguments {
 impl Arguments {
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.words.pop().unwrap_or_default();
-        let quarters = match typed.to_lowercase().trim_start_matches('+').trim_end_matches('°') {
-            "0" => 0,
-            "90" | "-270" | "right" => 1,
-            "180" | "-180" => 2,
-            "270" | "-90" | "left" => 3,
-            _ => {
-                let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
-                let name = self.words.iter().chain([&typed]).find(|word| word.contains('.'));
-                let name = as_argument(name.map_or("NAME", String::as_str));
-                return Err(Failure::new(
-                    Code::Usage,
-                    message,
-                    format!("the turn comes last: /turn {name} 90"),
-                ));
-            }
+        let Some(quarters) = quarter_turns(&typed) else {
+            let message = format!("{typed:?} is not a turn: give 90, 180, 270, -90, left or right");
+            let name = self.words.iter().chain([&typed]).find(|word| word.contains('.'));
+            let name = as_argument(name.map_or("NAME", String::as_str));
+            return Err(Failure::new(Code::Usage, message, format!("the turn comes last: /turn {name} 90")));
         };
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
             .refuse_if_empty("/turn sunset.jpg 90")?;
         Ok(DoorTask::Ask(Turn { album: context.album(), which, quarters }.into()))
+    }
+}
+
+/// The clockwise quarter turns that a typed word means.
+pub(crate) fn quarter_turns(typed: &str) -> Option<u8> {
+    match typed.to_lowercase().trim_start_matches('+').trim_end_matches('°') {
+        "0" => Some(0),
+        "90" | "-270" | "right" => Some(1),
+        "180" | "-180" => Some(2),
+        "270" | "-90" | "left" => Some(3),
+        _ => None,
     }
 }
 

@@ -7,6 +7,9 @@ use crdt::{Found, ImageView, ShownNames};
 use node::view::ambiguous_name_failure;
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::arguments::spaced_names::{
+    NAME_WORDS_MAX, find_spaced_name, joined_beginnings, spaced_name_failure,
+};
 use crate::prelude::*;
 use crate::selection::image_choice::{looks_like_pattern, removed_image_named};
 use crate::selection::select::SelectFlags;
@@ -24,13 +27,13 @@ pub struct TypedNames<'a> {
     album: &'a Option<String>,
     names: Vec<&'a mut String>,
     among: Among,
-    /// Whether the names after the first may also be the beginning of a text.
-    may_be_text: bool,
+    /// For `NAME TEXT…`: the first words of the whole line. The names after the first may then also be the beginning of the text.
+    words_with_text: Option<Vec<String>>,
 }
 
 impl<'a> TypedNames<'a> {
     pub(crate) fn new(album: &'a Option<String>, names: impl IntoIterator<Item = &'a mut String>) -> Self {
-        Self { album, names: names.into_iter().collect(), among: Among::Album, may_be_text: false }
+        Self { album, names: names.into_iter().collect(), among: Among::Album, words_with_text: None }
     }
 
     /// Of `NAME TEXT…` only the first word is sure to be a name, and a single word is the text. If the last word was quoted, the
@@ -39,7 +42,12 @@ impl<'a> TypedNames<'a> {
         let is_text_quoted = words.last().is_some_and(|text| text.contains(' '));
         let most = words.len().saturating_sub(1);
         let count = if is_text_quoted { most } else { most.min(1) };
-        Self { may_be_text: true, ..Self::new(album, &mut words[..count]) }
+
+        let text = words.iter().skip(1).flat_map(|text| text.split(' '));
+        let first_words = words.first().map(String::as_str).into_iter().chain(text).take(NAME_WORDS_MAX);
+        let words_with_text = Some(first_words.map(str::to_owned).collect());
+
+        Self { words_with_text, ..Self::new(album, &mut words[..count]) }
     }
 
     pub(crate) fn among(self, among: Among) -> Self {
@@ -71,9 +79,9 @@ impl NameField for Vec<String> {
 }
 
 /// Adds the endings to the names in a request. A name that fits no image stays, and the command says so.
-/// Errors: `ambiguous` if a name fits several images.
+/// Errors: `ambiguous` if a name fits several images; `not_found` if a word may be only a part of a name.
 pub(crate) async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> {
-    let Some(TypedNames { album, names, among, may_be_text }) = request.names_to_complete() else {
+    let Some(TypedNames { album, names, among, words_with_text }) = request.names_to_complete() else {
         return Ok(());
     };
     if names.is_empty() {
@@ -87,11 +95,19 @@ pub(crate) async fn complete_names(request: &mut Request, node: &Handle) -> Resu
         // What is wrong with the album is for the command to say.
         let Ok(album) = node.album(label.as_deref()) else { return Ok(Vec::new()) };
 
+        let spaced_name = match &words_with_text {
+            Some(words) => spaced_name_before_text(node, album, words),
+            None => spaced_name_in_list(album, &typed_names, among),
+        };
+        if let Some(name) = spaced_name {
+            return Err(spaced_name_failure(&name));
+        }
+
         let is_name = |typed: &String| {
             let is_whole = matches!(album.image_named(typed), Found::One(_));
             is_whole || !matches!(whole_name(node, album, typed, among), Ok(None))
         };
-        let is_text = may_be_text && !typed_names.iter().skip(1).all(is_name);
+        let is_text = words_with_text.is_some() && !typed_names.iter().skip(1).all(is_name);
         let count = if is_text { 1 } else { typed_names.len() };
         typed_names[..count].iter().map(|typed| whole_name(node, album, typed, among)).collect()
     };
@@ -105,8 +121,45 @@ pub(crate) async fn complete_names(request: &mut Request, node: &Handle) -> Resu
     Ok(())
 }
 
+/// The name of an image that stands among these names without its quotes. With an added extension, its first word might mean
+/// another image: `photo (1).jpg` begins like `photo.jpg`.
+fn spaced_name_in_list(album: &Album, names: &[String], among: Among) -> Option<String> {
+    if names.len() < 2 {
+        return None;
+    }
+
+    let trash = if matches!(among, Among::Album) { Vec::new() } else { album.gone() };
+    let removed_names: BTreeSet<&str> = trash.iter().map(|image| image.name.as_str()).collect();
+
+    find_spaced_name(names, |text| {
+        let text: String = text.nfc().collect();
+        removed_names.contains(text.as_str()) || !matches!(album.image_named(&text), Found::None)
+    })
+}
+
+/// As [`spaced_name_in_list`], at the beginning of `NAME TEXT…`. A text accepts any words, so here the rest of a short or a removed
+/// name would not make the command fail either.
+fn spaced_name_before_text(node: &Snapshot, album: &Album, words: &[String]) -> Option<String> {
+    let is_in_album = |text: &str| !matches!(album.image_named(text), Found::None);
+    if is_in_album(&words.first()?.nfc().collect::<String>()) {
+        return None;
+    }
+
+    let trash = album.gone();
+    joined_beginnings(words).find(|text| {
+        let text: String = text.nfc().collect();
+        let is_in_trash = trash.iter().any(|image| image.name == text || is_short_for(&text, &image.name));
+        is_in_album(&text) || is_in_trash || !names_in_album(node, album, &text).is_empty()
+    })
+}
+
 /// The name that `typed` is short for; `None` if it means something as it is, or nothing.
-fn whole_name(node: &Snapshot, album: &Album, typed: &str, among: Among) -> Result<Option<String>> {
+pub(crate) fn whole_name(
+    node: &Snapshot,
+    album: &Album,
+    typed: &str,
+    among: Among,
+) -> Result<Option<String>> {
     let typed: String = typed.nfc().collect();
     if looks_like_pattern(&typed) || !matches!(album.image_named(&typed), Found::None) {
         return Ok(None);

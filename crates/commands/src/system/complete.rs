@@ -40,6 +40,7 @@ pub struct NameList {
 impl Command for Names {
     const ACCESS: Access = Access::Terminal;
     const PAUSES_BACKGROUND_WORK: bool = false;
+    takes_flags!();
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let begin = self.begin.to_lowercase();

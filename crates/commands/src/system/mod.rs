@@ -13,6 +13,7 @@ pub mod fsck;
 pub(crate) mod health;
 pub(crate) mod household;
 pub(crate) mod lost_changes;
+pub(crate) mod meanings;
 pub(crate) mod net;
 pub(crate) mod notices;
 pub(crate) mod offline;

@@ -41,7 +41,7 @@ impl Prompt<'_> {
         self.read_command(&words)
     }
 
-    fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
+    pub(super) fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
         let (parsed, parsed_line) = match commands::parse_line_with_flags(words) {
             Ok(parsed) => parsed,
             // clap reports `--help` as an error.

@@ -10,6 +10,7 @@ use crate::doors::interrupt::Interrupt;
 use crate::doors::password::{self, NoPassword};
 use crate::doors::perform::{CommandError, ask_with_progress, run_until_interrupt};
 use crate::doors::report_failure;
+use crate::doors::second_reading::{Place, next_try, parse_again};
 use crate::doors::service::offer;
 use commands::DoorTask;
 use commands::api::{Code, Failure, Reply, Request, Say};
@@ -28,7 +29,8 @@ impl Prompt<'_> {
         interrupt: &mut Interrupt,
     ) -> AfterLine {
         offers::set_album(None);
-        let meaning = match self.parse_line(line) {
+        let parsed = parse_again(self.place(), line, self.parse_line(line), |words| self.read_command(words));
+        let meaning = match Box::pin(parsed).await {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_stop(&self.ui, &failure),
         };
@@ -100,6 +102,14 @@ impl Prompt<'_> {
         }
     }
 
+    fn place(&self) -> Place<'_> {
+        Place {
+            invocation: self.invocation,
+            control: Some(self.host.control.clone()),
+            album: self.album.label(),
+        }
+    }
+
     /// As [`Prompt::run_task`], and keeps what the prompt has to know afterwards: its album, and its last changes and chat lines.
     async fn run_and_remember(
         &mut self,
@@ -116,7 +126,16 @@ impl Prompt<'_> {
             () = interrupt.pressed() => return None,
         };
         let own_task = self.album.apply_to(task.clone(), &self.host.control).await;
-        let result = self.run_task(own_task, ui, is_chat, interrupt).await;
+        let mut result = self.run_task(own_task, ui, is_chat, interrupt).await;
+
+        loop {
+            let place = self.place();
+            let next = Box::pin(next_try(&place, &self.parsed_line, &mut result)).await;
+            let Some((next_task, parsed_line)) = next else { break };
+
+            self.parsed_line = parsed_line;
+            result = Box::pin(self.run_task(next_task, ui, is_chat, interrupt)).await;
+        }
 
         let has_done_nothing =
             matches!(&result, Some(Err(CommandError::Failure(failure))) if failure.code != Code::Partial);

@@ -38,6 +38,11 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         TypedLine::BareCommand(bare) => return Err(bare.failure()),
         TypedLine::Command(words) => words,
     };
+    read_command(invocation, &words, ui)
+}
+
+/// `words` begin with the name of the command, without its slash.
+pub fn read_command(invocation: &Invocation, words: &[String], ui: Ui) -> Result<LineMeaning> {
     // A script may have a million of these, and the parser of flags would take longer over one than its signature does.
     if matches!(&*words[0], "addImage" | "add-image" | "add")
         && !words.iter().any(|word| word.starts_with('-'))
@@ -49,13 +54,13 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
             ParsedLine::default(),
         ));
     }
-    let (line, parsed_line) = match commands::parse_line_with_flags(&words) {
+    let (line, parsed_line) = match commands::parse_line_with_flags(words) {
         Ok(line) => line,
         // clap reports `--help` as an error.
         Err(error) if commands::usage::is_answer(&error) => {
-            return Ok(LineMeaning::Help(HelpPages::for_ui(&ui).for_line(&words)));
+            return Ok(LineMeaning::Help(HelpPages::for_ui(&ui).for_line(words)));
         }
-        Err(error) => return Err(commands::usage::failure_of_line(&error, &words, Spelling::Slash)),
+        Err(error) => return Err(commands::usage::failure_of_line(&error, words, Spelling::Slash)),
     };
     commands::ui::offers::set_album(line.flags.album.clone());
     let flags = invocation.line_flags(line.flags);
@@ -76,7 +81,7 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
         }
         PromptCommand::Common(command) => {
             let task = command.into_task(&invocation.context(&flags));
-            if let Some(question) = Question::of(&task, &words, invocation, &flags) {
+            if let Some(question) = Question::of(&task, words, invocation, &flags) {
                 return Ok(LineMeaning::Question(Box::new(question), ui));
             }
             Ok(LineMeaning::Task(passwords::complete(task?, &[])?, ui, parsed_line))

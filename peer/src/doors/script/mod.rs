@@ -21,11 +21,11 @@ use std::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use self::input::Lines;
-use self::line::{LineMeaning, read_line};
+use self::line::{LineMeaning, read_command, read_line};
 use self::passwords::AfterQuestion;
 use super::interrupt::Interrupt;
 use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request};
-use super::perform::run_until_interrupt;
+use super::second_reading::{Place, parse_again, run_typed_task};
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
 use commands::api::{Request, Result};
 use commands::control::Control;
@@ -135,7 +135,14 @@ impl<'a> Script<'a> {
         }
 
         // A line that is no valid command may be a password that begins with a slash, and more answers may follow it.
-        let meaning = read_line(self.invocation, &line, *ui);
+        let invocation = self.invocation;
+        let mut meaning = read_line(invocation, &line, *ui);
+        if meaning.is_err() {
+            let place = Place::new(invocation, self.host.as_ref().map(|host| host.control.clone()));
+            meaning =
+                Box::pin(parse_again(place, &line, meaning, |words| read_command(invocation, words, *ui)))
+                    .await;
+        }
         if !matches!(meaning, Ok(LineMeaning::Nothing) | Err(_)) {
             self.after_question = AfterQuestion::Nothing;
         }
@@ -241,7 +248,7 @@ impl<'a> Script<'a> {
             let result = tokio::select! {
                 // An answer that has arrived counts, even if the node has ended.
                 biased;
-                result = run_until_interrupt(task.clone(), &control, ui, &mut self.interrupt) => result,
+                result = run_typed_task(self.invocation, task.clone(), &control, ui, &mut self.interrupt) => result,
                 ended = host.ended() => return exit_code_of_ended_task(&task, ended, ui),
             };
             Box::pin(people.leave()).await;

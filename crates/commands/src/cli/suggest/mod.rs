@@ -15,6 +15,7 @@
 //! Opposites are often spelt alike (`import` and `export`, `unrate` and `rate`). So a verb is compared only with verbs, and a word
 //! that negates is never taken for one that does not.
 
+pub(super) mod arguments;
 pub(super) mod opposites;
 mod spelling;
 mod vocabulary;

@@ -173,15 +173,7 @@ impl Arguments {
         let is_only_word = self.words.is_empty() && !self.all;
         let name = quote_if_needed(recipe);
 
-        let failure = if let [first] = &self.words[..]
-            && outline(&strict_form(first)).is_ok()
-        {
-            Failure::new(
-                Code::Usage,
-                "the filter comes last",
-                format!("/filter {name} {}", quote_if_needed(first)),
-            )
-        } else if looks_like_image || is_only_word {
+        let failure = if looks_like_image || is_only_word {
             let hint = format!("it comes last, as in /filter {name} sepia; /filters lists them");
             Failure::new(Code::Usage, format!("no filter is named for {name}"), hint)
         } else {

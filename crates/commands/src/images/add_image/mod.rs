@@ -78,10 +78,14 @@ impl Arguments {
         if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
         }
+
+        // `Summer trip 2024` has the form NAME WORD SIZE too, but a folder of that name goes first.
+        paths::refuse_split_path(&self.paths, context)?;
         if let Some(classic) = classic::with_any_word(&self.paths, context)? {
             return Ok(DoorTask::Ask(classic.into()));
         }
 
+        paths::refuse_stray_word(&self.paths, context)?;
         let paths = paths::resolve_paths(&self.paths, context)?;
         if self.name.is_some() && (paths.len() != 1 || paths[0].is_dir()) {
             let hint = "add the others without --as; each entry then has its file's name";

@@ -83,7 +83,7 @@ impl People {
     fn list(&self, node: &Snapshot) -> Result<PeopleList> {
         let album = node.album(self.album.as_deref())?;
         let people = PhotoPeople::of(node, album);
-        let asked = self.image.as_deref().map(|name| asked_image(album, name)).transpose()?;
+        let asked = self.image.as_deref().map(|name| image_named(album, name)).transpose()?;
         let asked = asked.map(|view| (view.image.hash, people.people_in(&view.image.hash)));
         let in_asked = |person: &Person| {
             let (file, present) = asked.as_ref()?;
@@ -114,16 +114,6 @@ impl People {
             faces_forbidden: album.forbids_faces(),
         })
     }
-}
-
-fn asked_image(album: &Album, name: &str) -> Result<crdt::ImageView> {
-    image_named(album, name).map_err(|mut failure| {
-        if let Some(person) = album.people().named(name) {
-            failure.hint =
-                format!("/getImages --person={} lists their photos", quote_if_needed(&person.name));
-        }
-        failure
-    })
 }
 
 fn count_photos(album: &Album, people: &PhotoPeople<'_>, person: &Person) -> u64 {

@@ -1,0 +1,191 @@
+//! Tells the door what the words of a refused line name in the node: images, removed images, albums, members, tags and people.
+//!
+//! The question travels as an added flag of [`Names`], the request for Tab completion, and the answer as added keys of its reply.
+//! `resolver` draws the conclusions.
+
+use crdt::Found;
+use crdt::story::GoneView;
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::complete::{NameList, Names};
+use crate::albums::list::known_albums;
+use crate::prelude::*;
+use crate::selection::short_names::{Among, whole_name};
+
+/// What a text can name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum NamedKind {
+    Image,
+    /// An image in the trash.
+    Removed,
+    Album,
+    Member,
+    Tag,
+    Person,
+    /// A file or a folder. Only the door finds these, because the node may not be allowed to see them.
+    Path,
+}
+
+/// One thing that a text names.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WordMeaning {
+    pub text: String,
+    pub kind: NamedKind,
+    /// For an image whose file extension was left out: its whole name.
+    #[serde(default)]
+    pub whole_name: Option<String>,
+    /// For a removed image: who removed it.
+    #[serde(default)]
+    pub removed_by: Option<String>,
+    /// For a removed image: how to get it back.
+    #[serde(default)]
+    pub hint: Option<String>,
+}
+
+impl WordMeaning {
+    pub(crate) fn new(text: &str, kind: NamedKind) -> Self {
+        WordMeaning { text: text.to_owned(), kind, whole_name: None, removed_by: None, hint: None }
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        self.whole_name.as_deref().unwrap_or(&self.text)
+    }
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct MeaningFlags {
+    /// The texts to look up, in place of the beginning to complete.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub look_up: BTreeSet<String>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct MeaningKeys {
+    /// The name of the album in which the texts were looked up. Without one, only albums were looked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub looked_in: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub meanings: Vec<WordMeaning>,
+}
+
+impl ReplyKeys for MeaningKeys {}
+
+impl TakesFlags for Names {
+    type Flags = MeaningFlags;
+
+    async fn run_with_flags(
+        self,
+        flags: MeaningFlags,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        if flags.look_up.is_empty() {
+            return crate::command::run_boxed(self, node, progress_sender).await;
+        }
+
+        let find = move |node: &Snapshot| find_meanings(node, self.album.as_deref(), &flags.look_up);
+        let keys = node.read_snapshot(find).await?;
+        Ok(Reply::Names(NameList { names: Vec::new() }).with_keys(&keys))
+    }
+}
+
+fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>) -> MeaningKeys {
+    let albums = known_albums(node).into_iter();
+    let album_names = albums.flat_map(|album| [format!("{}@{}", album.name, album.owner), album.name]);
+    let mut meanings = find_among(texts, album_names, NamedKind::Album);
+
+    let Ok(album) = node.album(label) else { return MeaningKeys { looked_in: None, meanings } };
+
+    let members = album.members().filter(|member| member.role > Role::None);
+    let member_names = members.map(|member| node.name_of(&member.user));
+    let tags = crate::notes::tags::count_tags(album).into_iter().map(|count| count.tag);
+    let people = crate::selection::person::all_names(album).into_iter();
+
+    meanings.extend(find_images(node, album, texts));
+    meanings.extend(find_removed_images(node, album, texts));
+    meanings.extend(find_among(texts, member_names, NamedKind::Member));
+    meanings.extend(find_among(texts, tags, NamedKind::Tag));
+    meanings.extend(find_among(texts, people, NamedKind::Person));
+    MeaningKeys { looked_in: Some(album.name().to_owned()), meanings }
+}
+
+/// Names are stored in this form. A name that was copied on macOS may have another one.
+fn normal_form(text: &str) -> String {
+    text.nfc().collect()
+}
+
+fn without_extension(name: &str) -> &str {
+    name.rsplit_once('.').map_or(name, |(stem, _)| stem)
+}
+
+/// The texts that are one of these names, whatever their letter case.
+fn find_among(
+    texts: &BTreeSet<String>,
+    names: impl Iterator<Item = String>,
+    kind: NamedKind,
+) -> Vec<WordMeaning> {
+    let names: BTreeSet<String> = names.map(|name| name.to_lowercase()).collect();
+
+    let found = texts.iter().filter(|text| names.contains(&normal_form(text).to_lowercase()));
+    found.map(|text| WordMeaning::new(text, kind)).collect()
+}
+
+fn find_images(node: &Snapshot, album: &Album, texts: &BTreeSet<String>) -> Vec<WordMeaning> {
+    // Completing a name takes a look at every image. One such look finds the few texts for which that is worth it.
+    let wanted: BTreeSet<String> = texts.iter().map(|text| normal_form(text)).collect();
+    let short_names: BTreeSet<&String> =
+        album.entry_refs().filter_map(|entry| wanted.get(without_extension(entry.name()))).collect();
+
+    let mut meanings = Vec::new();
+    for text in texts {
+        let name = normal_form(text);
+        let meaning = WordMeaning::new(text, NamedKind::Image);
+
+        if !matches!(album.image_named(&name), Found::None) {
+            meanings.push(meaning);
+        } else if short_names.contains(&name) {
+            // A name that fits several images stays short, and the command lists them.
+            let whole = whole_name(node, album, &name, Among::Album).ok().flatten();
+            meanings.push(WordMeaning { whole_name: Some(whole.unwrap_or(name)), ..meaning });
+        }
+    }
+    meanings
+}
+
+fn find_removed_images(node: &Snapshot, album: &Album, texts: &BTreeSet<String>) -> Vec<WordMeaning> {
+    let trash = album.gone();
+
+    // A later entry replaces an earlier one, so a whole name wins over a short one.
+    let by_short_name = trash.iter().map(|image| (without_extension(&image.name), image));
+    let by_whole_name = trash.iter().map(|image| (image.name.as_str(), image));
+    let by_name: BTreeMap<&str, &GoneView> = by_short_name.chain(by_whole_name).collect();
+
+    let mut meanings = Vec::new();
+    for text in texts {
+        let name = normal_form(text);
+        let Some(&image) = by_name.get(name.as_str()) else { continue };
+
+        let is_own_removal = node.user() == Some(image.removed_by);
+        meanings.push(WordMeaning {
+            whole_name: (image.name != name).then(|| image.name.clone()),
+            removed_by: Some(if is_own_removal { "you".to_owned() } else { node.name_of(&image.removed_by) }),
+            hint: Some(restore_hint(node, album, image)),
+            ..WordMeaning::new(text, NamedKind::Removed)
+        });
+    }
+    meanings
+}
+
+fn restore_hint(node: &Snapshot, album: &Album, image: &GoneView) -> String {
+    let restore = format!("/restore {} brings it back", as_argument(&image.name));
+
+    if rights::require_role(node, album, Role::Contributor).is_ok() && rights::may_restore(node, album, image)
+    {
+        return restore;
+    }
+    let ask = rights::whom_to_ask(node, album, &[image.added_by, image.removed_by]);
+    format!("{restore}, but your role does not allow that; {ask}")
+}

@@ -1,0 +1,186 @@
+//! Gives a refused line to the resolver (`commands::resolver`), which finds the names that were typed without quotes, or else a
+//! better hint. The shell, the prompt and scripts all use this.
+//!
+//! A line is refused either while it is parsed ([`parse_again`]), or by the node ([`next_try`]).
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use super::interrupt::Interrupt;
+use super::perform::{CommandError, run_until_interrupt};
+use super::{Invocation, block_on, read_invocation, report_failure};
+use commands::api::{Failure, Result};
+use commands::command_line::{self, TypedLine};
+use commands::control::Control;
+use commands::extension::ParsedLine;
+use commands::host::Host;
+use commands::names::Spelling;
+use commands::resolver::RefusedLine;
+use commands::ui::{Ui, offers};
+use commands::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+
+/// How long a node may take to start if it is needed only for a hint.
+const START_WAIT: Duration = Duration::from_secs(30);
+
+/// Where a line was typed.
+pub struct Place<'a> {
+    pub invocation: &'a Invocation,
+    /// The connection to the node, if the door has one.
+    pub control: Option<Control>,
+    /// The album of a line that names none. `None` is the current one.
+    pub album: Option<String>,
+}
+
+impl<'a> Place<'a> {
+    /// For the shell and for scripts, whose album is that of the program's `--album`.
+    pub fn new(invocation: &'a Invocation, control: Option<Control>) -> Self {
+        Place { invocation, control, album: invocation.flags.album.clone() }
+    }
+
+    /// The flags that hold for a line with these flags of its own.
+    fn flags(&self, own: GlobalFlags) -> GlobalFlags {
+        let album = own.album.clone();
+        GlobalFlags { album, prompt_album: self.album.clone(), ..self.invocation.line_flags(own) }
+    }
+
+    async fn resolve(&self, line: RefusedLine, failure: Failure) -> Result<Vec<String>> {
+        let own_host = match &self.control {
+            None if line.needs_node() => self.open_host().await,
+            _ => None,
+        };
+        let control = self.control.as_ref().or(own_host.as_ref().map(|host| &host.control));
+
+        let flags = self.flags(GlobalFlags::default());
+        let words = Box::pin(line.resolve(failure, control, &self.invocation.context(&flags))).await;
+
+        if let Some(host) = own_host {
+            host.close().await;
+        }
+        words
+    }
+
+    /// A home without an account has no names, and a typing error must not create a home.
+    async fn open_host(&self) -> Option<Host> {
+        let settings = &self.invocation.settings;
+        if !node::has_account(&settings.home.value) {
+            return None;
+        }
+        tokio::time::timeout(START_WAIT, Box::pin(Host::open(settings))).await.ok()?.ok()
+    }
+
+    fn parse(&self, words: &[String], spelling: Spelling) -> Option<(Result<DoorTask>, ParsedLine)> {
+        let (command, own_flags, parsed_line) = match spelling {
+            Spelling::Shell => {
+                let (cli, parsed_line) = commands::parse_shell_with_flags(with_program_name(words)).ok()?;
+                let Some(ShellCommand::Common(command)) = cli.command else { return None };
+                (command, cli.flags, parsed_line)
+            }
+            Spelling::Slash => {
+                let (line, parsed_line) = commands::parse_line_with_flags(words).ok()?;
+                let PromptCommand::Common(command) = line.command else { return None };
+                (command, line.flags, parsed_line)
+            }
+        };
+
+        let flags = self.flags(own_flags);
+        Some((command.into_task(&self.invocation.context(&flags)), parsed_line))
+    }
+}
+
+fn with_program_name(words: &[String]) -> Vec<OsString> {
+    std::iter::once("calotype").chain(words.iter().map(String::as_str)).map(OsString::from).collect()
+}
+
+/// For a line of the prompt or of a script. `parsed` is what `parse` has made of its words as they were typed.
+pub async fn parse_again<T>(
+    place: Place<'_>,
+    typed: &str,
+    mut parsed: Result<T>,
+    parse: impl Fn(&[String]) -> Result<T>,
+) -> Result<T> {
+    if parsed.is_ok() {
+        return parsed;
+    }
+    let Ok(TypedLine::Command(mut words)) = command_line::read(typed) else { return parsed };
+
+    // This ends, because the resolver returns words only if it has joined some of them.
+    while let Err(failure) = &parsed
+        && let Some(line) = RefusedLine::new(&words, Spelling::Slash, failure)
+    {
+        words = place.resolve(line, failure.clone()).await?;
+        parsed = parse(&words);
+    }
+    parsed
+}
+
+/// For a command of the shell that has not become a task. Returns the exit code.
+pub fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
+    let Some(line) = RefusedLine::new(words, Spelling::Shell, &failure) else {
+        return report_failure(ui, &failure);
+    };
+
+    // The line as a whole may not be valid, but its flags say which home is meant.
+    let offered_album = offers::Scope::of_line().album;
+    let flags = commands::parse_shell_with_flags(with_program_name(&line.general_flags()));
+    let Some((invocation, _)) = flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed).ok()) else {
+        return report_failure(ui, &failure);
+    };
+
+    // Reading the flags without their command has made the hints forget the album.
+    offers::set_album(offered_album);
+
+    let mut resolved = Vec::new();
+    let result = block_on(async {
+        resolved = Place::new(&invocation, None).resolve(line, failure).await?;
+        Ok(0)
+    });
+    match result {
+        Ok(_) => super::run(with_program_name(&resolved)),
+        Err(failure) => report_failure(ui, &failure),
+    }
+}
+
+/// What to carry out instead of a line that the node has refused. If there is nothing, the failure may get a better hint.
+pub async fn next_try(
+    place: &Place<'_>,
+    parsed_line: &ParsedLine,
+    result: &mut Option<Result<(), CommandError>>,
+) -> Option<(DoorTask, ParsedLine)> {
+    let Some(Err(CommandError::Failure(failure))) = result else { return None };
+
+    let spelling = if parsed_line.is_from_shell() { Spelling::Shell } else { Spelling::Slash };
+    let line = RefusedLine::new(parsed_line.typed_words(), spelling, failure)?.after_sending();
+
+    let better_failure = match place.resolve(line, (**failure).clone()).await {
+        Ok(words) => match place.parse(&words, spelling)? {
+            (Ok(task), parsed_line) => return Some((task, parsed_line)),
+            (Err(failure), _) => failure,
+        },
+        Err(failure) => failure,
+    };
+    **failure = better_failure;
+    None
+}
+
+/// As [`run_until_interrupt`], for the line that `control` carries. If the node refuses it, its second reading is carried out.
+pub async fn run_typed_task(
+    invocation: &Invocation,
+    task: DoorTask,
+    control: &Control,
+    ui: &Ui,
+    interrupt: &mut Interrupt,
+) -> Option<Result<(), CommandError>> {
+    let place = Place::new(invocation, Some(control.clone()));
+    let mut attempt = (task, control.parsed_line().clone());
+
+    loop {
+        let (task, parsed_line) = attempt;
+        let control = control.with_flags(&parsed_line);
+        let mut result = Box::pin(run_until_interrupt(task, &control, ui, interrupt)).await;
+
+        match Box::pin(next_try(&place, &parsed_line, &mut result)).await {
+            Some(next) => attempt = next,
+            None => return result,
+        }
+    }
+}
