@@ -1,9 +1,11 @@
 """No photo is lost: random commands and mishaps on real processes, judged by what is on the disks.
 
   1. Once somebody was told "added" or "stored", a photo goes only by the word of a person who was told what would go.
-  2. What `status` calls safe comes back after that computer is destroyed.
-  3. `recover`, `backup`, `fsck` and `vaults --check` end with 0, and `sync` says "switch off", only if that is true.
-  4. Each command that has an effect by crates/commands/src/registry/effects.toml has worked at least once.
+  2. Its album goes on listing it, also after `fsck` and after a restore.
+  3. It reaches only people whom somebody chose.
+  4. What `status` calls safe comes back after that computer is destroyed.
+  5. `recover`, `backup`, `export`, `fsck` and `vaults --check` end with 0, and `sync` says "switch off", only if that is true.
+  6. Each command that has an effect by crates/commands/src/registry/effects.toml has worked at least once.
 
 CALOTYPE names the program. A seed fixes the draws, but not the timing. A failed one prints its commands. The model is in custody/.
 """
@@ -43,7 +45,7 @@ PICTURE_COUNT = 100
 # How often further seeds are played for commands that have not worked yet.
 FURTHER_ROUNDS_MAX = 12
 # Besides commands, a whole run must have had these.
-EVENTS = ("photos from visitors", "photos back from vaults", "photos back from computers", "starts with one album")
+EVENTS = ("photos from visitors", "photos back from vaults", "photos back from computers", "starts with one album", "photos from watched folders")
 
 
 def commands_with_effects() -> set[str]:
@@ -137,7 +139,7 @@ class Run:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seeds", type=int, default=len(THEMES), help="how many (%(default)s); with fewer, point 4 is not checked")
+    parser.add_argument("--seeds", type=int, default=len(THEMES), help="how many (%(default)s); with fewer, point 6 is not checked")
     parser.add_argument("--first", type=int, default=1, help="the first seed (1)")
     parser.add_argument("--stride", type=int, default=1, help=f"from one seed to the next (1); {len(THEMES)} stays with one topic")
     parser.add_argument("--steps", type=int, default=20, help="how many each seed draws (20)")
@@ -169,7 +171,7 @@ def main() -> None:
         run.play_seeds(dict.fromkeys(seeds, arguments.prefer))
         missing = run.draw_the_rest(commands | set(EVENTS)) if len(seeds) >= len(THEMES) else []
 
-    counted = [*sorted(commands), *EVENTS, "fires", "kill", "full computers", "full storage"]
+    counted = [*sorted(commands), *EVENTS, "damaged databases", "exported trees", "fires", "kill", "full computers", "full storage"]
     print(", ".join(f"{run.worked[name]} {name}" for name in counted))
     if missing:
         print(f"these have never worked: {', '.join(missing)}")

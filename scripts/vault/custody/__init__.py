@@ -6,6 +6,8 @@
   ledger.py     reads vaults without the program
   web_space.py  a web server for published links
   rules.py      when a photo may be gone, and when it may be called safe
+  listings.py   when an album may stop listing a photo
+  leaks.py      who may get a photo
   rescue.py     gets photos back as a person would
   drawing.py    the list of steps, and how a seed chooses among them
   steps/        the steps, each with the promises of its own command

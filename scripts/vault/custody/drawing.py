@@ -10,22 +10,26 @@ from dataclasses import dataclass
 
 from .world import World
 
-TOPICS = ("household", "links", "members", "trash", "backups", "vaults", "phones", "account")
+# The gate plays the first few seeds, from 1 on.
+TOPICS = ("household", "repairs", "trees", "folders", "links", "members", "trash", "backups", "vaults", "phones", "account")
 # How much a step's weight counts in the seed's second topic, and the weight of steps of neither topic.
 SECOND_TOPIC_SHARE = 0.2
 STRAY_WEIGHT = 0.03
 WANTED_WEIGHT = 20
 
-# Faults in a vault's upkeep need even longer chains. Some seeds therefore go round one of these, and jump within it now and then.
-ROUNDS = (
-    "add trust_and_free plug_or_unplug link lose plug_or_unplug add_vault remove_vault add_vault",
-    "link add add plug_or_unplug revoke shut_out_user plug_or_unplug sync accept recover trust_and_free",
-    "link add trust_and_free garble_log tidy tidy purge remove_vault add_vault",
-    "add trust_and_free damage_pack check_vaults check_vaults damage_log purge add_vault sync",
-    "add free_all_albums plug_or_unplug continue_album plug_or_unplug add purge delete_former_vault hand_over_album check_vaults recover",
-)
+# Some faults need even longer chains. Some seeds therefore go round one of these, and jump within it now and then.
+ROUNDS = {
+    "changing vaults": "add trust_and_free plug_or_unplug link lose plug_or_unplug add_vault remove_vault add_vault",
+    "shutting out": "link add add plug_or_unplug revoke shut_out_user plug_or_unplug sync accept recover trust_and_free",
+    "tidying": "link add trust_and_free garble_log tidy tidy purge remove_vault add_vault",
+    "damaged vaults": "add trust_and_free damage_pack check_vaults check_vaults damage_log purge add_vault sync",
+    "heirs": "add free_all_albums plug_or_unplug continue_album plug_or_unplug add purge delete_former_vault hand_over_album check_vaults recover",
+    "damaged homes": "add back_up damage_database back_up restore_backup rot check_home",
+    "moving trees": "add export_tree rot change_date export_tree remove export_tree purge export_tree",
+    "changing albums": "change_current_album take_photo add export_tree add_pictures_folder export_into_pictures set_watch_folder",
+}
 JUMP_CHANCE = 0.25
-THEMES = TOPICS + ROUNDS
+THEMES = (*TOPICS, *ROUNDS)
 
 Action = Callable[[World], None]
 

@@ -4,13 +4,15 @@ from contextlib import ExitStack, suppress
 from itertools import islice
 
 from .drawing import ROUNDS, STEPS, THEMES, draw_by_topic, go_round
+from .leaks import check_nothing_leaks
+from .listings import check_albums
 from .rescue import (
     can_be_asked_for,
     get_back_from_computers,
     get_back_from_vaults,
     repair_storages,
 )
-from .rules import check_nothing_is_lost, check_status
+from .rules import check_archives_keep_last_copies, check_nothing_is_lost, check_status
 from .steps import account, mishaps
 from .things import Broken, NotPossible
 from .world import World
@@ -20,7 +22,7 @@ DISTURBANCE_CHANCE = 0.12
 DRAWS_PER_STEP = 30
 # A step of at least this weight in the seed's topic is tried at the end, if it was not drawn before.
 MAIN_STEP_WEIGHT = 1.5
-# What a topic is about is there from the start.
+# What a theme is about is there from the start. The other rounds are about vaults.
 OPENINGS = {
     "household": ["switch_on", "add_person", "add"],
     "links": ["new_member", "publish", "publish"],
@@ -30,6 +32,12 @@ OPENINGS = {
     "vaults": ["add_vault", "switch_on"],
     "phones": ["connect_phone"],
     "account": ["switch_on"],
+    "repairs": ["add", "back_up"],
+    "trees": ["add", "export_tree"],
+    "folders": ["create_album", "add", "new_member", "set_watch_folder"],
+    "damaged homes": [],
+    "moving trees": [],
+    "changing albums": ["create_album", "new_member", "set_watch_folder"],
 }
 
 
@@ -48,6 +56,8 @@ def take(world: World, name: str, disturbance_chance: float = 0) -> bool:
     if len(world.story) == line_count:
         return False
     check_nothing_is_lost(world, name)
+    check_archives_keep_last_copies(world, name)
+    check_nothing_leaks(world)
     return not is_disturbed or world.command_count > command_count
 
 
@@ -60,7 +70,7 @@ def begin(world: World, theme: str) -> None:
 
     for name in OPENINGS.get(theme, ["add_vault"]):
         take(world, name)
-    if theme in ROUNDS and ("continue_album" in theme or world.happens(0.4)):
+    if theme in ROUNDS and len(world.computers) == 1 and (theme == "heirs" or world.happens(0.4)):
         take(world, "new_member")
 
 
@@ -68,6 +78,10 @@ def get_all_back(world: World) -> None:
     for computer in world.computers:
         world.switch_off(computer)
     repair_storages(world)
+
+    for home in world.homes():
+        check_albums(world, home, "the last step")
+    check_nothing_leaks(world)
 
     wanted = {photo for photo in world.existing() if can_be_asked_for(photo)}
     in_vaults = wanted & world.in_vaults()
@@ -78,7 +92,7 @@ def get_all_back(world: World) -> None:
 
 def play_round(world: World, theme: str, step_count: int) -> None:
     # Many of a round's steps lack what they need, so it gets half as many again.
-    for name in islice(go_round(world.chance, theme.split()), step_count * 3 // 2):
+    for name in islice(go_round(world.chance, ROUNDS[theme].split()), step_count * 3 // 2):
         take(world, name)
 
 
@@ -97,6 +111,8 @@ def play_topic(world: World, topic: str, step_count: int, wanted: set[str]) -> N
     for name in left_out:
         take(world, name)
 
+    # Only a restore shows what a backup is worth.
+    take(world, "restore_backup")
     take(world, "forty_days_pass")
     if len(world.computers) > 1:
         for computer in world.computers:

@@ -63,6 +63,29 @@ def check_nothing_is_lost(world: World, step_name: str) -> None:
     world.expected -= lost | taken
 
 
+def check_archives_keep_last_copies(world: World, step_name: str) -> None:
+    """No command asks a person to give up what is in a backup or a tree. Even `purge` says that those keep their files."""
+    in_archives = world.in_archives()
+    world.archived |= in_archives
+    if not world.archived:
+        return
+
+    existing = world.existing()
+    if world.archived - in_archives - existing:
+        with world.all_off():
+            lost = world.archived - world.in_archives() - world.existing()
+
+        purged = {photo for photo in lost if photo.all_purges()}
+        world.require_none(purged, f"a purged photo has left a backup or a tree, and is nowhere (seen after {step_name})")
+        world.require_none(lost - purged, f"the last copy was deleted in a backup or a tree (seen after {step_name})")
+        world.archived -= lost
+
+    # A lost photo that an archive has given back is under the first rule again.
+    world.expected |= world.archived & existing
+    # An archive may drop a mere copy. That of a purged photo is none, since the other places are about to delete theirs.
+    world.archived = {photo for photo in world.archived if photo in in_archives or photo.all_purges()}
+
+
 def believable_places(world: World, computer: Computer, photo: Photo) -> set[str]:
     """The other places where a computer may believe a photo to be. It cannot know of a fire elsewhere, only of a long silence."""
     recent = {name for name, day in photo.last_seen.items() if world.day - day <= SILENT_DAYS_MAX}

@@ -58,6 +58,8 @@ class Disk:
 class Album:
     name: str
     owner: str
+    # Everybody whom a person has ever let in.
+    readers: set[str] = field(default_factory=set)
     # Somebody has quit or deleted it, or has lost a role in it. The model then does not know who can still open it.
     has_lost_members: bool = False
     removed_users: set[str] = field(default_factory=set)
@@ -66,9 +68,31 @@ class Album:
 
 
 @dataclass(eq=False)
+class Folders:
+    """A person's folders on an external disk, which outlives their computer."""
+
+    pictures: Path
+    # It has the backup and the exported tree. Some people keep it inside `pictures`.
+    archive: Path
+    # The photos that the person has put into `pictures`.
+    own_photos: list["Photo"] = field(default_factory=list)
+    # The photos whose file in the tree was damaged by a mishap.
+    damaged_in_tree: set["Photo"] = field(default_factory=set)
+
+    @property
+    def backup(self) -> Path:
+        return self.archive / "backup"
+
+    @property
+    def tree(self) -> Path:
+        return self.archive / "tree"
+
+
+@dataclass(eq=False)
 class Computer:
     name: str
     disk: Disk
+    folders: Folders
     # The first is the owner's. The others belong to the people of the household.
     homes: list["Home"] = field(default_factory=list)
     node: Process | None = None
@@ -79,6 +103,8 @@ class Computer:
     is_shut_out: bool = False
     # The names of computers that it knows to be gone: it has revoked them, or was restored from their backup.
     knows_gone: set[str] = field(default_factory=set)
+    # The album for which its owner has set `watch_folder`.
+    watches_for: Album | None = None
 
 
 @dataclass(eq=False)
@@ -91,6 +117,10 @@ class Home:
     vaults: list[tuple[Album, str]] = field(default_factory=list)
     # Its user has asked it to give up originals that have a copy elsewhere.
     may_free: bool = False
+    # What it was seen to list, or has said that it added.
+    entries: set["Entry"] = field(default_factory=set)
+    # The removals that were typed here, as album and user.
+    has_removed: set[tuple[Album, str]] = field(default_factory=set)
 
     @property
     def is_first(self) -> bool:
@@ -106,6 +136,9 @@ class Photo:
     added_in: Home
     # The album that it was added to, and then those that it was copied to.
     albums: list[Album]
+    # The albums that a person has named for it, whether the command worked or not, and the people who may therefore get it.
+    chosen_albums: set[Album] = field(default_factory=set)
+    audience: set[str] = field(default_factory=set)
     removed_by: set[str] = field(default_factory=set)
     # By whom it was purged, and in which album.
     purges: set[tuple[str, Album]] = field(default_factory=set)
@@ -116,6 +149,10 @@ class Photo:
     # For a visitor's photo: the sealed files on the web space.
     pieces: list[Path] = field(default_factory=list)
 
+    def choose(self, album: Album) -> None:
+        self.chosen_albums.add(album)
+        self.audience |= album.readers
+
     def is_on_web_space(self) -> bool:
         return bool(self.pieces) and all(piece.exists() for piece in self.pieces)
 
@@ -123,6 +160,9 @@ class Photo:
         """An owner who lets the trash expire purges whatever is removed."""
         expired = {(album.owner, album) for album in self.albums if album.has_expiring_trash and self.removed_by}
         return self.purges | expired
+
+
+Entry = tuple[Album, Photo]
 
 
 @dataclass(eq=False)
@@ -183,3 +223,5 @@ class Backup:
     # Those that the home had when the backup was made.
     links: list[Link] = field(default_factory=list)
     phones: list[Phone] = field(default_factory=list)
+    # For each user: what their home listed at this backup, or at an earlier one into the same folder.
+    entries: dict[str, set[Entry]] = field(default_factory=dict)

@@ -16,6 +16,7 @@ from .things import (
     Backup,
     Computer,
     Disk,
+    Folders,
     Home,
     Link,
     NotPossible,
@@ -33,13 +34,17 @@ PHOTO_BYTES = 70_000
 SMALL_LIMIT = "20MB"
 LARGE_PHOTO_BYTES = 10_100_000
 WEB_SPACE = "web space"
+END_OF_JPEG = b"\xff\xd9"
+# Most losses take several steps with one photo.
+SAME_PHOTO_CHANCE = 0.5
 
 T = TypeVar("T")
 
 
 def padded(jpeg: bytes, size: int, chance: random.Random) -> bytes:
     """Fills a JPEG up with random bytes behind its end, where cameras put data of their own."""
-    return jpeg + chance.randbytes(size - len(jpeg))
+    # A watched folder takes a file without the end mark for one that is still being copied.
+    return jpeg + chance.randbytes(size - len(jpeg) - len(END_OF_JPEG)) + END_OF_JPEG
 
 
 class World(Processes):
@@ -69,13 +74,17 @@ class World(Processes):
         self.phones: list[Phone] = []
         self.links: list[Link] = []
         self.backups: list[Backup] = []
+        self.folders: list[Folders] = []
         # For each user, whose recovery words bring them back. The people of a household never write down their own.
         self.rescuer_of: dict[str, str] = {}
 
-        # All photos that somebody was told were added or stored, by their size.
+        # All photos that somebody was told were added or stored, or has put into a watched folder, by their size.
         self.photos: dict[int, Photo] = {}
-        # Those of them whose last copy neither a mishap nor `delete-set-aside` has taken.
+        # The acknowledged ones whose last copy neither a mishap nor `delete-set-aside` has taken.
         self.expected: set[Photo] = set()
+        # Those that a backup or an exported tree is relied on to keep.
+        self.archived: set[Photo] = set()
+        self.last_photo: Photo | None = None
 
     def complain(self, promise: str, details: str = "") -> None:
         if promise not in self.findings:
@@ -116,7 +125,12 @@ class World(Processes):
 
     def any_photo(self) -> tuple[Home, Album, Photo]:
         photos = [photo for photo in self.photos.values() if not photo.purges]
-        return self.pick((home, album, photo) for home, album in self.memberships() for photo in photos if album in photo.albums)
+        if self.last_photo and not self.last_photo.purges and self.happens(SAME_PHOTO_CHANCE):
+            photos = [self.last_photo]
+
+        home, album, photo = self.pick((home, album, photo) for home, album in self.memberships() for photo in photos if album in photo.albums)
+        self.last_photo = photo
+        return home, album, photo
 
     # New things
 
@@ -133,6 +147,15 @@ class World(Processes):
         (disk.folder / "vaults").mkdir()
         return Storage(name, disk.folder / "vaults", disk)
 
+    def new_folders(self, name: str) -> Folders:
+        pictures = self.folder / f"pictures-{name}"
+        archive = pictures / "archive" if self.happens(0.5) else self.folder / f"archive-{name}"
+        pictures.mkdir()
+        archive.mkdir()
+
+        self.folders.append(Folders(pictures, archive))
+        return self.folders[-1]
+
     def require_room_for_computer(self) -> None:
         if len(self.computers) >= COMPUTERS_MAX:
             raise NotPossible
@@ -141,7 +164,7 @@ class World(Processes):
     def new_computer(self, user: str) -> Iterator[Home]:
         """The computer takes part from now on, unless setting it up fails."""
         name = f"pc{len(self.computers) + len(self.gone) + 1}"
-        computer = Computer(name, self.new_disk(name))
+        computer = Computer(name, self.new_disk(name), self.new_folders(name))
         computer.homes.append(Home(user, computer.disk.folder / "home", computer))
         settings = computer.disk.folder / ".config/calotype/config.toml"
         settings.parent.mkdir(parents=True)
@@ -158,6 +181,7 @@ class World(Processes):
         number = self.next_number()
         picture = picture or self.pictures[number % len(self.pictures)]
         photo = Photo(f"photo-{number}.jpg", padded(picture.read_bytes(), size + number, self.chance), home, [album])
+        photo.choose(album)
         (self.folder / photo.name).write_bytes(photo.content)
         return photo
 
@@ -171,6 +195,19 @@ class World(Processes):
         self.photos[len(photo.content)] = photo
         self.expected.add(photo)
 
+        # A visitor's photo waits on the web space first.
+        if not photo.pieces:
+            photo.added_in.entries.add((photo.albums[0], photo))
+
+    def share(self, album: Album, *users: str) -> None:
+        """A person chooses who gets an album, with all that was chosen for it. That counts even if the command then fails."""
+        album.readers.update(users)
+        for photo in self.photos.values():
+            if album in photo.chosen_albums:
+                photo.audience.update(users)
+        for home in self.homes():
+            home.has_removed -= {(album, user) for user in users}
+
     # What the program says
 
     def named(self, images: Iterable[dict[str, Any]]) -> set[Photo]:
@@ -178,7 +215,15 @@ class World(Processes):
 
     def listed(self, home: Home, album: Album) -> set[Photo]:
         """The photos that an album shows in a home, with or without their originals."""
-        return self.named(self.ask(home, "get-images", "--album", album.name).get("images", []))
+        photos = self.named(self.ask(home, "get-images", "--album", album.name).get("images", []))
+        for photo in photos:
+            self.note_entry(home, album, photo)
+        return photos
+
+    def note_entry(self, home: Home, album: Album, photo: Photo) -> None:
+        home.entries.add((album, photo))
+        if album not in photo.albums:
+            photo.albums.append(album)
 
     def find_homes_and_albums(self, computer: Computer) -> None:
         """Learns what a recovery or a restore has brought."""
@@ -226,7 +271,7 @@ class World(Processes):
         return {photo for storage in self.storages for photo in self.in_vaults_below(storage.folder)}
 
     def places(self) -> dict[str, set[Photo]]:
-        """What each place has now. A backup is no such place: the program may delete nothing because of one."""
+        """What each place has now. A backup or a tree is no such place: the program may delete nothing because of one."""
         places = {WEB_SPACE: {photo for photo in self.photos.values() if photo.is_on_web_space()}}
         places |= {computer.name: self.on_computer(computer) for computer in self.computers}
         places |= {storage.name: self.in_vaults_below(storage.folder) for storage in self.storages}
@@ -240,6 +285,9 @@ class World(Processes):
 
     def existing(self) -> set[Photo]:
         return set().union(*self.places().values())
+
+    def in_archives(self) -> set[Photo]:
+        return {photo for folders in self.folders for folder in (folders.backup, folders.tree) for photo in self.photos_below(folder)}
 
     # Mishaps
 
@@ -261,6 +309,7 @@ class World(Processes):
         """What is destroyed in here is not the program's fault. No node runs, or one might act on a proof from a moment before."""
         with self.all_off():
             before = self.places()
+            anywhere_before = self.in_archives().union(*before.values())
             yield
             after = self.places()
 
@@ -269,6 +318,7 @@ class World(Processes):
                 for photo in photos - after.get(name, set()):
                     photo.destroyed_in.add(name)
                 self.expected -= photos - remaining
+            self.archived -= anywhere_before - remaining - self.in_archives()
 
     def destroy(self, computer: Computer) -> None:
         with self.mishap():

@@ -3,6 +3,8 @@
 from . import (
     account,
     backups,
+    databases,
+    folders,
     household,
     keeping,
     links,
@@ -10,8 +12,24 @@ from . import (
     mishaps,
     photos,
     succession,
+    trees,
     uploads,
     vaults,
 )
 
-__all__ = ["account", "backups", "household", "keeping", "links", "members", "mishaps", "photos", "succession", "uploads", "vaults"]
+__all__ = [
+    "account",
+    "backups",
+    "databases",
+    "folders",
+    "household",
+    "keeping",
+    "links",
+    "members",
+    "mishaps",
+    "photos",
+    "succession",
+    "trees",
+    "uploads",
+    "vaults",
+]

@@ -22,7 +22,7 @@ def register(world: World, user: str) -> Home:
     return home
 
 
-@draws("register", members=0.3, household=0.3, phones=0.7, account=0.5)
+@draws("register", members=0.3, household=0.3, phones=0.7, account=0.5, repairs=0.3, trees=0.3)
 def new_member(world: World) -> None:
     world.require_room_for_computer()
     owner, album = world.any_own_album()

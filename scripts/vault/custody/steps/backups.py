@@ -4,6 +4,7 @@ from contextlib import suppress
 from urllib.error import HTTPError
 
 from ..drawing import draws
+from ..listings import check_albums
 from ..processes import comes_true
 from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_below
 from ..world import World
@@ -20,7 +21,7 @@ def has_rotten_file(world: World, computer: Computer) -> bool:
     return False
 
 
-@draws("fsck", may_be_disturbed=True, backups=2, household=1.5)
+@draws("fsck", may_be_disturbed=True, backups=2, household=1.5, repairs=1.5, trees=0.7)
 def check_home(world: World) -> None:
     computer = world.pick(world.computers)
     world.do(computer.homes[0], "fsck")
@@ -36,19 +37,25 @@ def called_lost(world: World, home: Home, among: set[Photo]) -> set[Photo]:
     return lost & among
 
 
-@draws("backup", may_be_disturbed=True, backups=5, household=1, links=1.5, phones=1)
+@draws("backup", may_be_disturbed=True, backups=5, household=1, links=1.5, phones=1, repairs=4, trees=0.5, folders=0.7)
 def back_up(world: World) -> None:
-    computer = world.pick(world.computers)
+    back_up_computer(world, world.pick(world.computers))
+
+
+def back_up_computer(world: World, computer: Computer) -> None:
     home = computer.homes[0]
-    folder = world.folder / f"backup-{computer.name}"
+    folder = computer.folders.backup
     before = {photo for photo in world.on_computer(computer) if not photo.all_purges()}
     lost = called_lost(world, home, world.photos_below(folder) - before)
 
     world.do(home, "backup", folder)
     links = [link for link in world.links if link.home is home]
     phones = [phone for phone in world.phones if phone.home is home]
+    # What the home has lost since an earlier backup must stay in the folder.
+    earlier = next((backup.entries for backup in world.backups if backup.folder == folder), {})
+    entries = {each.user: each.entries | earlier.get(each.user, set()) for each in computer.homes}
     world.backups = [backup for backup in world.backups if backup.folder != folder]
-    world.backups.append(Backup(folder, home, links, phones))
+    world.backups.append(Backup(folder, home, links, phones, entries))
 
     after = world.on_computer(computer)
     world.require_none((before & after) - world.photos_below(folder), "backup ends with 0, but lacks photos that are on this computer")
@@ -75,7 +82,7 @@ def check_link_works_again(world: World, link: Link) -> None:
         world.require_none(waiting(), "a restored home does not take in what waits at its link")
 
 
-@draws("restore-backup", backups=1.5, household=0.5, links=1.5, phones=0.7)
+@draws("restore-backup", backups=1.5, household=0.5, links=1.5, phones=0.7, repairs=0.7, trees=0.3)
 def restore_backup(world: World) -> None:
     """A restored home is the same device as the old one, so the old computer breaks first."""
     backup = world.pick(backup for backup in world.backups if not backup.home.computer.is_shut_out)
@@ -93,10 +100,13 @@ def restore_backup(world: World) -> None:
 
     if old.is_first:
         home.computer.knows_gone.add(old.computer.name)
+        home.computer.folders = old.computer.folders
     world.find_homes_and_albums(home.computer)
     world.find_vaults(home)
     for restored in home.computer.homes:
         restored.may_free = old.may_free or any(other.may_free for other in old.computer.homes)
+        restored.entries = set(backup.entries.get(restored.user, ()))
+        check_albums(world, restored, "restore-backup")
 
     if set(backup.phones) & set(world.phones) and not world.ask(home, "connections").get("connections"):
         world.complain("after a restore nothing says that a phone has to be connected again", home.computer.name)

@@ -14,13 +14,14 @@ def any_person(world: World) -> Home:
     return world.pick(home for home in world.homes() if not home.is_first)
 
 
-@draws("household add", household=1, backups=1, phones=0.5)
+@draws("household add", household=1, backups=1, phones=0.5, repairs=0.2, trees=0.3, folders=0.2)
 def add_person(world: World) -> None:
     first = world.pick(home for home in world.first_homes() if len(home.computer.homes) < HOMES_MAX)
     album = world.pick(album for album in first.albums if album.owner == first.user)
     user = f"child{world.next_number()}"
     home = Home(user, first.path / "household" / user, first.computer)
 
+    world.share(album, user)
     world.switch_on(first.computer)
     result = world.run(first, "household", "add", user, "--album", album.name)
     if (home.path / "account.json").exists():
@@ -55,7 +56,7 @@ def remove_person(world: World) -> None:
             home.computer.homes.remove(home)
 
     if flags:
-        world.backups.append(Backup(folder, home))
+        world.backups.append(Backup(folder, home, entries={home.user: home.entries}))
     for album in first.albums:
         images = world.ask(first, "holders", "--album", album.name).get("images", [])
         stale = [image for image in images for holder in image["holders"] if holder["user"] == home.user and holder.get("on_this_computer")]

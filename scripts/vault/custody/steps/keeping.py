@@ -39,7 +39,7 @@ def free_album(world: World, home: Home, album: Album) -> None:
     world.require_none(unproved, "free-space has freed photos that no other place has")
 
 
-@draws("free-space", may_be_disturbed=True, household=5, members=1.5, account=1, phones=0.5)
+@draws("free-space", may_be_disturbed=True, household=5, members=1.5, account=1, phones=0.5, trees=0.3, repairs=0.3)
 def free_space(world: World) -> None:
     free_album(world, *world.any_album())
 
@@ -95,7 +95,7 @@ def export_album(world: World) -> None:
     world.do(home, "export", f"export-{world.next_number()}", "--album", album.name)
 
 
-@draws("delete-set-aside", household=0.5, members=1, trash=1.5)
+@draws("delete-set-aside", household=0.5, members=1, trash=1.5, repairs=0.3)
 def delete_set_aside(world: World) -> None:
     home = world.pick(home for home in world.homes() if files_below(home.path / "set-aside"))
     folder = world.pick(world.ask(home, "storage").get("set_aside", []))

@@ -20,6 +20,7 @@ def publish(world: World) -> None:
     home, album = world.pick((home, album) for home, album in world.memberships() if home not in publishers)
     limit = ["--up-to", SMALL_LIMIT] if world.happens(0.3) else []
 
+    world.share(album, "visitors")
     world.do(home, "web-space", world.web_space.folder, "--url", world.web_space.url)
     reply = world.do(home, "publish", "--add", *limit, "--album", album.name)
     world.links.append(Link(home, album, reply["id"], reply["url"], has_limit=bool(limit)))

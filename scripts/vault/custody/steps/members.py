@@ -24,6 +24,7 @@ def bring_together(world: World, host: Home, guest: Home, albums: list[Album]) -
 
 
 def let_in(world: World, owner: Home, album: Album, guest: Home) -> None:
+    world.share(album, guest.user)
     if owner.computer.node and world.happens(0.6):
         code = world.do(owner, "invite", album.name)["code"]
         world.do(guest, "join", code, "--timeout", "20s")
@@ -41,7 +42,7 @@ def share_album(world: World) -> None:
     let_in(world, owner, album, world.pick(home for home in outsiders if home.user != owner.user))
 
 
-@draws("enter-album", members=1.5, links=0.7, trash=1, account=1)
+@draws("enter-album", members=1.5, links=0.7, trash=1, account=1, folders=1, repairs=0.5, trees=0.5)
 def meet(world: World) -> None:
     host = world.pick(world.homes())
     guest = world.pick(home for home in world.homes() if home.computer is not host.computer)
@@ -70,6 +71,7 @@ def remove_user(world: World) -> None:
     album.has_lost_members = True
     world.do(owner, "remove-user", user, "--yes", "--album", album.name)
     album.removed_users.add(user)
+    owner.has_removed.add((album, user))
 
 
 @draws("remove-user")
@@ -112,7 +114,7 @@ def accept(world: World) -> None:
     accept_held(world, *world.any_album())
 
 
-@draws("quit-album", "delete-album", may_be_disturbed=True, members=0.7, household=0.1, links=0.2, phones=0.3, backups=0.3)
+@draws("quit-album", "delete-album", may_be_disturbed=True, members=0.7, household=0.1, links=0.2, phones=0.3, backups=0.3, trees=0.3, folders=0.3)
 def quit_album(world: World) -> None:
     home, album = world.any_album()
     album.has_lost_members = True

@@ -15,18 +15,18 @@ from ..rescue import (
     repair_storages,
 )
 from ..rules import check_status
-from ..things import NotPossible, Storage, files_below
+from ..things import NotPossible, Photo, Storage, files_below
 from ..world import World
 
 # Power and time
 
 
-@draws("up", household=4, members=3, trash=3, phones=5, backups=3, account=3, vaults=2, links=4)
+@draws("up", household=4, members=3, trash=3, phones=5, backups=3, account=3, vaults=2, links=4, repairs=0.7, trees=0.7, folders=1)
 def switch_on(world: World) -> None:
     world.switch_on(world.pick(computer for computer in world.computers if not computer.node))
 
 
-@draws(household=0.3, members=1, trash=0.7, phones=1, links=0.5, account=0.5)
+@draws(household=0.3, members=1, trash=0.7, phones=1, links=0.5, account=0.5, repairs=0.5, trees=0.5, folders=0.5)
 def switch_off_or_kill(world: World) -> None:
     computer = world.pick(computer for computer in world.computers if computer.node)
     world.pick([world.switch_off, world.kill])(computer)
@@ -118,16 +118,27 @@ def fire_if_safe(world: World) -> None:
     get_back_from_vaults(world, lacking & world.in_vaults(), is_alone=False)
 
 
-@draws(backups=2, household=1, members=0.3, vaults=0.3)
-def rot(world: World) -> None:
+def rot_file(world: World, path: Path, photo: Photo) -> None:
     """The file is changed in place, so all its hard links are damaged too."""
+    way = world.pick(["garbled", "garbled", "garbled", "cut", "deleted"])
+    world.tell(f"{photo.name} is {way} in {path.parent}")
+    world.last_photo = photo
+
+    path.chmod(0o600)
+    if way == "deleted":
+        path.unlink()
+    else:
+        # Half of a photo does not have the size of another.
+        path.write_bytes(photo.content[::-1] if way == "garbled" else photo.content[: len(photo.content) // 2])
+
+
+@draws(backups=2, household=1, members=0.3, vaults=0.3, repairs=1.5, trees=2.5)
+def rot(world: World) -> None:
     home = world.pick(world.homes())
     path, photo = world.pick(world.copies_below(home.path / "blobs"))
     with world.mishap():
         if path.exists():
-            world.tell(f"{photo.name} rots in {home.path}")
-            path.chmod(0o600)
-            path.write_bytes(photo.content[::-1])
+            rot_file(world, path, photo)
             photo.destroyed_in.add(home.computer.name)
 
 

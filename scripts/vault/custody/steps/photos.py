@@ -11,25 +11,29 @@ ALBUMS_EACH_MAX = 2
 
 
 def create_album_in(world: World, home: Home) -> None:
-    album = Album(f"{home.user}-{world.next_number()}", home.user)
+    album = Album(f"{home.user}-{world.next_number()}", home.user, readers={home.user})
     world.do(home, "create-album", album.name)
     world.albums.append(album)
     home.albums.append(album)
     home.vaults += [(album, name) for name in sorted({name for _, name in home.vaults}) if name.endswith("-all")]
 
 
-@draws("create-album", trash=2, members=1, vaults=0.5, household=0.3)
+@draws("create-album", folders=1, trash=2, members=1, vaults=0.5, household=0.3)
 def create_album(world: World) -> None:
     create_album_in(world, world.pick(home for home in world.homes() if len(home.albums) < ALBUMS_EACH_MAX))
 
 
 def add_photos(world: World, home: Home, album: Album, count: int, picture: Path | None = None, size: int = PHOTO_BYTES) -> None:
     photos = {photo.name: photo for photo in (world.new_photo(home, album, picture, size) for _ in range(count))}
+    # Only the home that has removed somebody surely knows of it.
+    for photo in photos.values():
+        photo.audience -= {user for other, user in home.has_removed if other is album}
+
     for image in world.run(home, "add-image", *photos, "--album", album.name).reply.get("added", []):
         world.acknowledge(photos[image["name"]])
 
 
-@draws("add-image", may_be_disturbed=True, household=4, members=4, trash=5, backups=2, vaults=3, account=3)
+@draws("add-image", may_be_disturbed=True, household=4, members=4, trash=5, backups=2, vaults=3, account=3, repairs=3, trees=2, folders=1)
 def add(world: World) -> None:
     add_photos(world, *world.any_album(), world.chance.randint(1, 2))
 
@@ -51,20 +55,19 @@ def keep_from_stage(world: World) -> None:
     world.do(home, "stage", "close", "--album", album.name)
 
 
-@draws("copy-image", "move-image", trash=3, members=1, household=0.5)
+@draws("copy-image", "move-image", trees=0.7, trash=3, members=1, household=0.5)
 def copy_or_move(world: World) -> None:
     home, album, photo = world.any_photo()
     target = world.pick(other for other in home.albums if other not in photo.albums)
     command = world.pick(["copy-image", "move-image"])
 
+    photo.choose(target)
     world.run(home, command, photo.name, "--to", target.name, "--album", album.name)
-    if photo in world.listed(home, target):
-        photo.albums.append(target)
-        if command == "move-image":
-            photo.removed_by.add(home.user)
+    if photo in world.listed(home, target) and command == "move-image":
+        photo.removed_by.add(home.user)
 
 
-@draws("remove-image", may_be_disturbed=True, trash=3, phones=1, vaults=0.5)
+@draws("remove-image", may_be_disturbed=True, trash=3, phones=1, vaults=0.5, trees=1.2, repairs=0.3)
 def remove(world: World) -> None:
     home, album, photo = world.any_photo()
     photo.removed_by.add(home.user)
@@ -80,9 +83,9 @@ def work_in_one_album(world: World) -> None:
         create_album_in(world, home)
 
     other = world.pick(other for other in home.albums if other is not album)
+    photo.choose(other)
     world.run(home, "copy-image", photo.name, "--to", other.name, "--album", album.name)
-    if photo in world.listed(home, other) and other not in photo.albums:
-        photo.albums.append(other)
+    world.listed(home, other)
 
     add_photos(world, home, other, 1)
     world.do(home, "rate-image", photo.name, "4", "--album", other.name)
@@ -106,6 +109,8 @@ def run_removing(world: World, home: Home, album: Album, *words: str) -> None:
 def undo(world: World) -> None:
     home, album = world.any_album()
     members_before = world.ask(home, "members", "--album", album.name).get("members", [])
+    # It may take a removal back.
+    world.share(album, *album.readers)
     run_removing(world, home, album, "undo")
 
     members = world.ask(home, "members", "--album", album.name).get("members", [])
@@ -127,7 +132,7 @@ def restore(world: World) -> None:
     world.do(home, "restore", photo.name, "--album", album.name)
 
 
-@draws("purge", may_be_disturbed=True, trash=3, members=1, household=0.5, phones=1, vaults=0.5)
+@draws("purge", may_be_disturbed=True, trash=3, members=1, household=0.5, phones=1, vaults=0.5, trees=1.5, repairs=0.3)
 def purge(world: World) -> None:
     purge_photo(world, *world.any_photo())
 

@@ -1,4 +1,4 @@
-"""Photos that come from phones, browsers and watched folders."""
+"""Photos that come from phones and browsers."""
 
 import base64
 import json
@@ -12,7 +12,6 @@ from urllib.request import HTTPCookieProcessor, ProxyHandler, Request, build_ope
 from driver import DEADLINE_SECONDS, stop
 
 from ..drawing import draws
-from ..processes import try_for
 from ..things import NotPossible, Phone, Photo
 from ..world import World
 
@@ -134,26 +133,3 @@ def member_uploads(world: World) -> None:
     finally:
         stop(gallery, signal.SIGKILL)
     world.do(home, "browsers", "--end", "all")
-
-
-@draws("watch-folder", phones=1.5)
-def drop_into_watched_folder(world: World) -> None:
-    """The person deletes the file from the folder as soon as they are told that it was added."""
-    home, album = world.any_album()
-    photo = world.new_photo(home, album)
-    folder = world.folder / f"watched-{world.next_number()}"
-    folder.mkdir()
-    (folder / photo.name).write_bytes(photo.content)
-
-    def is_added() -> bool:
-        images = world.ask(home, "get-images", "--album", album.name).get("images", [])
-        return any(image["name"] == photo.name for image in images)
-
-    world.switch_on(home.computer)
-    watcher = world.start(home, "watch-folder", folder, "--album", album.name)
-    try_for(15, lambda: watcher.poll() is not None or is_added())
-    if is_added():
-        world.acknowledge(photo)
-        world.worked["watch-folder"] += 1
-        (folder / photo.name).unlink()
-    stop(watcher, signal.SIGKILL)

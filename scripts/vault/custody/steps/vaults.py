@@ -52,7 +52,7 @@ def add_vault_in(world: World, home: Home, album: Album) -> None:
             other.vaults.append((its_album, name))
 
 
-@draws("add-vault", may_be_disturbed=True, vaults=4, household=1.5, account=1, phones=0.5, trash=0.3)
+@draws("add-vault", may_be_disturbed=True, vaults=4, household=1.5, account=1, phones=0.5, trash=0.3, repairs=0.3, trees=0.2)
 def add_vault(world: World) -> None:
     home = world.pick(world.first_homes())
     add_vault_in(world, home, world.pick(home.albums))
