@@ -51,6 +51,20 @@ fn lose(world: &World, photo: &[u8]) {
     fs::remove_file(world.path(&format!("alice/blobs/{}/{hash}", &hash[..2]))).unwrap();
 }
 
+/// The library that shifts a program's clock. If there is none, the test is reported as skipped.
+fn faketime_library() -> Option<String> {
+    let output = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output();
+    let Ok(output) = output else {
+        crate::skip::skip("faketime is not installed");
+        return None;
+    };
+    Some(String::from_utf8(output.stdout).unwrap().trim().to_owned())
+}
+
+fn in_three_days(library: &str) -> [(&str, &str); 3] {
+    [("LD_PRELOAD", library), ("FAKETIME", "+3d"), ("FAKETIME_DONT_FAKE_MONOTONIC", "1")]
+}
+
 /// The lines of a command on a terminal.
 fn on_terminal(home: &Home<'_>, words: &[&str]) -> Vec<String> {
     let command = home.command(&[words, &["--color", "never"]].concat());
@@ -147,9 +161,10 @@ fn a_laptop_with_previews_knows_the_vault_of_the_users_other_computer() {
     let alice = begin(&world);
     let laptop = world.home("laptop");
     laptop.ok(&["recover", "alice", "--words-file", "words", "--password-file", "pw"]);
-    laptop.ok(&["storage", "keep", "previews", "--album", "holidays"]);
 
     let peers = [alice.up(&[]), laptop.up(&[])];
+    laptop.ok(&["enter-album", "holidays"]);
+    laptop.ok(&["storage", "keep", "previews"]);
     add_photo(&world, &alice, "a.bmp", 400);
     wait_for_verdict(&laptop, "1 photo of holidays exists only on one other computer");
 
@@ -168,19 +183,13 @@ fn a_laptop_with_previews_knows_the_vault_of_the_users_other_computer() {
 
 #[test]
 fn a_stick_in_a_drawer_is_a_problem_only_when_it_lacks_a_photo_that_is_not_safe() {
-    let Ok(library) = Command::new("faketime").args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]).output()
-    else {
-        return crate::skip::skip("faketime is not installed");
-    };
-    let library = String::from_utf8(library.stdout).unwrap();
-
+    let Some(library) = faketime_library() else { return };
     let world = World::new();
     let stick = Stick::new(&world);
     let alice = begin(&world);
     let status_in_three_days = || {
         let mut command = alice.command(&["status"]);
-        command.env("LD_PRELOAD", library.trim()).env("FAKETIME", "+3d");
-        String::from_utf8(command.env("FAKETIME_DONT_FAKE_MONOTONIC", "1").output().unwrap().stdout).unwrap()
+        String::from_utf8(command.envs(in_three_days(&library)).output().unwrap().stdout).unwrap()
     };
     add_photo(&world, &alice, "a.bmp", 400);
     alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
@@ -200,6 +209,35 @@ fn a_stick_in_a_drawer_is_a_problem_only_when_it_lacks_a_photo_that_is_not_safe(
     alice.ok(&["offline"]);
     let status = alice.ok(&["status"]);
     assert!(status.contains("calotype online") && !status.contains("calotype sync"), "{status}");
+}
+
+#[test]
+fn the_same_holds_for_the_disk_of_the_export_folder() {
+    let Some(library) = faketime_library() else { return };
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let wait_for_failing_job = |state: &str| {
+        wait_for(state, || {
+            let job = alice.json(&["status"])["jobs"][0].clone();
+            (job["error"].is_object() && job["state"] == state).then_some(())
+        });
+    };
+    add_photo(&world, &alice, "a.bmp", 400);
+    alice.ok(&["config", "set", "export_folder", stick.link.join("tree").to_str().unwrap()]);
+
+    let up = alice.up(&[]);
+    wait_for_verdict(&alice, "1 photo: on 1 computer and in an export");
+    stick.pull_out();
+    alice.ok(&["rate-image", "a.bmp", "5"]);
+    wait_for_failing_job("working");
+    assert_eq!(up.end(), 0);
+
+    let _up = alice.up_with(&[], &in_three_days(&library));
+    wait_for_failing_job("working");
+
+    add_photo(&world, &alice, "b.bmp", 404);
+    wait_for_failing_job("attention");
 }
 
 #[test]
