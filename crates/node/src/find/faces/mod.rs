@@ -11,7 +11,7 @@ mod scanning;
 mod sorting;
 mod table;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Mutex;
 use std::{fs, io};
@@ -40,6 +40,8 @@ pub(super) struct FaceIndex {
     plans: plan::KeptPlan,
     /// Held during a batch, so that no two look at the same photo.
     turn: tokio::sync::Mutex<()>,
+    /// The photos that failed for a cause that may pass. Each try is costly, so they wait for a restart or a command.
+    put_off: Mutex<BTreeSet<BlobHash>>,
 }
 
 impl FaceIndex {
@@ -51,6 +53,7 @@ impl FaceIndex {
             tables,
             plans,
             turn,
+            put_off: Mutex::default(),
         }
     }
 

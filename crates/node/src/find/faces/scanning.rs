@@ -9,6 +9,7 @@ use decoder::explain::ExplainedError as _;
 use decoder::{DecodeError, Series};
 use faces::{Found, Question};
 use messages::{Code, Failure, Progress};
+use store::BlobError;
 
 use super::plan::{self, Job, Stamp};
 use super::table::{FaceCounts, FaceTable, Scan};
@@ -31,6 +32,7 @@ pub(super) fn background_job(album: AlbumId) -> jobs::Job {
 /// Looks at all photos that are here, and tries those again that have failed. Stops when `progress` is closed.
 pub async fn scan(handle: &Handle, album: AlbumId, progress: &ProgressSender) -> Result<FaceCounts, Failure> {
     in_table(handle, album, FaceTable::retry_failed).await?;
+    lock(&handle.finding.index.faces.put_off).clear();
     let finished =
         until_stopped(progress, Scanner::new(handle, album).scan(Some(progress))).await.transpose()?;
     if finished.is_some() {
@@ -104,6 +106,14 @@ async fn changed(handle: &Handle, settled: &BTreeMap<AlbumId, State>) -> Vec<(Al
     changed
 }
 
+/// Why there is no picture to look at.
+enum Lack {
+    /// The file's bytes are at fault.
+    Lasting,
+    /// The file could not be read, or its decoder was killed or took too long.
+    Passing,
+}
+
 struct Scanner<'a> {
     handle: &'a Handle,
     album: AlbumId,
@@ -152,7 +162,15 @@ impl Scanner<'_> {
     async fn scan_batch(&self, batch: &[(BlobHash, Job)]) -> Result<(), Failure> {
         let (_turn, mut scans) = (self.handle.finding.index.faces.turn.lock().await, Vec::new());
         for (file, job) in self.lacking(batch.to_vec()).await? {
-            scans.push((file, Scan::new(job, self.find(file, job).await?)));
+            let put_off = &self.handle.finding.index.faces.put_off;
+            if lock(put_off).contains(&file) {
+                continue;
+            }
+            match self.find(file, job).await? {
+                Ok(found) => scans.push((file, Scan::new(job, Some(found)))),
+                Err(Lack::Lasting) => scans.push((file, Scan::new(job, None))),
+                Err(Lack::Passing) => _ = lock(put_off).insert(file),
+            }
         }
         // A photo may have been removed since the plan was made.
         let drop_removed = move |_: &_, album: &crdt::Album| {
@@ -169,25 +187,37 @@ impl Scanner<'_> {
         in_table(self.handle, self.album, keep).await
     }
 
-    /// `None` if neither the original nor the preview can be decoded.
-    async fn find(&self, file: BlobHash, job: Job) -> Result<Option<Found>, Failure> {
+    /// Has the model look at the original, or else at the preview.
+    async fn find(&self, file: BlobHash, job: Job) -> Result<Result<Found, Lack>, Failure> {
+        let mut lack = Lack::Lasting;
         for blob in job.has_original.then_some(file).into_iter().chain(job.preview) {
-            if let Some(question) = self.question(blob, job.quarter_turns).await? {
-                return model(self.handle).find(question).await.map(Some);
+            match self.question(blob, job.quarter_turns).await? {
+                Ok(question) => return model(self.handle).find(question).await.map(Ok),
+                Err(Lack::Passing) => lack = Lack::Passing,
+                Err(Lack::Lasting) => {}
             }
         }
-        Ok(None)
+        Ok(Err(lack))
     }
 
-    async fn question(&self, blob: BlobHash, quarter_turns: u8) -> Result<Option<Question>, Failure> {
+    async fn question(&self, blob: BlobHash, quarter_turns: u8) -> Result<Result<Question, Lack>, Failure> {
         let (blobs, bytes_max) =
             (self.handle.blobs.clone(), self.handle.decoder.limits().codec.file_bytes_max);
-        let read = move || (blobs.size(&blob.0)? <= bytes_max).then(|| blobs.read(&blob.0).ok())?;
-        let Some(bytes) = blocking(read).await else { return Ok(None) };
+        let read = move || (blobs.size(&blob.0)? <= bytes_max).then(|| blobs.read(&blob.0));
+        let bytes = match blocking(read).await {
+            Some(Ok(bytes)) => bytes,
+            Some(Err(BlobError::Io { .. })) => return Ok(Err(Lack::Passing)),
+            Some(Err(_)) | None => return Ok(Err(Lack::Lasting)),
+        };
+
         match self.decoders.decode(&bytes).await {
-            Ok(picture) => Ok(blocking(move || Question::new(&picture.decoded.raster, quarter_turns)).await),
+            Ok(picture) => {
+                let question = blocking(move || Question::new(&picture.decoded.raster, quarter_turns)).await;
+                Ok(question.ok_or(Lack::Lasting))
+            }
             Err(error @ DecodeError::NotStarted(_)) => Err(error.failure()),
-            Err(_) => Ok(None),
+            Err(DecodeError::Time | DecodeError::Killed(_)) => Ok(Err(Lack::Passing)),
+            Err(_) => Ok(Err(Lack::Lasting)),
         }
     }
 }
