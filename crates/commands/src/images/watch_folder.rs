@@ -141,10 +141,14 @@ struct NewFile {
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {
         Code::NotAnImage | Code::Damaged | Code::Usage => true,
-        // A decoder also runs out of time on a computer that is very busy.
-        Code::TooLarge => failed.message != DecodeError::Time.to_string(),
+        Code::TooLarge => !has_run_out_of_time(&failed.message),
         _ => false,
     }
+}
+
+/// Whether a failure's message says that the decoder took too long. That also happens on a computer that is very busy.
+pub(crate) fn has_run_out_of_time(message: &str) -> bool {
+    message == DecodeError::Time.to_string()
 }
 
 /// Keeps the files that were added, or whose own fault it is that they were not.

@@ -20,6 +20,7 @@ use crate::common::transfers;
 use crate::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
 use crate::images::finished::Finishing;
 use crate::images::turning::turned;
+use crate::images::watch_folder::has_run_out_of_time;
 use crate::prelude::*;
 
 /// Pictures with more pixels are decoded one at a time in the whole process, and shrunk while they arrive.
@@ -64,7 +65,10 @@ impl Maker {
                     has_pictures |= matches!(step, Step::Pictures { .. } | Step::RenewedPreview { .. });
                     results.extend(sources.zip(made));
                 }
-                Err(failure) if matches!(failure.code, Code::Busy | Code::Internal | Code::DiskFull) => {
+                Err(failure)
+                    if matches!(failure.code, Code::Busy | Code::Internal | Code::DiskFull)
+                        || has_run_out_of_time(&failure.message) =>
+                {
                     tracing::warn!("not published yet: {failure}");
                 }
                 Err(failure) => results.extend(sources.map(|it| (it, Made::Unfit(failure.message.clone())))),
