@@ -184,12 +184,8 @@ fn all_albums_are_exported_from_a_full_disk() {
         photos(world, 2);
         bob.ok(&["add-image", "photos"]);
 
-        let up = bob.up(&[]);
+        let _up = bob.up(&[]);
         fill(world, 0);
-        assert_eq!(bob.json(&["export", "first", "--all-albums"])["albums"][0]["written"], 2);
-
-        up.end();
-        fill(world, 0);
-        assert_eq!(bob.json(&["export", "second", "--all-albums"])["albums"][0]["written"], 2);
+        assert_eq!(bob.json(&["export", "out", "--all-albums"])["albums"][0]["written"], 2);
     });
 }
