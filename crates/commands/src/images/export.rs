@@ -10,9 +10,8 @@ use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, W
 use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
-use crate::images::writing::{
-    ArchiveWriter, FolderWriter, ImageToWrite, ImageWriter, images_to_write, write_images,
-};
+use crate::images::watched_output::WatchedForOthers;
+use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
 use crate::selection::all_albums::AllAlbumsFlag;
 use crate::selection::select::{SelectFlags, StackFlags};
@@ -201,7 +200,8 @@ impl Command for Export {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let dir = self.dir.clone();
-        let open = move || FolderWriter::open_for_export(dir);
+        let watched = WatchedForOthers::find(node, self.album.clone()).await?;
+        let open = move || watched.open_export(dir);
         export(node, progress_sender, (self.album, self.select, self.layout), self.dir, open).await
     }
 }

@@ -4,6 +4,7 @@ use crdt::story::Undos;
 
 use crate::common::transfers::is_within_reach;
 use crate::images::export::{Export, ExportReport, chosen_images};
+use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{
     Cleared, FollowedFolder, ImageToWrite, Leftover, Standing, lost_originals, recover_originals,
     write_and_fetch,
@@ -65,7 +66,12 @@ impl Command for ExportRound {
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
 
         let former = node.with(move |node| former_albums(node, id)).await?;
-        let folder = blocking(move || FollowedFolder::open(dir, id, &former, run, is_first)).await?;
+        let watched = WatchedForOthers::find(node, Some(id.hex())).await?;
+        let open = move || {
+            watched.refuse_watched(&dir)?;
+            FollowedFolder::open(dir, id, &former, run, is_first)
+        };
+        let folder = blocking(open).await?;
         let lost = lost_originals(node, id).await?;
 
         let RoundOutcome { mut report, cleared, .. } =
@@ -76,7 +82,7 @@ impl Command for ExportRound {
 }
 
 /// The albums whose place an album has taken.
-fn former_albums(node: &Snapshot, album: AlbumId) -> Vec<AlbumId> {
+pub(super) fn former_albums(node: &Snapshot, album: AlbumId) -> Vec<AlbumId> {
     node.engine.shelves().map(|(id, _)| id).filter(|id| node.followed(*id) == album).collect()
 }
 

@@ -6,8 +6,9 @@ use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
 use super::finished::{FinishedFile, Finishing};
+use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, finished_images};
-use super::writing::{ArchiveWriter, FolderWriter, ImageToWrite, WriteOutcome, write_images};
+use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
 use crate::common::transfers;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
@@ -39,6 +40,7 @@ impl Command for ExportShown {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (path, is_archive) = (self.path.clone(), self.is_archive);
+        let album = self.album.clone();
         let listing = node.read_snapshot(move |node| self.list(node)).await??;
 
         if is_archive {
@@ -48,7 +50,8 @@ impl Command for ExportShown {
             let writer = blocking(move || ArchiveWriter::open(path)).await?;
             Box::pin(write(node, writer, listing, progress_sender)).await
         } else {
-            let writer = blocking(move || FolderWriter::open_for_export(path)).await?;
+            let watched = WatchedForOthers::find(node, album).await?;
+            let writer = blocking(move || watched.open_export(path)).await?;
             Box::pin(write(node, writer, listing, progress_sender)).await
         }
     }

@@ -22,4 +22,5 @@ pub(crate) mod save;
 pub(crate) mod turning;
 pub(crate) mod watch_folder;
 pub(crate) mod watched_album;
+mod watched_output;
 pub(crate) mod writing;

@@ -40,6 +40,10 @@ fn adding_a_folder_leaves_out_all_that_calotype_wrote_there() {
     in_trip(&["add-vault", "pictures/vault"]);
     world.home("pictures/home").ok(&["restore-backup", "pictures/backup"]);
 
+    // The export of this page is still running.
+    put(&world, "pictures/unfinished/index.html", fs::read(world.path("pictures/page/index.html")).unwrap());
+    put(&world, "pictures/unfinished/index_files/a/secret.bmp", bmp(1));
+
     // This copy of an album's folder has lost its hidden files.
     put(&world, "pictures/copy/album.txt", fs::read(world.path("pictures/all/trip/album.txt")).unwrap());
     put(&world, "pictures/copy/undated/secret.bmp", bmp(1));
@@ -50,7 +54,11 @@ fn adding_a_folder_leaves_out_all_that_calotype_wrote_there() {
     for folder in ["all", "backup", "copy", "home", "index_files", "vault"] {
         assert!(folders.contains(&folder), "{folder} in {folders:?}");
     }
-    assert!(alice.ok(&["add-image", "pictures"]).contains(&format!("not added, {REASON}: all, backup")));
+    let run = alice.run(&["add-image", "pictures"], "");
+    assert!(
+        format!("{}{}", run.out, run.err).contains(&format!("not added, {REASON}: all, backup")),
+        "{run:?}"
+    );
 
     // The pattern `pictures/*` names them.
     put(&world, "pictures/home/set-aside/attic/secret.bmp", bmp(1));
@@ -126,6 +134,14 @@ fn a_watched_folder_leaves_out_a_tree_that_appears_in_it() {
 
     alice.ok(&["export", "pictures/all", "--all-albums"]);
     wait_for("the remark", || fs::read_to_string(world.path("log")).unwrap().contains(REASON).then_some(()));
+
+    // Here the watcher could not tell the exported files from others.
+    put(&world, "pictures/phone/notes.txt", "mine");
+    for words in [&["pictures"][..], &["pictures/phone"], &["pictures", "--shown"], &["pictures", "--follow"]]
+    {
+        let run = alice.run(&[&["export", "--album", "trip"][..], words].concat(), "");
+        assert!(run.code == 2 && run.err.contains("is watched"), "{run:?}");
+    }
 
     // The watcher would have taken the tree's files before this one.
     world.image("pictures/new.bmp", 3);

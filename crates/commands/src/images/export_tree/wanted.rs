@@ -2,6 +2,7 @@
 
 use node::albums::Inventory;
 
+use crate::images::export_follow::former_albums;
 use crate::prelude::*;
 
 /// An album that belongs in the tree.
@@ -36,12 +37,7 @@ impl WantedAlbum {
         WantedAlbum {
             id: album.id(),
             name: album.name().to_owned(),
-            former: node
-                .engine
-                .shelves()
-                .map(|(id, _)| id)
-                .filter(|id| node.followed(*id) == album.id())
-                .collect(),
+            former: former_albums(node, album.id()),
             images: album.image_count() as u64,
             state: state.finalize().to_string(),
         }

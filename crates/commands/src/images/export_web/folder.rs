@@ -21,8 +21,8 @@ use crate::prelude::*;
 /// stay in a folder that is put on the web.
 const MADE_FOR_VISITORS: Permit = Permit::because(Reason::NoOriginal);
 
-const PAGE: &str = "index.html";
-const FILES: &str = "index_files";
+const PAGE: &str = node::import::PAGE;
+const FILES: &str = node::import::PAGE_FILES;
 /// How the names of `ordinary_temp_file` begin.
 const UNFINISHED: &str = ".calotype-";
 /// An `index.html` says within so many bytes whose it is.

@@ -47,8 +47,8 @@ pub use name_text::name_as_text;
 pub(crate) use own_folders::own_folders_among;
 #[doc(hidden)]
 pub use own_folders::{
-    ALBUM_ID_LABEL, ALBUM_MARK, ALBUM_TEXT, EXPORT_LABEL, FOLLOW_LEDGER, OWN_FOLDER, OWN_FOLDER_HINT,
-    REMOVED_FOLDER, TREE_MARK,
+    ALBUM_ID_LABEL, ALBUM_MARK, ALBUM_TEXT, EXPORT_LABEL, FOLLOW_LEDGER, OWN_FOLDER, OWN_FOLDER_HINT, PAGE,
+    PAGE_FILES, PAGE_MARK_START, REMOVED_FOLDER, TREE_MARK, is_own_folder,
 };
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 #[doc(hidden)]

@@ -29,6 +29,10 @@ pub const FOLLOW_LEDGER: &str = ".calotype-follow";
 pub const REMOVED_FOLDER: &str = "removed";
 /// The label of a plain export's folder. It is no file, because people and scripts expect only the album's files there.
 pub const EXPORT_LABEL: &str = "calotype.export";
+/// An exported web page, the folder beside it, and how the mark in the page begins.
+pub const PAGE: &str = "index.html";
+pub const PAGE_FILES: &str = "index_files";
+pub const PAGE_MARK_START: &str = "calotype album ";
 
 /// A folder that has all files of one of these lists is a tree, an exported page's pictures, or a published link.
 const MARKING_FILES: [&[&str]; 3] =
@@ -107,10 +111,17 @@ fn read_head(file: &Path) -> Vec<u8> {
     head
 }
 
+/// An exported page has its mark before its first picture, and the other files that mark this folder only after the last.
+fn has_pictures_of_page(folder: &Path) -> bool {
+    folder.ends_with(PAGE_FILES)
+        && String::from_utf8_lossy(&read_head(&folder.with_file_name(PAGE))).contains(PAGE_MARK_START)
+}
+
 /// Whether calotype has written this folder.
-pub(super) fn is_own_folder(folder: &Path) -> bool {
+pub fn is_own_folder(folder: &Path) -> bool {
     Disk.follows_album(folder)
         || Disk.is_other_own_folder(folder)
+        || has_pictures_of_page(folder)
         || platform::disk::has_label(folder, EXPORT_LABEL)
         || vault::Marker::parse(&read_head(&folder.join(vault::Marker::PATH))).is_some()
 }
