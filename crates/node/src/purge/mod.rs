@@ -14,6 +14,7 @@ pub mod keepers;
 pub(crate) mod own_photos;
 mod removed_files;
 mod reports;
+mod stored_timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,8 +39,6 @@ pub use removed_files::removed_files;
 pub(crate) use reports::is_request;
 pub use reports::{Report, ask_members, report_of};
 
-/// The key of the timers among the node's small values.
-const TIMERS_KEY: &[u8] = b"purge-timers";
 /// Shortest and longest time between two turns, in milliseconds. In between it is a twentieth of the delay.
 const TURN_MS: (u64, u64) = (200, 30_000);
 /// Longest time for which running timers are not stored, in milliseconds.
@@ -122,8 +121,8 @@ fn on_loop<T>(node: &mut Node, work: impl FnOnce(&mut Purging, &mut Engine, u64)
 impl Purging {
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
     pub(crate) fn load(db: &Db, now: u64, user: Option<UserId>) -> Self {
-        let timers = db.get("node", TIMERS_KEY).ok().flatten();
-        let timers = timers.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+        let text = stored_timers::read(|key| db.get(stored_timers::SPACE, key).ok().flatten());
+        let timers = serde_json::from_slice(&text).ok();
         let mut purger = Purger::new(now, timers.unwrap_or_default());
 
         if let Some(user) = user {
@@ -274,7 +273,9 @@ impl Purging {
             return;
         }
         self.stored_at = now;
-        self.effects.store("node", TIMERS_KEY, self.purger.timers());
+
+        let text = serde_json::to_vec(self.purger.timers()).expect("plain data has a JSON text");
+        self.effects.writes.extend(stored_timers::writes_for(&text));
     }
 
     fn delete(
