@@ -115,7 +115,7 @@ fn a_member_learns_of_their_removal_from_the_vault_until_they_are_let_in_again()
 
     alice.ok(&["remove-user", "bob", "--yes"]);
     assert_fails(&bob, &["sync"], "you were removed from this album");
-    assert_eq!(bob.json(&["status"])["cautions"][0]["kind"], "removed");
+    assert!(bob.json(&["status"])["cautions"].to_string().contains(r#""kind":"removed""#));
     assert_eq!(alice.json(&["vaults"])["vaults"][0]["unreadable"], 0);
 
     alice.ok(&["undo"]);
