@@ -1,4 +1,6 @@
 //! What a link is to show now, and whether it may show anything.
+//!
+//! After any op, a link reads all that it shows. That grows with the album.
 
 use std::sync::Arc;
 

@@ -1,5 +1,8 @@
 //! Counts the user's images that nobody else is known to have. A door asks before it ends its own node, since files leave
 //! only while one runs.
+//!
+//! Only linked members can be asked, so a file counts as delivered if all of it was sent to an older program that has left since.
+//! `up` ends without this warning.
 
 use crdt::ImageView;
 use node::delivery::{Delivery, ImageFilter, is_new};

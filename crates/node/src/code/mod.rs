@@ -25,6 +25,8 @@
 //! * [`giving_back`]: a code by which a member who has lost their machine gets their albums back
 //!
 //! The commands `invite`, `join`, `approve-device` and `link` are in `commands/`.
+//!
+//! Of two guests who use one code across the internet in the same seconds, one waits until the other is in.
 
 pub mod answer;
 pub mod device;

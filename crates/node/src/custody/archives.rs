@@ -1,5 +1,8 @@
 //! What the archives of a continued album know of its files. Their places never count for the album, since members who have stayed
 //! behind obey the purges of the old one. But they can give a file, so people are told of them.
+//!
+//! On a device that never had the old album, a member whom the heir brought along does not count until they have chosen. That errs
+//! on the safe side.
 
 use std::collections::BTreeSet;
 

@@ -7,6 +7,9 @@
 //!
 //! A verdict rests on what the places have said, so nothing is deleted because of it. That takes a proof (`engine::Freeing`).
 //! `peer/tests/tidy/counting.rs` keeps other code from counting copies by itself.
+//!
+//! What the places have said is stored after a short pause. If the node is killed before that, a copy that was purged meanwhile
+//! counts until the two computers meet again.
 
 mod archives;
 pub mod further;

@@ -2,6 +2,8 @@
 //!
 //! The texts are folded in one pass beside the loop, and kept until the album or the camera facts change. Files are known by their
 //! numbers, since their hashes would take as much memory as all the rest.
+//!
+//! The first search after a change of the album, or after two minutes without a search, reads all words anew.
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::OnceLock;

@@ -8,6 +8,9 @@
 //! * Deleting, setting aside, running vaults, starting the chores and judging the safety of all photos take a [`WholeHome`].
 //!
 //! `stored_state` reads what earlier runs have stored, at the start of every node.
+//!
+//! An op in another spelling than ours takes more memory, since its text is kept beside its values. The strategy `state` holds the
+//! texts of a whole album while it sends them.
 
 mod one_album;
 mod rest;

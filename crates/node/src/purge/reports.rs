@@ -1,5 +1,7 @@
 //! The request `purged` (docs/internals/protocol.md §20), both sides: a linked member's device tells how far it is with some
 //! purges, and what its clock shows. The answers are stored, so that they can be looked up while the device is off.
+//!
+//! In a large album, only the devices that were linked with this one are asked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

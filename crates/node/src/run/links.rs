@@ -4,6 +4,10 @@
 //! `net` keeps a *link*, an authenticated connection, with each peer. It reports new and ended links, requests, and *live
 //! messages* (gossip), which bring a change to all members of an album at once. [`Node::on_net`] passes each event to the part of
 //! the node that it concerns. Live messages of this node leave through [`Node::publish`].
+//!
+//! A link that cannot carry a burst of 1 MiB/s is closed once 8 MiB wait for it, and is dialled again. A transfer needs about 5
+//! kbit/s, since only a whole TLS record of 16 KiB counts as progress. Pacing needs the receiver's reports, so an upload to an
+//! older program can fill a router's queue.
 
 use std::collections::BTreeSet;
 

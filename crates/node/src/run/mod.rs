@@ -7,6 +7,9 @@
 //!
 //! The structs [`Node`] and [`Snapshot`] are in `state`. The actions are done in `storage` (the database), `links` (messages to all members) and
 //! `peer_requests` (requests to and from one peer).
+//!
+//! Some turns grow with an album (docs/internals/performance.md, "A life's photos"): its first purge, a link with a program too old
+//! for `stock`, a member who leaves one of several shared albums, and a disk that fills up. Each new link passes over the trash.
 
 pub mod activity;
 mod beat;

@@ -3,6 +3,8 @@
 //!
 //! Without a pause, every failed write of *ops* (edits) would make the engine read the album again, find the same ops missing, and
 //! fetch them at once. So after a failure the node looks at the disk once a second, which costs no traffic.
+//!
+//! A quota is not known beforehand, so imports and downloads can use it up.
 
 use std::time::Duration;
 

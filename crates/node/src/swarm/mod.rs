@@ -3,6 +3,9 @@
 //!
 //! The link with a rationed device comes and goes while the device stays. So people are told that it is online or offline by what
 //! the neighbours say. `on_demand` has the links for the stage and for shared work, and `limits` what an album or a home can hold.
+//!
+//! In a large album a member can make up who is online. A device whose neighbours all cheat is cut off until the last ring changes,
+//! which takes at most 10 minutes if an honest device is next. A device that has a file and is off is not waited for.
 
 mod limits;
 mod on_demand;

@@ -1,4 +1,6 @@
 //! Invitation links: which are open, letting their guests in, and what a guest adds before that.
+//!
+//! A guest who waits to be let in can add with commands, but not in the gallery.
 
 use std::collections::BTreeSet;
 

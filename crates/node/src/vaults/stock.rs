@@ -1,4 +1,6 @@
 //! Compares an album with what its vault has. That grows with both, so it is done beside the node's loop.
+//!
+//! The list of the album's files stays in memory, and is made anew after new photos.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

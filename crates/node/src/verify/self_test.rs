@@ -1,5 +1,7 @@
 //! Remembers that this program has passed the self-test of its filters on this computer, so that `status` need not wait for it after
 //! each start. Whatever makes or checks a version does not rely on this, and runs the test in its own process.
+//!
+//! A processor that goes wrong later, or only when it is hot, is not noticed. The decoders of GIF, BMP and TIFF are not tried.
 
 use std::time::{Duration, UNIX_EPOCH};
 

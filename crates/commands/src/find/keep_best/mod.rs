@@ -1,5 +1,7 @@
 //! `keep-best`: keeps one copy of each photo, and moves the others to the trash. `inheritance` says what the copy that stays gets
 //! from them. All of it is one command, so one `/undo` takes it back.
+//!
+//! If two members with older programs keep different copies while apart, both copies go into the trash.
 
 mod inheritance;
 

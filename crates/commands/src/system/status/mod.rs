@@ -1,4 +1,6 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
+//!
+//! `only_copies` may be too high: it also counts an image that was in the trash when the members who have it connected.
 
 mod brief;
 mod counts;

@@ -3,6 +3,9 @@
 //! Every part of the node reports to [`Node::note_refusal`]. That counts the refusal, writes a line to the log now and then, and
 //! disconnects a device that sends too many *faults*: the kinds that no honest program causes. Faults work like a leaky bucket: 64
 //! fit in, and one drains each second. Commands read the counts by [`Refusals::totals`] and [`Node::refused_from`].
+//!
+//! A member may ask for bytes at full speed, with eight requests at once. An honest program whose bug looks like a fault is
+//! disconnected too, and is kept away for an hour after the third time.
 
 mod kind_lists;
 

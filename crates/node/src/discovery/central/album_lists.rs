@@ -3,6 +3,8 @@
 //! The central holds no albums. It learns who belongs to one from a list that a curator's or the owner's device signs and sends
 //! (first half of this file). In turn it gives each user the lists that name them, so that they see which albums they may enter
 //! (second half). The central may lie, so a list that comes from it counts only with a valid signature.
+//!
+//! A curator with a changed program can write a list that no later one replaces. The list is only a cache: roles come from the ops.
 
 use central::proto::{AlbumList, Genesis, Member};
 use central::{Client, ClientError};

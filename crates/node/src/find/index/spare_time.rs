@@ -1,4 +1,7 @@
 //! The task that fills the index without being asked. A look at an album in which nothing has changed reads a few numbers.
+//!
+//! After new photos the index reads its tables once more, and the faces list the album's files anew. That is done beside the loop,
+//! but grows with the album.
 
 use std::time::Duration;
 

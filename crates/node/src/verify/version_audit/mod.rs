@@ -6,6 +6,9 @@
 //! [`run`] is the audit's loop. It waits until no command is running, asks `schedule` for the next version (`need` judges each
 //! entry), has `task` work on it on a thread of the lowest priority, and lets `results` note the outcome. Then it sleeps, so that
 //! the audit uses only a share of the time.
+//!
+//! A member who names an engine that nobody has is never caught: their versions stay "cannot be checked here". Versions of sources
+//! beyond 50 megapixels, and of clips beyond 500 in all frames, are checked only on request.
 
 mod need;
 mod results;
