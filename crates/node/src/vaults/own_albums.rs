@@ -346,6 +346,11 @@ impl Searcher {
             for op in history {
                 album.receive(Arc::new(op), Trust::Verify);
             }
+
+            // The quit of an album's last member reaches no vault, so the user may have quit any album that they have deleted.
+            if album.is_deleted() && album.owner() == Some(user) {
+                return Some(Note::Ended);
+            }
             Note::of(&album, user, album.continues().into_iter())
         };
         Ok(blocking(judge).await)
