@@ -142,6 +142,10 @@ impl Command for AddLibrary {
             bytes = bytes.saturating_add(vault.bytes_when_complete().await?);
         }
 
+        // If anything is closed, the door asks for the password and sends the request again.
+        let closed_files: u64 = vaults.iter().map(|vault| vault.closed_count()).sum();
+        let closed_albums = node.vaults.closed_album_count(&library);
+
         let household = for_household::add_for_people(node, &library, progress_sender).await?;
 
         let reply = Reply::LibraryAdded(AddedLibrary {
@@ -155,7 +159,7 @@ impl Command for AddLibrary {
             new_secret: old_credentials.is_some(),
             told_albums,
             moved_from,
-            closed: vaults.iter().map(|vault| vault.closed_count()).sum(),
+            closed: closed_files + closed_albums,
             household,
         });
         super::words::with_warning(node, reply).await

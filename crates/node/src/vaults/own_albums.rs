@@ -84,6 +84,13 @@ struct PassedOver {
     is_closed: bool,
 }
 
+impl Record {
+    /// In a library that others use too, a closed vault is taken for theirs.
+    fn closed_album_count(&self) -> usize {
+        self.passed_over.values().filter(|folder| self.is_private && folder.is_closed).count()
+    }
+}
+
 impl Searches {
     pub(super) fn load(db: &store::Db) -> Self {
         let mut records = BTreeMap::new();
@@ -117,6 +124,12 @@ impl Vaults {
         }
     }
 
+    /// How many albums of this user in a library the key of this computer does not open.
+    #[doc(hidden)]
+    pub fn closed_album_count(&self, library: &Library) -> u64 {
+        lock(&self.0).searches.records.get(&library.id).map_or(0, Record::closed_album_count) as u64
+    }
+
     /// The libraries that may have albums of the user which this home cannot name. `incarnation` is the home's.
     pub(crate) fn gaps(&self, incarnation: Incarnation) -> Vec<Gap> {
         let shared = lock(&self.0);
@@ -125,11 +138,11 @@ impl Vaults {
         for library in shared.libraries.values() {
             let Some(record) = shared.searches.records.get(&library.id) else { continue };
             let vault = library.name.clone();
-            let closed_count = record.passed_over.values().filter(|folder| folder.is_closed).count();
+            let closed_count = record.closed_album_count();
 
             if record.incarnation.is_some_and(|searched| searched != incarnation) {
                 gaps.push(Gap::NotSearched { vault });
-            } else if record.is_private && closed_count > 0 {
+            } else if closed_count > 0 {
                 gaps.push(Gap::Closed {
                     vault,
                     place: library.place.address.to_string(),
