@@ -136,6 +136,7 @@ fn a_restored_home_gets_newer_albums_from_its_vault_but_not_a_quit_one() {
     std::fs::rename(world.path("stick"), world.path("drawer")).unwrap();
     let new = world.home("new");
     new.ok(&["restore-backup", "backup"]);
+    assert!(new.run(&["sync", "--timeout", "1s"], "").err.contains("may have newer albums"));
     let status = new.ok(&["status"]);
     assert!(status.contains("may have newer albums") && !status.contains("and in a vault"), "{status}");
 

@@ -13,6 +13,7 @@ use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
 use crate::arguments::when::parse_duration;
+use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::holders::lost_hint_of;
 use crate::common::only_here::count_copied_only_here;
 use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
@@ -177,12 +178,26 @@ impl Command for Sync {
 
         // The sync after a change only warns of a job, since the change itself has succeeded.
         let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
+        let missing_albums =
+            if quiet { Vec::new() } else { AbsentAlbum::read_without_connecting(node).await? };
+        let reply = Reply::Synced(report).with_keys(&SyncKeys { missing_albums });
         match failure {
-            Some(failure) => Err(Failure { reply: Reply::Synced(report).for_failure(), ..failure }),
-            None => Ok(Reply::Synced(report)),
+            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+            None => Ok(reply),
         }
     }
 }
+
+/// The added keys of `sync`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct SyncKeys {
+    /// The user's albums that this computer lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    missing_albums: Vec<AbsentAlbum>,
+}
+
+impl ReplyKeys for SyncKeys {}
 
 /// The failure that names the first job that needs attention. The report lists all of them.
 fn attention_failure(statuses: &[JobStatus]) -> Option<Failure> {
@@ -513,6 +528,14 @@ impl Show for SyncReport {
         let out = format!("{out}{images}\n{behind}{to_send}{outdated}{vaults}{}", self.stale_links_note());
         let notes = jobs::needing_attention(&self.jobs).iter().map(|group| group.line() + "\n").collect();
         Page { out, notes, next: None }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: SyncKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes += &absent_albums::notes(&keys.missing_albums);
+        Ok(page)
     }
 
     fn shortfall(&self) -> Option<Failure> {
