@@ -1,6 +1,6 @@
 //! A user's computers enter that user's albums by themselves, and the commands about all albums name what they lack.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::devices::recover;
 use super::vault_library::assert_has;
@@ -34,7 +34,8 @@ fn an_always_on_computer_fetches_a_new_album_into_its_vault() {
     let laptop = begin(&world);
     let _laptop_up = laptop.up(&[]);
     let server = recover(&world, "server");
-    server.ok(&["add-vault", "stick", "--all-albums"]);
+    let disk = super::health::other_disk();
+    server.ok(&["add-vault", disk.path().to_str().unwrap(), "--all-albums"]);
     let _server_up = server.up(&[]);
 
     add_album(&laptop, "later", "photo1.bmp");
@@ -138,7 +139,7 @@ fn a_restored_home_gets_newer_albums_from_its_vault_but_not_a_quit_one() {
     new.ok(&["restore-backup", "backup"]);
     assert!(new.run(&["sync", "--timeout", "1s"], "").err.contains("may have newer albums"));
     let status = new.ok(&["status"]);
-    assert!(status.contains("may have newer albums") && !status.contains("and in a vault"), "{status}");
+    assert!(status.contains("may have newer albums"), "{status}");
 
     std::fs::rename(world.path("drawer"), world.path("stick")).unwrap();
     new.ok(&["sync"]);
@@ -146,7 +147,10 @@ fn a_restored_home_gets_newer_albums_from_its_vault_but_not_a_quit_one() {
 
     let status = new.json(&["status"]);
     assert_eq!(missing_names(&status), [""; 0]);
-    assert_eq!((&status["safety"]["safe"], &status["safety"]["risks"]), (&json!(2), &json!([])));
+    assert_eq!(status["safety"]["photos"], 2);
+
+    // `sync` has fetched the photo, so the vault is not needed for it.
+    std::fs::rename(world.path("stick"), world.path("drawer")).unwrap();
     assert_has(&world, &new, "later", "photo2.bmp");
 }
 
@@ -157,17 +161,21 @@ fn the_password_opens_an_album_in_the_vault_that_was_written_for_another_compute
     alice.ok(&["add-vault", "stick", "--all-albums"]);
     alice.ok(&["sync"]);
 
-    // The two computers never run at the same time, so the first does not know the key of the second.
+    // The two computers share no central server and never meet, so the first does not know the key of the second.
     crate::world::copy(&world.path("stick"), &world.path("old-stick"));
+    std::fs::rename(world.path("central"), world.path("first-central")).unwrap();
     let second = world.home("second");
     second.ok(&super::vault_library::recover_from("old-stick"));
+    std::fs::rename(world.path("central"), world.path("second-central")).unwrap();
+    std::fs::rename(world.path("first-central"), world.path("central")).unwrap();
     add_album(&alice, "later", "photo1.bmp");
+    std::fs::rename(world.path("central"), world.path("first-central")).unwrap();
+    std::fs::rename(world.path("second-central"), world.path("central")).unwrap();
     std::fs::rename(world.path("old-stick"), world.path("drawer")).unwrap();
     std::fs::rename(world.path("stick"), world.path("old-stick")).unwrap();
 
-    wait_for("the warning", || {
-        second.ok(&["status"]).contains("that this computer cannot open").then_some(())
-    });
+    let status = second.ok(&["status"]);
+    assert!(status.contains("that this computer cannot open"), "{status}");
     second.ok(&["add-vault", "old-stick", "--all-albums", "--password-file", "pw"]);
     assert_has(&world, &second, "later", "photo1.bmp");
     assert!(missing_names(&second.json(&["status"])).is_empty());

@@ -168,7 +168,7 @@ fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
 
 async fn check_films(node: &Handle) -> Result<FilmCheck> {
     let names = |node: &mut Node| {
-        let albums = node.engine.albums().filter(|album| !node::albums::has_quit(node, &album.id()));
+        let albums = node::albums::Inventory::of(node).albums();
         albums.flat_map(Album::lacking_previews).map(|image| image.name).collect()
     };
     let lacks_ffmpeg = !video::is_installed();
