@@ -128,7 +128,10 @@ def check_safety(world: World, home: Home, shown: dict[Photo, bool], safety: dic
     warned_count = safety["photos"] - safety["safe"]
 
     reasons = {photo: why_unsafe(world, home, photo, is_member) for photo, is_member in shown.items()}
-    unsafe = {photo for photo, reason in reasons.items() if reason}
+
+    # For `status`, a backup or a tree is a second copy. It cannot know of damage there.
+    in_archives = world.in_archives().union(*(folders.damaged_in_tree for folders in world.folders))
+    unsafe = {photo for photo, reason in reasons.items() if reason} - in_archives
     if len(unsafe) > warned_count:
         # A removal may have arrived between the listing and `status`.
         unsafe &= set(shown_in(world, home))
