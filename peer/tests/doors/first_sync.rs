@@ -63,7 +63,7 @@ fn commands_and_scripts_work_on_new_photos_and_fetch_their_files() {
     }
     let run = bob.run(&["caption", "a.bmp", "later"], "");
     assert!(run.code == 0 && !run.err.contains("does not show"), "{run:?}");
-    assert_eq!(alice.json(&["info", "a.bmp"])["caption"], "later");
+    assert_eq!(alice.json(&["info", "a.bmp"])["image"]["caption"], "later");
 }
 
 #[test]

@@ -68,8 +68,8 @@ fn a_waiting_script_is_online_and_prints_news() {
     assert!(!bob.printed("script.out").contains("alice"));
 
     bob.write("/getImage5");
-    assert_eq!(bob.process.wait().unwrap().code(), Some(2));
     bob.wait_for_message("--keep-going");
+    assert_eq!(bob.process.wait().unwrap().code(), Some(2));
 }
 
 #[test]
@@ -84,20 +84,24 @@ fn single_commands_of_a_member_are_no_news_but_a_running_peer_is() {
         world.home("bob").ok(&["say", "hello"]);
         alice.printed("script.err").contains("hello").then_some(())
     });
+
+    // The script may have missed the beginning of one of those commands, so only what follows this line counts.
+    world.home("bob").ok(&["say", "from here"]);
     for _ in 0..5 {
         world.home("bob").ok(&["ls"]);
     }
 
     // Carol comes later, so anything about Bob would be printed before her arrival.
     let carol = world.home("carol").up(&[]);
-    alice.wait_for_message("is online");
+    alice.wait_for_message("carol is online");
     assert_eq!(carol.end(), 0);
-    alice.wait_for_message("is offline");
+    alice.wait_for_message("carol is offline");
 
     let messages = alice.printed("script.err");
+    let (_, messages) = messages.split_once("from here").unwrap();
     let is_about_presence = |line: &&str| line.ends_with("is online") || line.ends_with("is offline");
     let presence: Vec<&str> = messages.lines().filter(is_about_presence).collect();
-    assert!(presence.len() == 2 && presence.iter().all(|line| line.starts_with("carol")), "{messages}");
+    assert_eq!(presence, ["carol is online", "carol is offline"], "{messages}");
 }
 
 #[test]
