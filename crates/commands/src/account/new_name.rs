@@ -57,8 +57,8 @@ pub(super) async fn hint_for_taken(node: &Handle, user: &str) -> Result<String> 
 
     match node.with(|node| node.config.central.clone()).await? {
         CentralChoice::Embedded { dir } => hint.push_str(&format!(
-            ". To start over, delete the old homes and also {}, which keeps their account names. For experiments, set \
-             CALOTYPE_CENTRAL_DIR to a new folder",
+            ". To start over after deleting a home, also delete {}, which keeps the account names but no photos. For \
+             experiments, set CALOTYPE_CENTRAL_DIR to a new folder",
             quote_if_needed(&dir.to_string_lossy())
         )),
         CentralChoice::Address(_) => {
