@@ -329,6 +329,14 @@ fn use_of(node: &Snapshot, album: &Album, earlier: &[&Album], total: &mut u64) -
     it
 }
 
+/// What `status`, `storage` and `fsck` say about stored files that no album lists.
+pub(crate) fn unlisted_text(count: u64) -> String {
+    let files = human::count(count, "stored file is", "stored files are");
+    format!(
+        "{files} in no album; end calotype and run `calotype fsck`, which repairs the albums or sets the files aside"
+    )
+}
+
 impl Show for StorageUse {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         self.render(&StorageKeys::default(), paint)
@@ -397,7 +405,7 @@ impl StorageUse {
             |folder: &SetAsideFolder| folder.advice(&keys.kept_for, keys.set_aside_from.get(&folder.name));
         let mut notes: String = self.set_aside.iter().map(advice).collect();
         if let Some(count) = keys.unlisted_files {
-            notes += &format!("{}\n", crate::system::fsck::unlisted_text(count));
+            notes += &format!("{}\n", unlisted_text(count));
         }
         if self.copies > 1 {
             notes += &format!("an original is freed only if {} other machines have it\n", self.copies);

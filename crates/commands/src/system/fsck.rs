@@ -6,6 +6,7 @@ use node::missing::MissingOriginal;
 use node::rescue::Rescue;
 
 use crate::common::persons_report::PersonsReport;
+use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
 /// Check all stored files for damage, and set damaged files aside
@@ -78,14 +79,6 @@ fn missing_lines(missing: &[MissingOriginal]) -> String {
         lines += &format!("  {what}: {} in {}\n", human::list_names(&names, 10), clean(album));
     }
     lines
-}
-
-/// What `status`, `storage` and `fsck` say about stored files that no album lists.
-pub(crate) fn unlisted_text(count: u64) -> String {
-    let files = human::count(count, "stored file is", "stored files are");
-    format!(
-        "{files} in no album; end calotype and run `calotype fsck`, which repairs the albums or sets the files aside"
-    )
 }
 
 fn rescue_lines(rescue: &Rescue) -> String {

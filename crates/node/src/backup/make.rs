@@ -165,6 +165,9 @@ pub async fn make_and_recover(
     let device = device.ok_or_else(|| {
         Failure::new(Code::Auth, "this home has no account, so there is nothing to back up", "check --home")
     })?;
+
+    let folder = dir.clone();
+    handle.read_snapshot(move |node| disk::require_mounted(node, &folder)).await??;
     let _ = progress_sender.try_send(Progress::new("copying the database", 0, 0, "nothing"));
 
     let db = handle.with(|node| node.db().clone()).await?;
@@ -172,14 +175,12 @@ pub async fn make_and_recover(
     let progress_sender = progress_sender.clone();
     let begin = move || {
         refuse_inside(&dir, &home)?;
-        disk::require_mounted(&db, &dir)?;
         // The node has the account in its memory, so it would not notice that the file is damaged.
         crate::account::Account::load(&home)?;
 
         let is_part = people::as_part(&home, &dir).is_some();
         let mut run =
             Run::begin(home, &dir, &device[..DEVICE_DIGITS], verify, progress_sender).map_err(explain)?;
-        disk::remember(&db, &dir);
         lost_edits::begin_lineage(&db);
 
         add_database(&mut run.backup, purpose, &own_handle)?;

@@ -26,6 +26,7 @@ use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
+use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::{self, WaitingPhotos};
 use crate::selection::twins::LaterTwins;
@@ -562,7 +563,7 @@ impl NodeState {
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("missing", unlocated),
             ("set aside", set_aside),
-            ("unlisted", keys.unlisted_files.map(super::fsck::unlisted_text).unwrap_or_default()),
+            ("unlisted", keys.unlisted_files.map(unlisted_text).unwrap_or_default()),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),
