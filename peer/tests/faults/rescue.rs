@@ -215,6 +215,25 @@ fn without_checkpoints_the_originals_of_an_emptied_database_can_be_added_again()
 }
 
 #[test]
+fn the_first_home_of_a_household_reports_the_emptied_database_of_a_person() {
+    let world = World::new();
+    let alice = album_of(&world, 0);
+    alice.ok(&["household", "add", "mia"]);
+    let mia = world.home("alice/household/mia");
+    mia.ok(&["create-album", "camera"]);
+    world.image(&name_of(1), 1);
+    mia.ok(&["add-image", &name_of(1)]);
+
+    fs::write(world.path("alice/household/mia/calotype.db"), "").unwrap();
+    let _ = fs::remove_file(world.path("alice/household/mia/calotype.db-wal"));
+
+    let status = alice.ok(&["status"]);
+    assert!(status.contains("mia: 2 stored files are in no album"), "{status}");
+    assert!(failing_fsck(&alice)["household"][0]["rescue"]["repaired_edits"].as_u64() >= Some(2));
+    assert!(!alice.ok(&["status"]).contains("in no album"));
+}
+
+#[test]
 fn the_leftover_of_an_import_is_set_aside_without_an_alarm() {
     let world = World::new();
     let alice = album_of(&world, 1);

@@ -19,6 +19,7 @@ use crate::common::further_copies::FurtherReport;
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::SafetyCaution;
 pub use crate::common::safety::{Risk, RiskKind, Safety};
+use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
 /// Asks for the part of `status` that says whether the photos are safe.
@@ -50,6 +51,9 @@ pub(crate) struct HealthKeys {
     /// Backups, exported trees, and the vaults of the user's other computers.
     #[serde(skip_serializing_if = "FurtherReport::is_empty")]
     pub further_copies: FurtherReport,
+    /// How many stored files no album lists, since the database may have lost edits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unlisted_files: Option<u64>,
 }
 
 impl ReplyKeys for HealthKeys {}
@@ -69,7 +73,9 @@ impl Command for Health {
         super::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
 
         let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
-        let keys = HealthKeys { cautions, missing_albums, further_copies, ..HealthKeys::default() };
+        let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
+        let keys =
+            HealthKeys { cautions, missing_albums, further_copies, unlisted_files, ..HealthKeys::default() };
         Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
     }
 }
@@ -84,6 +90,7 @@ impl LibraryHealth {
         let mut rows =
             vec![("photos", safety.line(&keys.cautions, &keys.missing_albums, &keys.further_copies))];
         rows.extend(safety.fix().map(|fix| ("to fix", fix)));
+        rows.extend(keys.unlisted_files.map(|count| ("PROBLEM", unlisted_text(count))));
         rows.extend(absent_albums::rows(&keys.missing_albums));
         rows.extend(keys.further_copies.rows());
 

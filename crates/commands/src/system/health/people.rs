@@ -9,6 +9,7 @@ use crate::common::covering;
 use crate::common::persons_report::PersonsReport;
 use crate::common::safety::SafetyCautionKind;
 use crate::extension::AddedFlags;
+use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
 /// How long a home has to answer. `doctor` takes ten seconds at most.
@@ -69,10 +70,14 @@ async fn ask(person: &PersonsHome) -> Result<PersonsReport> {
     let (progress_sender, _progress) = tokio::sync::mpsc::channel(1);
     let reply =
         covering::ask(person, Request::Health.with_flags(AddedFlags::default()), &progress_sender).await?;
-    let HealthKeys { cautions, missing_albums, further_copies, .. } = reply.keys::<HealthKeys>()?;
+    let HealthKeys { cautions, missing_albums, further_copies, unlisted_files, .. } =
+        reply.keys::<HealthKeys>()?;
     let health = LibraryHealth::try_from(reply)?;
 
-    let problems = jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
+    let mut problems: Vec<String> =
+        jobs::needing_attention(&health.jobs).iter().map(jobs::JobGroup::line).collect();
+    problems.extend(unlisted_files.map(unlisted_text));
+
     Ok(PersonsReport {
         safety: Some(health.safety),
         cautions,

@@ -26,7 +26,6 @@ use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
 use crate::keep::delete_set_aside::SetAsideFolder;
-use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::{self, WaitingPhotos};
 use crate::selection::twins::LaterTwins;
@@ -262,9 +261,6 @@ struct StatusKeys {
     /// The size of the files that are set aside.
     #[serde(skip_serializing_if = "Option::is_none")]
     set_aside_bytes: Option<u64>,
-    /// How many stored files no album lists, since the database has lost edits.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    unlisted_files: Option<u64>,
     /// How many of this user's changes lost a conflict, by album.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_shown: Vec<NotShown>,
@@ -409,8 +405,15 @@ impl Status {
 
         let successions = node.read_snapshot(crate::albums::succession_notes::of).await?;
         let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
-        let mut health =
-            HealthKeys { cautions, household: Vec::new(), successions, missing_albums, further_copies };
+        let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
+        let mut health = HealthKeys {
+            cautions,
+            household: Vec::new(),
+            successions,
+            missing_albums,
+            further_copies,
+            unlisted_files,
+        };
         Box::pin(health.add_household(node)).await;
 
         let read_problems =
@@ -419,7 +422,6 @@ impl Status {
             offline: OfflineKey::of(node),
             health,
             set_aside_bytes,
-            unlisted_files: Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0),
             not_shown,
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
@@ -563,7 +565,6 @@ impl NodeState {
             ("disk", self.disk_full.map(|lacking| format!("FULL: {}", lacking.text())).unwrap_or_default()),
             ("missing", unlocated),
             ("set aside", set_aside),
-            ("unlisted", keys.unlisted_files.map(unlisted_text).unwrap_or_default()),
             ("versions", versions_text(&self.versions)),
             ("central", central.trim_end().to_owned()),
             ("address", self.peer_address.clone()),
