@@ -256,8 +256,7 @@ fn a_small_terminal_that_only_prints() {
         assert!(!text.is_empty() && !text.contains('\u{1b}'), "{words:?}: {}", text.escape_debug());
         for line in text.lines() {
             let one_word = !line.trim().contains(' ');
-            let is_command = line.trim().starts_with("calotype get-images --home alice")
-                || line.trim().starts_with("calotype remove-image --home alice");
+            let is_command = line.trim().starts_with("calotype ") && line.contains(" --home alice");
             assert!(one_word || is_command || line.chars().count() <= 20, "{words:?}: {line:?} in\n{text}");
         }
     }

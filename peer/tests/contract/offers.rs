@@ -12,8 +12,8 @@ use crate::world::terminal::Person;
 use crate::world::{Home, World};
 
 /// With one of these words, a sentence goes on after a command.
-const PROSE: &str = "adds again alone and asks brings calls checks deletes does draws ends fetches follows frees goes if it keeps \
-    lets lists makes names numbers of on or out passes puts removes replaces saves sets show shows shuts takes tells the those tries \
+const PROSE: &str = "adds again allows alone and asks brings calls checks closes deletes does draws ends fetches follows frees goes if it keeps \
+    lets lists makes names numbers of on or out passes puts removes replaces saves sets show shows shuts stops takes tells the those tries \
     turns waits what with within";
 
 /// These open a port or a window, download a model, or need a password, a prompt or another computer. They are only parsed.

@@ -302,7 +302,7 @@ fn images_are_added_as_people_name_them() {
     // Its bytes are not here: the others are written, and it is named.
     let run = home.run(&["export", "out"], "");
     assert_eq!((run.code, run.out.starts_with("wrote 6 files to ")), (7, true), "{run:?}");
-    assert!(run.err.contains("later.jpg") && run.err.contains("calotype sync"), "{run:?}");
+    assert!(run.err.contains("later.jpg") && run.err.contains("calotype add-image FILE"), "{run:?}");
     // The remarks about single images name commands as the shell spells them, too.
     let run = home.run(&["filter", "--all", "invert"], "");
     assert_eq!(run.code, 7, "{run:?}");

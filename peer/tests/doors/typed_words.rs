@@ -76,7 +76,7 @@ const DELETING: &[&str] =
 /// These take free text, a new name, a code, a number, an address, or the name of a device or a vault.
 const WITHOUT_NAMES: &str = "register login recover set-name link revoke-device escrow create-album rename-album describe-album \
     search faces name-faces undo delete-set-aside remove-vault join guest-proxy tv publish web-space say watch block unblock \
-    notices connect help";
+    notices connect storage help";
 
 fn run(home: &Home<'_>, line: &str) -> Run {
     let words = command_line::split(line).unwrap();
@@ -120,12 +120,16 @@ fn is_misread(result: &Run) -> bool {
 #[test]
 fn every_command_that_takes_a_name_knows_spaces_the_trash_and_other_kinds() {
     let lines = || LINES.iter().map(|(line, _)| *line).chain(LINES_WITH_MEMBER.iter().copied());
+    let mut unlisted = Vec::new();
     for command in commands::prompt_commands().filter(|command| command.get_positionals().next().is_some()) {
         let name = command.get_name();
         let is_listed =
             lines().any(|line| command_of(line) == name) || WITHOUT_NAMES.split(' ').any(|it| it == name);
-        assert!(is_listed, "{name} takes arguments: add it to resolver/grammar.rs and to this test");
+        if !is_listed {
+            unlisted.push(name);
+        }
     }
+    assert!(unlisted.is_empty(), "add these to resolver/grammar.rs and to this test: {unlisted:?}");
 
     let world = World::new();
     let (alice, _peers) = set_up(&world);
@@ -267,6 +271,10 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("invite bob", 4, "calotype add-user bob adds"),
         ("join trip", 2, "calotype enter-album trip enters"),
         ("enter-album new --no-input", 4, "calotype create-album new makes"),
+        ("invite bob viewer", 4, "calotype add-user bob --role viewer adds"),
+        ("info *.bmp", 4, "calotype get-metadata --name '*.bmp'"),
+        ("chat hello there", 2, "calotype say hello there"),
+        ("ls -l", 2, "calotype get-metadata"),
         ("applyFilter", 2, "calotype filter NAME RECIPE"),
         ("rm IMG_0028.bmp", 4, "hint: calotype get-images lists"),
         ("rm IMG_0029.bmp", 0, "removed IMG_0029.bmp"),
@@ -298,19 +306,25 @@ fn the_prompt_reads_names_alike_and_says_who_removed_a_photo() {
     alice.ok(&["enter-album", "trip"]);
     world.sync(&["alice", "bob"]);
 
-    let mut person = Person::sit(&world, "bob");
+    let mut person = Person::sit(&world, "alice");
     person.line("");
     for (line, reply) in [
         ("/caption photo (1).bmp at  Anna's beach", "Next: /undo"),
         ("/rate photo (1).bmp 4", "rated photo (1).bmp"),
         ("/undo", "undid in trip: rated"),
         ("/comments photo (1).bmp", "photo (1).bmp"),
-        ("/info moved.bmp", "alice removed it"),
+        ("/info moved.bmp", "you removed it"),
     ] {
         person.blank();
         person.does(line, reply);
     }
 
-    assert!(bob.ok(&["info", IMAGE]).contains("at  Anna's beach"));
-    assert!(!bob.ok(&["info", "photo.bmp"]).contains("beach"));
+    assert!(alice.ok(&["info", IMAGE]).contains("at  Anna's beach"));
+    assert!(!alice.ok(&["info", "photo.bmp"]).contains("beach"));
+
+    let refused = run(&bob, "info moved.bmp").err;
+    assert!(
+        refused.contains("alice removed it") && refused.contains("your role does not allow that; ask alice"),
+        "{refused}"
+    );
 }

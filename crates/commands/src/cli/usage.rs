@@ -39,6 +39,11 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
                     suggestion_hint(&with_arguments(suggester.for_word(first), &arguments), spelling);
             }
         }
+        // `ls -l`
+        (ErrorKind::UnknownArgument, ["ls", ..]) if is_long_listing(error) => {
+            "/getImages lists the images, and /getMetadata shows all their details"
+                .clone_into(&mut failure.hint);
+        }
         // Without the name of an image, people want to open the album.
         (ErrorKind::MissingRequiredArgument, ["open"]) => {
             failure.hint.push_str("; /gallery opens the album in a web browser");
@@ -50,6 +55,10 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
         _ => {}
     }
     failure
+}
+
+fn is_long_listing(error: &clap::Error) -> bool {
+    matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "-l")
 }
 
 fn is_about_flag(error: &clap::Error) -> bool {

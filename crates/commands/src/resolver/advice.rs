@@ -44,6 +44,7 @@ const OTHER_COMMANDS: &[(&[&str], NamedKind, &str)] = &[
     ),
     (&["enter-album", "join", "gallery"], NamedKind::Image, "/show {} shows it"),
     (&["filters"], NamedKind::Image, "/filter {} RECIPE applies a filter to it"),
+    (&["undo"], NamedKind::Image, "/why {} tells its story, and /undo alone takes back your last command"),
     (&["members"], NamedKind::Image, "/people {} lists who is in it"),
 ];
 
@@ -72,6 +73,7 @@ impl Adviser<'_> {
             .or_else(|| self.wrong_kind(best))
             .or_else(|| self.pattern_for_list())
             .or_else(|| self.unknown_name())
+            .or_else(|| self.too_many_words())
             .or_else(|| self.missing_quotes(best?))
     }
 
@@ -263,7 +265,16 @@ impl Adviser<'_> {
         else {
             let add = offered_line("/addImage", &[path], &[]);
             let advice = format!("that is a path on this computer, and {add} adds it to the album");
-            return (!self.grammar.deletes).then(|| self.beside_suggestion(advice));
+
+            // The node's hint stays, because the album may have the file under another name.
+            return match self.failure.code {
+                _ if self.grammar.deletes => None,
+                Code::NotFound if terminal::is_suggestion(&self.failure.hint) => {
+                    Some(self.beside_suggestion(advice))
+                }
+                Code::NotFound => Some(format!("{}; {advice}", self.failure.hint)),
+                _ => self.grammar.slots.is_empty().then_some(advice),
+            };
         };
 
         let word_at = |position: &usize| match rest.contains(position) {
@@ -275,6 +286,37 @@ impl Adviser<'_> {
 
         let offer = self.line.offer(&arguments, &[]);
         self.grammar.takes(Thing::Image).then(|| format!("an image is named without its folder: {offer}"))
+    }
+
+    /// `/info *.jpg`. These commands take only one image, and others do the same for several.
+    pub(super) fn pattern_for_one_image(&self) -> Option<String> {
+        let [pattern] = self.line.words_at(&self.line.arguments)[..] else { return None };
+        if !pattern.contains('*') || !self.knowledge.meanings(pattern).is_empty() {
+            return None;
+        }
+
+        let name_flag = flag_with_value("name", pattern);
+        match self.line.name.as_str() {
+            "info" => Some(format!("/getMetadata {name_flag} shows the details of several images")),
+            "show" | "open" => Some(format!("/browse {} shows several images", as_argument(pattern))),
+            "list" => Some(format!("/list is for albums, and /getImages {name_flag} lists images")),
+            _ => None,
+        }
+    }
+
+    /// `/addUser bob carol`
+    fn too_many_words(&self) -> Option<String> {
+        let words = self.line.words_at(&self.line.arguments);
+
+        match (self.line.name.as_str(), &words[..]) {
+            ("chat", _) if !self.line.has_flag("remove") => {
+                Some(format!("/chat shows the messages, and {} sends one", offered_line("/say", &words, &[])))
+            }
+            ("add-user" | "remove-user", [first, _, ..]) => {
+                Some(format!("name one person at a time: {}", self.line.offer(&[first], &[])))
+            }
+            _ => None,
+        }
     }
 
     /// `/getImages *.jpg`
@@ -303,9 +345,13 @@ impl Adviser<'_> {
             words.iter().position(|word| self.knowledge.meaning(word, NamedKind::Album).is_some());
         let album = album_place.map(|place| flag_with_value("album", words.remove(place)));
 
+        let role = words.pop_if(|word| ["viewer", "contributor", "curator"].contains(&*word));
+        let flags: Vec<String> =
+            album.iter().cloned().chain(role.map(|role| flag_with_value("role", role))).collect();
+
         let [word] = words[..] else { return None };
         let may_be_user = check::new_user_name(word).is_ok() && file_extension(word).is_none();
-        let add_user = offered_line("/addUser", &[word], album.as_slice());
+        let add_user = offered_line("/addUser", &[word], &flags);
 
         match (self.line.name.as_str(), self.line.typed_name.as_str()) {
             ("invite", _) if may_be_user => Some(self.beside_suggestion(format!(

@@ -94,10 +94,8 @@ impl RefusedLine {
         match self.judge(&split_line, &knowledge, &failure) {
             Some(Verdict::Run(words)) => Ok(words),
             Some(Verdict::Refuse(better_failure)) => {
-                // The door has not noted the album of a line that it could not parse.
-                if let Some(album) = self.line.flag_value("album") {
-                    crate::ui::offers::set_album(Some(album.to_owned()));
-                }
+                // The door has not noted the album of a line that it could not parse, and has taken the `bob` of `/invite bob` for one.
+                crate::ui::offers::set_album(self.line.flag_value("album").map(str::to_owned));
                 Err(better_failure)
             }
             None => Err(failure),
@@ -126,14 +124,31 @@ impl RefusedLine {
             return Some(Verdict::Refuse(removal));
         }
 
+        let adviser = Adviser { line, grammar: &self.grammar, knowledge, failure };
+        let with_hint = |hint| Verdict::Refuse(Failure { hint, ..failure.clone() });
+        if let Some(hint) = adviser.pattern_for_one_image() {
+            return Some(with_hint(hint));
+        }
+
         if let Some(best) = best.filter(|reading| reading.is_certain()) {
             let rival = readings.get(1).filter(|other| best.is_rivalled_by(other));
             let is_as_typed = !best.joins_words() && rival.is_none();
             return (!is_as_typed).then(|| self.judge_readings(line, best, rival, failure));
         }
 
-        let adviser = Adviser { line, grammar: &self.grammar, knowledge, failure };
-        adviser.hint(best).map(|hint| Verdict::Refuse(Failure { hint, ..failure.clone() }))
+        // If the value of a flag names nothing, the failure is probably about that, and advice about the arguments would not fit it.
+        if self.has_unknown_flag_value(knowledge) {
+            return None;
+        }
+        adviser.hint(best).map(with_hint)
+    }
+
+    fn has_unknown_flag_value(&self, knowledge: &Knowledge) -> bool {
+        self.line.flags.iter().any(|flag| match (self.grammar.kind_of_flag(&flag.name), &flag.value) {
+            _ if flag.name == "album" => knowledge.album.is_none(),
+            (Some(kind), Some(value)) => knowledge.meaning(value, kind).is_none(),
+            _ => false,
+        })
     }
 
     /// For `--album Summer 2026`, where the value of a flag goes on in the first arguments.

@@ -48,9 +48,18 @@ impl Reading {
     }
 
     /// The least rank is the best. Each number decides only where those before it are equal.
-    fn rank(&self) -> [usize; 4] {
+    fn rank(&self) -> [usize; 5] {
         let joined_count = self.groups.iter().filter(|group| group.is_joined).count();
-        [self.count(Fit::Unknown), self.count(Fit::Short), self.count(Fit::Guessed), joined_count]
+        let unknown_groups = self.groups.iter().filter(|group| group.fit == Fit::Unknown);
+        let unknown_word_count = unknown_groups.map(|group| group.positions.len()).sum();
+
+        [
+            self.count(Fit::Unknown),
+            self.count(Fit::Short),
+            self.count(Fit::Guessed),
+            unknown_word_count,
+            joined_count,
+        ]
     }
 
     pub(super) fn is_exact(&self) -> bool {

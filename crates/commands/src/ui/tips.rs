@@ -12,7 +12,7 @@ use crate::cli::names::commands_in;
 /// The commands whose suggestion is only a tip.
 const TIPS: &[&str] = &[
     "add-image", "connections", "devices", "export", "filter", "get-images", "invite", "list", "members",
-    "open", "rate-image", "save", "status", "trash", "vaults",
+    "open", "rate-image", "save", "show", "status", "trash", "vaults",
 ];
 
 /// The tips that this process has shown.

@@ -1,6 +1,6 @@
 //! Puts the words that followed an unknown command into the suggested commands, so that `/star a.jpg` leads to a whole line.
 
-use crate::arguments::offered_line::offered_line;
+use crate::arguments::offered_line::{flag_with_value, offered_line};
 use crate::arguments::spaced_names::file_extension;
 use crate::cli::parse::parse_line;
 use crate::cli::properties::commands_asking_for_password;
@@ -32,15 +32,25 @@ fn is_image(word: &str) -> bool {
 
 fn fill_in(suggestion: &str, arguments: &[&str]) -> Option<String> {
     let words: Vec<&str> = suggestion.split(' ').collect();
-    let name_count = arguments.iter().take_while(|word| is_image(word)).count().max(1);
-    let (names, others) = arguments.split_at(name_count);
+    let (names, others): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| is_image(word));
 
-    let filled: Vec<&str> = match words[..] {
-        [_] | [_, "WORDS"] | [_, "USER", "ROLE"] => arguments.to_vec(),
+    let filled: Vec<&str> = match (&words[..], &names[..], &others[..]) {
+        (["enter-album"], [], [".."]) => return Some("leave-album".to_owned()),
+        (["copy-image" | "move-image"], [_, ..], [album]) => {
+            return Some(offered_line(words[0], &names, &[flag_with_value("to", album)]));
+        }
+        (["get-images"], [name], []) => {
+            return Some(offered_line(words[0], &[], &[flag_with_value("name", name)]));
+        }
+        // Its argument is the folder to write to.
+        (["export"], [_, ..], _) => return None,
+        (["save"], [_], []) => vec![names[0], "PATH"],
+        (["tag" | "untag"], ..) => [others, names].concat(),
+        ([_] | [_, "WORDS"] | [_, "USER", "ROLE"], ..) => arguments.to_vec(),
         // The typed command was the name of this filter.
-        ["filter", "NAME", recipe] if recipe != "RECIPE" => [names, &[recipe]].concat(),
-        [_, "NAME", ..] if others.is_empty() => [names, &words[2..]].concat(),
-        [_, "NAME", ..] => arguments.to_vec(),
+        (["filter", "NAME", recipe], [_, ..], _) if *recipe != "RECIPE" => [names, vec![*recipe]].concat(),
+        ([_, "NAME", rest @ ..], [_, ..], []) => [&names[..], rest].concat(),
+        ([_, "NAME", ..], [_, ..], _) => [names, others].concat(),
         _ => return None,
     };
 

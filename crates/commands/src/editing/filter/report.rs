@@ -170,7 +170,7 @@ impl FilteredImage {
         let next = if self.image.recipe.as_deref().is_some_and(has_hide) {
             format!("/setTop {name} shows it in the photo's place; until then nothing is hidden")
         } else {
-            format!("/open {name}, /save {name} PATH, /rateImage {name} 5")
+            format!("/show {name}, /save {name} PATH, /rateImage {name} 5")
         };
         keys.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
     }
