@@ -168,7 +168,7 @@ fn a_laptop_with_previews_knows_the_vault_of_the_users_other_computer() {
     add_photo(&world, &alice, "a.bmp", 400);
     wait_for_verdict(&laptop, "1 photo of holidays exists only on one other computer");
 
-    alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
+    alice.ok(&["add-vault", "stick/vault", "--all-albums", "--name", "vault"]);
     wait_for_verdict(&laptop, "1 photo: on 1 computer and in a vault");
     wait_for("the laptop's answer", || alice.ok(&["status"]).contains("do not want 1 image").then_some(()));
     assert!(!on_terminal(&alice, &["status"]).concat().contains("to send"));
