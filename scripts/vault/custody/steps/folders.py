@@ -64,8 +64,8 @@ def set_watch_folder(world: World) -> None:
     home = world.pick(world.homes("alice"))
     album = world.pick(home.albums)
     folders = home.computer.folders
-    # Only for a new folder and the user's own album is the current album plainly the one that is meant.
-    is_plain = album.owner == home.user and not folders.own_photos
+    # The program may refuse to guess, unless the folder is new and the current album is private.
+    is_plain = album.readers == {home.user} and not folders.own_photos
     flags = [] if is_plain and world.happens(0.5) else ["--album", album.name]
 
     for photo in folders.own_photos:
