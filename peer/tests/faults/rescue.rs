@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 use serde_json::{Value, json};
 
 use crate::world::namespace::is_in_namespace;
-use crate::world::{Home, World, bmp};
+use crate::world::{Home, World, bmp, wait_for};
 
 const PHOTO_COUNT: u8 = 14;
 
@@ -185,11 +185,39 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
     assert_eq!(up.end(), 0);
 
     assert_eq!(failing_fsck(&alice)["rescue"]["set_aside"], json!([]));
+    assert_eq!(alice.json(&["get-images", "--all-albums"])["total"], 3);
     alice.ok(&["enter-album", "trip"]);
     assert_eq!(alice.names(), all_names()[..3]);
     assert!(!alice.ok(&["storage"]).contains("given-up"));
     assert!(alice.json(&["status"]).get("unlisted_files").is_none());
     alice.ok(&["fsck"]);
+}
+
+#[test]
+fn a_repaired_home_uses_the_same_album_of_a_succession_as_before() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let [alice, bob] = ["alice", "bob"].map(|user| world.home(user));
+    bob.ok(&["continue-album"]);
+
+    // Alice's computer fetches the successor, but she does not follow.
+    wait_for("the offer", || {
+        alice.json(&["status"])["successions"].to_string().contains("bob").then_some(())
+    });
+    for peer in peers {
+        assert_eq!(peer.end(), 0);
+    }
+
+    for user in ["alice", "bob"] {
+        let home = world.home(user);
+        fs::write(world.path(&format!("{user}/calotype.db")), "").unwrap();
+        failing_fsck(&home);
+
+        let list = home.json(&["list", "--no-sync"]);
+        let here = list["albums"].as_array().unwrap().iter().filter(|album| album["here"] == true);
+        let owners: Vec<Value> = here.map(|album| album["owner"].clone()).collect();
+        assert_eq!(owners, [user]);
+    }
 }
 
 #[test]

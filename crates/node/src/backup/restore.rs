@@ -18,6 +18,7 @@ use super::central_files::{self, Outcome};
 use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, other_files, people};
 use crate::account::Account;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, siblings_of};
+use crate::integrity::albums_in_use;
 use crate::run::rfc3339;
 use crate::{explain_home_error, explain_read_error, fsck, incarnation};
 
@@ -220,6 +221,10 @@ fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Re
             Account::remove(home)?;
             report.damaged.push(ACCOUNT.into());
         }
+    }
+
+    if checked.rebuilt {
+        albums_in_use::restore(home, &db)?;
     }
     Ok(())
 }

@@ -12,6 +12,7 @@ use crdt::id::{AlbumId, BlobHash};
 use store::checkpoints::CheckpointFile;
 use store::{BlobError, Blobs, CheckPlace, Db, FsckProgress, Home};
 
+use super::albums_in_use;
 use super::rescue::{self, Rescue};
 use crate::blobs::discard_if_damaged;
 use crate::checkpoint::rescue as checkpoints;
@@ -80,6 +81,10 @@ pub fn check_and_rescue(
     }
     let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
     let (mut report, mut rescue) = check_database(&home, &usable_checkpoints(&home))?;
+    if report.rebuilt {
+        let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
+        albums_in_use::restore(&home, &db)?;
+    }
 
     let blobs = Blobs::open(&home).with_siblings(crate::household::siblings_of(home.path()));
     let images = blobs.fsck(progress).map_err(images_failure)?;

@@ -80,17 +80,21 @@ fn shelve(node: &mut Node, changes: &[(AlbumId, Option<Shelf>)]) {
 
     for (album, shelf) in changes {
         node.engine.shelve(now, *album, *shelf);
-
-        let key = album.0.to_vec();
-        writes.push(match shelf {
-            Some(shelf) => {
-                let value = serde_json::to_vec(shelf).expect("plain data has a JSON text");
-                store::Write::Put { space: SPACE, key, value }
-            }
-            None => store::Write::Delete { space: SPACE, key },
-        });
+        writes.push(shelf_write(*album, *shelf));
     }
     node.write_later("note which album is followed", writes);
+}
+
+/// The write that stores an album's shelf.
+pub(crate) fn shelf_write(album: AlbumId, shelf: Option<Shelf>) -> store::Write {
+    let key = album.0.to_vec();
+    match shelf {
+        Some(shelf) => {
+            let value = serde_json::to_vec(&shelf).expect("plain data has a JSON text");
+            store::Write::Put { space: SPACE, key, value }
+        }
+        None => store::Write::Delete { space: SPACE, key },
+    }
 }
 
 /// Called when the user enters an album in the ordinary way. Only an archive stays hidden, while the album that is followed is here.
