@@ -78,6 +78,7 @@ class Folders:
     own_photos: list["Photo"] = field(default_factory=list)
     # The photos whose file in the tree was damaged by a mishap.
     damaged_in_tree: set["Photo"] = field(default_factory=set)
+    is_backup_damaged: bool = False
 
     @property
     def backup(self) -> Path:

@@ -10,6 +10,9 @@ from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_bel
 from ..world import World
 from .links import send_photo
 
+# The exit code of a restore that has skipped damaged files.
+PARTLY_DONE = 7
+
 
 def has_rotten_file(world: World, computer: Computer) -> bool:
     for home in computer.homes:
@@ -48,7 +51,10 @@ def back_up_computer(world: World, computer: Computer) -> None:
     before = {photo for photo in world.on_computer(computer) if not photo.all_purges()}
     lost = called_lost(world, home, world.photos_below(folder) - before)
 
-    world.do(home, "backup", folder)
+    # Only with this flag does a backup read again what it has written.
+    world.do(home, "backup", folder, *(["--verify"] if computer.folders.is_backup_damaged else []))
+    computer.folders.is_backup_damaged = False
+
     links = [link for link in world.links if link.home is home]
     phones = [phone for phone in world.phones if phone.home is home]
     # What the home has lost since an earlier backup must stay in the folder.
@@ -93,8 +99,9 @@ def restore_backup(world: World) -> None:
     # Other backups from that computer may have the same devices.
     world.backups = [other for other in world.backups if other.home.computer is not old.computer]
 
+    good_codes = (0, PARTLY_DONE) if old.computer.folders.is_backup_damaged else (0,)
     with world.new_computer(old.user) as home:
-        if world.run(home, "restore-backup", backup.folder).code != 0:
+        if world.run(home, "restore-backup", backup.folder).code not in good_codes:
             world.complain("a backup cannot be restored", backup.folder.name)
             raise NotPossible
 

@@ -142,6 +142,22 @@ def rot(world: World) -> None:
             photo.destroyed_in.add(home.computer.name)
 
 
+@draws(trees=0.7, repairs=0.7, backups=0.3)
+def rot_in_archive(world: World) -> None:
+    folders = world.pick(world.computers).folders
+    path, photo = world.pick(world.copies_below(folders.archive))
+    with world.mishap():
+        if not path.exists():
+            return
+
+        rot_file(world, path, photo)
+        world.archived.discard(photo)
+        if path.is_relative_to(folders.tree):
+            folders.damaged_in_tree.add(photo)
+        else:
+            folders.is_backup_damaged = True
+
+
 # Storage
 
 

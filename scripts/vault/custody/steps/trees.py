@@ -6,7 +6,6 @@ from ..processes import try_for
 from ..things import Computer
 from ..world import World
 from .backups import called_lost
-from .mishaps import rot_file
 
 
 @draws("export", may_be_disturbed=True, trees=6, folders=2, repairs=1, trash=0.7, household=0.5, backups=0.5, members=0.3)
@@ -50,14 +49,3 @@ def set_export_folder(world: World) -> None:
 def change_date(world: World) -> None:
     home, album, photo = world.any_photo()
     world.do(home, "set-date", photo.name, "--to", f"{world.chance.randint(1950, 2020)}-08-17", "--album", album.name)
-
-
-@draws(trees=0.7)
-def rot_in_tree(world: World) -> None:
-    folders = world.pick(world.computers).folders
-    path, photo = world.pick(world.copies_below(folders.tree))
-    with world.mishap():
-        if path.exists():
-            rot_file(world, path, photo)
-            folders.damaged_in_tree.add(photo)
-            world.archived.discard(photo)
