@@ -92,6 +92,13 @@ fn rescue_lines(rescue: &Rescue) -> String {
         lines.push(format!("not repaired: {}", edits(rescue.lost_edits)));
     }
 
+    if !rescue.albums_to_enter.is_empty() {
+        let albums = human::list_names(&rescue.albums_to_enter, 10);
+        lines.push(format!(
+            "settings were lost: enter {albums} again, and check your vaults and storage limits"
+        ));
+    }
+
     for incomplete in &rescue.incomplete_albums {
         let album = shorten(&incomplete.album, IMAGE_NAME_COLUMNS);
         lines.push(format!(
