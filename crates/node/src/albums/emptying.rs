@@ -187,7 +187,7 @@ impl Emptying {
         let purged = node.purging.purger().others_photos_with(file).next().map(|(_, photo)| photo.adder);
 
         if let Some(adder) = shown.map(|view| view.added_by).or(purged) {
-            crate::purge::keepers::note_adder(node, file, adder);
+            keep::aside::note_adder(node, file, adder);
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crdt::id::BlobHash;
+use crdt::id::{BlobHash, UserId};
 use messages::{Code, Failure};
 use platform::deleting::{Permit, Reason};
 use store::AsideFile;
@@ -23,6 +23,22 @@ pub const FOLDER: &str = "set-aside";
 pub const ENDINGS_OF_REMOVED: [&str; 2] = ["-purged", "-trash"];
 /// A folder in it has a file of this name if it comes from the home of a person who has left the household.
 pub const MARK_OF_PERSON: &str = ".person";
+
+/// The database's space with the name of the first adder of each file that was set aside. It outlasts the album.
+const ADDERS: &str = "aside-adders";
+
+/// Remembers who first added a file that is being set aside, unless that is this user.
+pub(crate) fn note_adder(node: &Node, file: BlobHash, adder: UserId) {
+    if node.user() != Some(adder) {
+        node.put(ADDERS, &file.0, node.name_of(&adder).into_bytes());
+    }
+}
+
+/// The name of that member. Blocks.
+pub(crate) fn noted_adder(node: &Snapshot, file: BlobHash) -> Option<String> {
+    let name = node.db().get(ADDERS, &file.0).ok()??;
+    String::from_utf8(name).ok()
+}
 
 /// For an error of the disk.
 pub fn failure(error: io::Error) -> Failure {

@@ -17,8 +17,6 @@ use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 /// The database's space that says for a purge since when this computer knows that it lacks photos of it, in milliseconds since 1970.
 const ABSENT_SINCE: &str = "purged-absent-since";
-/// The database's space with the name of the first adder of each file that was set aside. It outlasts the album.
-const ADDERS: &str = "aside-adders";
 /// For how long such photos are named. The user may not want them back.
 const NAMED_MS: u64 = 90 * DAY_MS;
 
@@ -111,20 +109,12 @@ fn last_name_in(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// Remembers who first added a file that is being set aside, unless that is this user.
-pub(crate) fn note_adder(node: &Node, file: BlobHash, adder: UserId) {
-    if node.user() != Some(adder) {
-        node.put(ADDERS, &file.0, node.name_of(&adder).into_bytes());
-    }
-}
-
 /// The names of the members for whom a file is set aside. Blocks.
 fn adders_without_copy(node: &Snapshot, file: BlobHash) -> Vec<String> {
     let photos: Vec<&PurgedUnasked> =
         node.purging.purger.others_photos_with(file).map(|(_, photo)| photo).collect();
     if photos.is_empty() {
-        let noted = node.db().get(ADDERS, &file.0).ok().flatten();
-        return Vec::from_iter(noted.and_then(|name| String::from_utf8(name).ok()));
+        return Vec::from_iter(aside::noted_adder(node, file));
     }
 
     let unconfirmed = photos.into_iter().filter(|photo| !node.purging.confirmations.has(photo));

@@ -88,7 +88,7 @@ impl KeptPhoto {
         let (file, purge) = (self.file(), self.purged.purge);
         let adder = self.purged.adder;
         let note = move |node: &mut Node| {
-            super::keepers::note_adder(node, file, adder);
+            aside::note_adder(node, file, adder);
             node.purging.purger.note_set_aside(file, purge);
             node.purging.confirmations.are_applied = false;
             node.put(SET_ASIDE, &key_of(file, purge), folder.into_bytes());
