@@ -486,7 +486,7 @@ impl NodeState {
             }
             (Some(album), Some("none")) => format!("{album}, no longer a member"),
             (Some(album), _) if was_removed_from(album) => {
-                format!("{album}, no longer a member, says the central server")
+                format!("{album}, no longer a member, says the central server or a vault")
             }
             (Some(album), Some(role)) => format!("{album}, {role}"),
             _ => or_word(&self.album, "none"),
