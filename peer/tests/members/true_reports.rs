@@ -118,7 +118,7 @@ fn a_member_learns_of_their_removal_from_the_vault_until_they_are_let_in_again()
     assert!(bob.json(&["status"])["cautions"].to_string().contains(r#""kind":"removed""#));
     assert_eq!(alice.json(&["vaults"])["vaults"][0]["unreadable"], 0);
 
-    alice.ok(&["undo"]);
+    alice.ok(&["add-user", "bob"]);
     alice.ok(&["add-image", "photo1.bmp"]);
     bob.ok(&["sync"]);
     assert_eq!(bob.names(), ["photo1.bmp"]);
