@@ -37,7 +37,11 @@ fn offers_in(text: &str) -> Vec<Vec<String>> {
     let mut offers = Vec::new();
     for rest in text.split("calotype ").skip(1) {
         let clause = rest.split([',', ';', ')', '`', '?', '\r', '\n']).next().unwrap();
-        let typed: Vec<&str> = clause.split(' ').take_while(|word| !is_in(PROSE, word)).collect();
+
+        // `show` is both a command and a word of a sentence.
+        let mut words = clause.split(' ');
+        let name = words.next();
+        let typed: Vec<&str> = name.into_iter().chain(words.take_while(|word| !is_in(PROSE, word))).collect();
 
         // The program's name also stands in sentences, and before the commands that only the shell has.
         if typed.first().is_some_and(|name| commands::prompt_command(name).is_some()) {

@@ -225,7 +225,11 @@ fn a_folder_is_never_shared_for_a_part_of_a_name() {
 
     // If each word names something, that is what it means.
     std::fs::create_dir(world.path("2024")).unwrap();
-    assert_eq!(alice.json(&["add", "Photos", "2024"])["added"][0]["name"], "private.bmp");
+    world.image("2024/year.bmp", 51);
+    alice.ok(&["add", "Photos", "2024"]);
+
+    let has = |name: &str| alice.names().iter().any(|other| other == name);
+    assert!(has("private.bmp") && has("year.bmp") && !has("shared.bmp"));
 }
 
 #[test]
