@@ -275,3 +275,27 @@ fn an_album_to_which_a_housemate_has_only_added_the_user_is_not_taken_from_the_v
     assert_eq!(vaults["vaults"].as_array().unwrap().len(), 1, "{vaults}");
     assert!(vaults["missing_albums"].is_null(), "{vaults}");
 }
+
+#[test]
+fn an_older_export_folder_does_not_get_the_private_albums_of_the_household() {
+    let world = World::new();
+    let alice = household(&world);
+
+    // An older version wrote the setting without the file beside it.
+    alice.ok(&["config", "set", "export_folder", "tree"]);
+    fs::remove_file(world.path(".config/calotype/export_folder.json")).unwrap();
+
+    let up = alice.up(&[]);
+    wait_for("the report of who is left out", || {
+        let status = alice.json(&["status"]).to_string();
+        status.contains("does not get the albums of ben").then_some(())
+    });
+    assert!(world.path("tree/trip/undated/shared.bmp").exists());
+    assert!(!world.path("tree/household-ben").exists());
+
+    alice.ok(&["config", "set", "export_folder", "tree"]);
+    wait_for("ben's photo", || {
+        world.path("tree/household-ben/camera/undated/ben.bmp").exists().then_some(())
+    });
+    assert_eq!(up.end(), 0);
+}

@@ -92,7 +92,12 @@ pub async fn bind_watch_folder(
     );
     let album = found.map_err(|failure| Failure { hint, ..failure })?;
 
-    let binding = FolderBinding { folder: dir.to_owned(), home, album: Some(album.album_id.clone()) };
+    let binding = FolderBinding {
+        folder: dir.to_owned(),
+        home,
+        album: Some(album.album_id.clone()),
+        with_household: false,
+    };
     note_binding(&binding, stored.as_ref(), &settings.file)?;
     Ok(FolderOwner::ThisHome(album))
 }

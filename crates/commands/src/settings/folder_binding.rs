@@ -23,6 +23,10 @@ pub(crate) struct FolderBinding {
     pub home: PathBuf,
     /// The album's id. Until the folder is first watched, it is the name that was typed, if there was one. An exported folder has none.
     pub album: Option<String>,
+    /// Whether an exported folder also gets the albums of the household's other people. Only `config set` turns this on, because
+    /// whoever wrote the setting with an older version has not chosen to put other people's private photos there.
+    #[serde(default)]
+    pub with_household: bool,
 }
 
 impl FolderBinding {
@@ -34,7 +38,7 @@ impl FolderBinding {
         }
 
         if setting != "watch_folder" {
-            return Some(FolderBinding { folder, home, album: None });
+            return Some(FolderBinding { folder, home, album: None, with_household: true });
         }
 
         // If the same setting is typed again, only `--album` changes its album.
@@ -42,7 +46,7 @@ impl FolderBinding {
             Self::read(&context.settings.file, setting).ok().flatten().filter(|stored| stored.home == home);
         let stored_album = stored.and_then(|stored| stored.album_of(&folder));
         let album = context.album_flag().or(stored_album).or_else(|| context.album());
-        Some(FolderBinding { folder, home, album })
+        Some(FolderBinding { folder, home, album, with_household: false })
     }
 
     /// The album, unless somebody has written another folder into config.toml since.

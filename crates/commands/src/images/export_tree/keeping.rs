@@ -71,23 +71,24 @@ async fn keep_current(node: &Handle, config_file: &Path, dir: &Path, job: &Job) 
         let began = Instant::now();
         report_start(node, job, lacking(node, dir).await?);
 
-        let longest_pause = match Box::pin(write_round(node, dir, starter, &progress_sender)).await {
-            Ok((reports, lacking_people)) => {
-                // A person who was not reached has still to look at the disk, which may be another one.
-                starter = if lacking_people.is_some() { starter } else { Starter::Change };
-                let is_settled = lacking_people.is_none() && reports.iter().all(AlbumReport::is_settled);
-                report_end(node, job, &reports, lacking_people);
-                (!is_settled).then_some(RETRY_MAX)
-            }
-            Err(failure) => {
-                // The disk that comes back may be another one.
-                starter = Starter::Setting;
-                let is_away = failure.code == Code::Unreachable;
-                let lacking = lacking(node, dir).await?;
-                node.jobs().report(job.clone(), JobHealth { lacking, ..JobHealth::failed(failure) });
-                Some(if is_away { DISK_RETRY_MAX } else { RETRY_MAX })
-            }
-        };
+        let longest_pause =
+            match Box::pin(write_round(node, config_file, dir, starter, &progress_sender)).await {
+                Ok((reports, lacking_people)) => {
+                    // A person who was not reached has still to look at the disk, which may be another one.
+                    starter = if lacking_people.is_some() { starter } else { Starter::Change };
+                    let is_settled = lacking_people.is_none() && reports.iter().all(AlbumReport::is_settled);
+                    report_end(node, job, &reports, lacking_people);
+                    (!is_settled).then_some(RETRY_MAX)
+                }
+                Err(failure) => {
+                    // The disk that comes back may be another one.
+                    starter = Starter::Setting;
+                    let is_away = failure.code == Code::Unreachable;
+                    let lacking = lacking(node, dir).await?;
+                    node.jobs().report(job.clone(), JobHealth { lacking, ..JobHealth::failed(failure) });
+                    Some(if is_away { DISK_RETRY_MAX } else { RETRY_MAX })
+                }
+            };
         sleep(began.elapsed().clamp(REST_MIN, REST_MAX)).await;
 
         if let Some(longest_pause) = longest_pause {
@@ -105,11 +106,16 @@ async fn keep_current(node: &Handle, config_file: &Path, dir: &Path, job: &Job) 
 /// Writes the albums of this home and of its household. Also returns why a person's are lacking.
 async fn write_round(
     node: &Handle,
+    config_file: &Path,
     dir: &Path,
     starter: Starter,
     progress_sender: &ProgressSender,
 ) -> Result<(Vec<AlbumReport>, Option<Failure>)> {
     let mut reports = write_tree(node, dir.to_owned(), starter, &[], progress_sender).await?;
+
+    if let Err(failure) = super::owner::require_household_chosen(node, config_file, dir).await {
+        return Ok((reports, Some(failure)));
+    }
 
     let trees = Box::pin(PeoplesTrees::write(node, dir, starter == Starter::Change, progress_sender)).await?;
     let lacking_people = trees.failure();

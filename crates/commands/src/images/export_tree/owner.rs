@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use super::memory::Memory;
+use crate::common::covering;
 use crate::prelude::*;
 use crate::settings::{FolderBinding, Settings};
 
@@ -25,7 +26,8 @@ pub(super) async fn claim(node: &Handle, config_file: &Path, dir: &Path) -> Resu
         Err(Failure::new(Code::Ambiguous, message, hint))
     };
 
-    let binding = FolderBinding { folder: dir.to_owned(), home: home.clone(), album: None };
+    let with_household = stored.as_ref().is_some_and(|stored| stored.with_household);
+    let binding = FolderBinding { folder: dir.to_owned(), home: home.clone(), album: None, with_household };
     let noted = match stored {
         Some(stored) if stored.home == home => return Ok(true),
         // A person who has relied on this home's export has to learn that it has ended.
@@ -51,4 +53,25 @@ pub(super) async fn claim(node: &Handle, config_file: &Path, dir: &Path) -> Resu
             Ok(true)
         }
     }
+}
+
+/// Fails if this home has a household, and nobody has chosen that the folder gets the other people's albums too.
+pub(super) async fn require_household_chosen(node: &Handle, config_file: &Path, dir: &Path) -> Result<()> {
+    let people = covering::people_of(node).await?;
+    if people.is_empty() {
+        return Ok(());
+    }
+
+    let stored = FolderBinding::read(config_file, SETTING)?;
+    if stored.is_some_and(|stored| stored.with_household && stored.folder == dir) {
+        return Ok(());
+    }
+
+    let names: Vec<String> = people.into_iter().map(|person| person.name).collect();
+    let message = format!("the folder does not get the albums of {}", human::list_names(&names, 10));
+    let hint = format!(
+        "to export them too, including their private albums, type /config set export_folder {}",
+        as_argument(&dir.to_string_lossy())
+    );
+    Err(Failure::new(Code::Denied, message, hint))
 }
