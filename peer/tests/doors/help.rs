@@ -104,6 +104,24 @@ fn suggestions_know_filters_two_words_and_descriptions() {
 }
 
 #[test]
+fn a_suggested_line_keeps_a_name_with_spaces_together() {
+    for (typed, meant) in [
+        ("/tagImage beach day.jpg holiday", "/tag holiday 'beach day.jpg'"),
+        ("/tagImage holiday a.jpg", "/tag holiday a.jpg"),
+        ("/download beach day.jpg", "/save 'beach day.jpg' PATH or /export"),
+        ("/showImage beach day.jpg", "/show 'beach day.jpg'"),
+        ("/star beach day.jpg", "/rateImage 'beach day.jpg' 5"),
+        ("/star 4 a.jpg", "/rateImage a.jpg 4"),
+        ("/sepia beach day.jpg", "/filter 'beach day.jpg' sepia"),
+        ("/cp beach day.jpg other", "/copyImage 'beach day.jpg' --to other"),
+        ("/exportAlbum out/Summer Trip", "/export 'out/Summer Trip'"),
+        ("/joinAlbum Summer Trip", "/join CODE or /enterAlbum"),
+    ] {
+        assert_eq!(hint_for(typed), format!("did you mean {meant}? /help lists the commands"), "{typed}");
+    }
+}
+
+#[test]
 fn nothing_is_suggested_rather_than_something_far_off() {
     for typed in [
         "/print", "/hello", "/clear", "/stolen", "/way", "/good", "/again", "/renameUser", "/deleteCaption",

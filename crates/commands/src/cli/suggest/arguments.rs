@@ -23,7 +23,44 @@ pub(crate) fn with_arguments(mut suggestions: Vec<String>, arguments: &[&str]) -
         suggestions.retain(|suggestion| !is_for_album(suggestion));
     }
 
-    suggestions.into_iter().map(|suggestion| fill_in(&suggestion, arguments).unwrap_or(suggestion)).collect()
+    suggestions
+        .into_iter()
+        .map(|suggestion| whole_line(&suggestion, arguments).unwrap_or(suggestion))
+        .collect()
+}
+
+/// The suggestion with its arguments, of which the first ones may be an image's name that was typed without quotes.
+fn whole_line(suggestion: &str, arguments: &[&str]) -> Option<String> {
+    // A number before an image is more likely to be its stars, or a filter's strength.
+    let is_number = arguments.first()?.parse::<f64>().is_ok();
+    let name_end = arguments.iter().position(|word| is_image(word));
+    let Some(name_end) = name_end.filter(|end| *end > 0 && !is_number) else {
+        return fill_in(suggestion, arguments);
+    };
+
+    let name = arguments[..=name_end].join(" ");
+    let later_words = &arguments[name_end + 1..];
+    let mut joined_arguments = vec![name.as_str()];
+    joined_arguments.extend_from_slice(later_words);
+
+    if must_be_one_name(suggestion, later_words) {
+        return fill_in(suggestion, &joined_arguments);
+    }
+    fill_in(suggestion, arguments).or_else(|| fill_in(suggestion, &joined_arguments))
+}
+
+/// Whether the words before the first image have no other place in this suggestion. `later_words` follow that image.
+fn must_be_one_name(suggestion: &str, later_words: &[&str]) -> bool {
+    let has_later_value = later_words.last().is_some_and(|word| !is_image(word));
+    let is_placeholder = |word: &&str| word.chars().all(|letter| letter.is_ascii_uppercase());
+    let words: Vec<&str> = suggestion.split(' ').collect();
+
+    match &words[..] {
+        ["save"] => true,
+        ["tag" | "untag"] => has_later_value,
+        [_, "NAME", rest @ ..] => has_later_value || !rest.iter().any(is_placeholder),
+        _ => false,
+    }
 }
 
 fn is_image(word: &str) -> bool {
@@ -44,6 +81,9 @@ fn fill_in(suggestion: &str, arguments: &[&str]) -> Option<String> {
         }
         // Its argument is the folder to write to.
         (["export"], [_, ..], _) => return None,
+        (["export"], [], [first, _, ..]) if first.contains(std::path::is_separator) => {
+            return Some(offered_line(words[0], &[others.join(" ").as_str()], &[]));
+        }
         (["save"], [_], []) => vec![names[0], "PATH"],
         (["tag" | "untag"], ..) => [others, names].concat(),
         ([_] | [_, "WORDS"] | [_, "USER", "ROLE"], ..) => arguments.to_vec(),

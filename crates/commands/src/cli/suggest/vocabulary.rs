@@ -56,7 +56,7 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("leave close part unjoin unsubscribe", &["leave-album", "quit-album"]),
     // Other people.
     ("share", &["invite", "guest-link", "publish"]),
-    ("clone accept", &["join CODE", "enter-album"]),
+    ("clone accept joinalbum", &["join CODE", "enter-album"]),
     ("send", &["say", "add-image", "invite"]),
     ("television cast chromecast airplay dlna", &["tv"]),
     ("who users friends", &["members"]),
