@@ -297,6 +297,23 @@ fn first_guesses_work_or_name_a_line_that_does() {
 }
 
 #[test]
+fn the_hint_for_a_name_with_spaces_fits_the_mistake() {
+    let world = World::new();
+    let (alice, _peers) = set_up(&world);
+    world.image("beach day.bmp", 60);
+    alice.ok(&["add-image", "beach day.bmp"]);
+
+    for (line, expected) in [
+        ("save beach day.bmp", "calotype save 'beach day.bmp' PATH"),
+        ("restore beach day.bmp", "calotype trash lists what can be restored"),
+        ("add “Photos 2024”", "calotype add-image 'Photos 2024'"),
+    ] {
+        let result = run(&alice, line);
+        assert!(result.code != 0 && result.err.contains(expected), "{line}: {result:?}");
+    }
+}
+
+#[test]
 fn the_prompt_reads_names_alike_and_says_who_removed_a_photo() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);

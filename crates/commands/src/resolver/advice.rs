@@ -45,6 +45,7 @@ const OTHER_COMMANDS: &[(&[&str], NamedKind, &str)] = &[
     (&["enter-album", "join", "gallery"], NamedKind::Image, "/show {} shows it"),
     (&["filters"], NamedKind::Image, "/filter {} RECIPE applies a filter to it"),
     (&["undo"], NamedKind::Image, "/why {} tells its story, and /undo alone takes back your last command"),
+    (&["restore"], NamedKind::Image, "/trash lists what can be restored"),
     (&["members"], NamedKind::Image, "/people {} lists who is in it"),
 ];
 
@@ -69,6 +70,7 @@ impl Adviser<'_> {
     /// `best` is the best reading of the line, which is not certain. `None` if there is no better hint than the failure's own.
     pub(super) fn hint(&self, best: Option<&Reading>) -> Option<String> {
         self.missing_flag()
+            .or_else(|| self.missing_target())
             .or_else(|| self.other_order())
             .or_else(|| self.wrong_kind(best))
             .or_else(|| self.pattern_for_list())
@@ -110,6 +112,18 @@ impl Adviser<'_> {
         }
 
         Some(format!("this needs --{flag}: {}", self.line.offer(others, &[flag_with_value(flag, value)])))
+    }
+
+    /// `/save my photo.jpg`, where the last word was taken for the file to write.
+    fn missing_target(&self) -> Option<String> {
+        if self.line.name != "save" || self.line.arguments.len() < 2 {
+            return None;
+        }
+
+        let reading = self.read(&[Slot::One(Thing::Image)], &self.line.arguments)?;
+        let mut arguments = reading.values();
+        arguments.push("PATH");
+        Some(format!("the file or folder comes last: {}", self.line.offer(&arguments, &[])))
     }
 
     /// `/rateImage 5 a.jpg`
@@ -374,7 +388,8 @@ impl Adviser<'_> {
     /// `/tag Summer in Rome a.jpg`
     fn missing_quotes(&self, best: &Reading) -> Option<String> {
         let joins = |fit| best.groups.iter().any(|group| group.is_joined && group.fit == fit);
-        let offer = self.line.offer(&best.values(), &[]);
+        let values: Vec<&str> = best.values().into_iter().map(without_curly_quotes).collect();
+        let offer = self.line.offer(&values, &[]);
 
         if joins(Fit::Guessed) {
             return Some(self.beside_suggestion(format!("a new name with spaces needs quotes: {offer}")));
@@ -400,4 +415,10 @@ fn way_to_look_at(meaning: &WordMeaning) -> Option<String> {
         NamedKind::Person => Some(list("person")),
         NamedKind::Path => None,
     }
+}
+
+/// Word processors and chat programs replace quotes by curly ones, which do not keep the words of a name together.
+fn without_curly_quotes(name: &str) -> &str {
+    let inner = name.strip_prefix(['“', '„', '‘']).and_then(|rest| rest.strip_suffix(['”', '“', '’']));
+    inner.unwrap_or(name)
 }
