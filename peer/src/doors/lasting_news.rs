@@ -2,6 +2,8 @@
 //!
 //! Each such command connects for a moment, and would print "bob is online" and "bob is offline". So the first of these is held
 //! back for some seconds, and both are dropped if the device leaves by then. Programs that read JSON get every notice.
+//!
+//! If news of what Bob has done comes in that time, "bob is online" is left out too, because it would come after that news.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,7 +28,8 @@ pub struct LastingNews {
 struct HeldArrival {
     device: String,
     due: Instant,
-    notice: Notice,
+    /// `None` if other news has already shown that the user is there.
+    notice: Option<Notice>,
 }
 
 impl LastingNews {
@@ -48,7 +51,10 @@ impl LastingNews {
                 biased;
                 notice = self.stream.next() => notice?,
                 () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
-                    return Ok(self.arrivals.pop_front().map(|arrival| arrival.notice));
+                    match self.arrivals.pop_front().and_then(|arrival| arrival.notice) {
+                        Some(notice) => return Ok(Some(notice)),
+                        None => continue,
+                    }
                 }
             };
             let Some(notice) = notice else { return Ok(None) };
@@ -57,12 +63,19 @@ impl LastingNews {
                 News::PeerJoined { device, .. } => {
                     let device = device.clone();
                     self.arrivals.retain(|arrival| arrival.device != device);
-                    self.arrivals.push_back(HeldArrival { device, due: Instant::now() + STAY_MIN, notice });
+
+                    let due = Instant::now() + STAY_MIN;
+                    self.arrivals.push_back(HeldArrival { device, due, notice: Some(notice) });
                 }
                 News::PeerLeft { device, .. } if self.is_held(device) => {
                     self.arrivals.retain(|arrival| arrival.device != *device);
                 }
-                _ => return Ok(Some(notice)),
+                news => {
+                    if let Some(user) = acting_user(news) {
+                        self.leave_out_arrival_of(user);
+                    }
+                    return Ok(Some(notice));
+                }
             }
 
             if let Some(waker) = &self.on_held_back {
@@ -71,7 +84,35 @@ impl LastingNews {
         }
     }
 
+    /// The arrival stays in the queue, so that the device's leaving is dropped as well if it comes soon. An arrival that names one
+    /// of several devices is still told, because the other news does not say which device is online.
+    fn leave_out_arrival_of(&mut self, name: &str) {
+        for arrival in &mut self.arrivals {
+            arrival.notice.take_if(|notice| {
+                matches!(&notice.news, News::PeerJoined { user, label: None, .. } if user.as_str() == name)
+            });
+        }
+    }
+
     fn is_held(&self, device: &str) -> bool {
         self.arrivals.iter().any(|arrival| arrival.device == device)
+    }
+}
+
+/// The member whose action the news reports.
+fn acting_user(news: &News) -> Option<&str> {
+    match news {
+        News::ImageAdded { author: user, .. }
+        | News::ImageRemoved { by: user, .. }
+        | News::Rated { by: user, .. }
+        | News::Noted { by: user, .. }
+        | News::MemberAdded { by: user, .. }
+        | News::RoleChanged { by: user, .. }
+        | News::MemberRemoved { by: user, .. }
+        | News::AlbumRenamed { by: user, .. }
+        | News::MoreChanges { by: user, .. }
+        | News::Chat { user, .. }
+        | News::StageOpened { user, .. } => Some(user.as_str()),
+        _ => None,
     }
 }

@@ -105,6 +105,36 @@ fn single_commands_of_a_member_are_no_news_but_a_running_peer_is() {
 }
 
 #[test]
+fn a_members_arrival_is_never_told_after_what_she_did() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol"]);
+    assert_eq!(peers.remove(2).end(), 0);
+    assert_eq!(peers.remove(1).end(), 0);
+
+    let alice = OpenScript::start(&world, "alice");
+    wait_for("the first news", || {
+        world.home("bob").ok(&["say", "hello"]);
+        alice.printed("script.err").contains("hello").then_some(())
+    });
+
+    let _carol = world.home("carol").up(&[]);
+    world.home("carol").ok(&["sync"]);
+    world.home("carol").ok(&["say", "here I am"]);
+    alice.wait_for_message("here I am");
+
+    // Bob comes later, so Carol's arrival would be printed before his.
+    let before_bob = alice.printed("script.err").len();
+    let _bob = world.home("bob").up(&[]);
+    wait_for("Bob's arrival", || {
+        alice.printed("script.err")[before_bob..].contains("bob is online").then_some(())
+    });
+
+    let messages = alice.printed("script.err");
+    let (_, later_messages) = messages.split_once("here I am").unwrap();
+    assert!(!later_messages.contains("carol is online"), "{messages}");
+}
+
+#[test]
 fn the_classic_session_works_in_a_new_installation() {
     let world = World::new();
     world.image("a.bmp", 1);
