@@ -9,7 +9,7 @@ use messages::wording::Elsewhere;
 use crate::prelude::*;
 
 /// This ends the hints that send people to ask the owner.
-pub(crate) const IF_OWNER_IS_GONE: &str = "if they are gone for good, /continueAlbum goes on without them";
+const IF_OWNER_IS_GONE: &str = "if they are gone for good, /continueAlbum goes on without them";
 
 /// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
@@ -75,6 +75,14 @@ pub(crate) fn promotion_hint(node: &Snapshot, album: &Album, needed_role: Role) 
 
     let ask_owner = format!("ask {} {}", name_of(album.owner()), Elsewhere::TO_TYPE.offer(&set_role));
     format!("{}; to do it yourself, {ask_owner}", whom_to_ask(node, album, &[]))
+}
+
+/// As [`promotion_hint`], and unless the owner is connected, how to go on without the owner.
+pub(crate) fn promotion_or_succession_hint(node: &Snapshot, album: &Album, needed_role: Role) -> String {
+    let hint = promotion_hint(node, album, needed_role);
+    let is_owner_online = node.engine.linked().any(|(_, user)| Some(user) == album.owner());
+
+    if is_owner_online { hint } else { format!("{hint}; {IF_OWNER_IS_GONE}") }
 }
 
 /// What is written into an archive would reach those who were left out, and not show here.

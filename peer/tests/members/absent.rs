@@ -156,6 +156,17 @@ fn both_sides_are_told_of_an_inviters_clock_that_was_set_forward() {
     assert_eq!(log.matches("has expired by this computer's clock").count(), 1, "{log}");
 }
 
+#[test]
+fn nobody_is_told_to_go_on_without_an_owner_who_is_online() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    world.sync(&["alice", "bob"]);
+
+    let refused = world.home("bob").run(&["invite", "trip"], "");
+    assert!(refused.code == 5 && refused.err.contains("ask alice"), "{refused:?}");
+    assert!(!refused.err.contains("gone for good"), "{refused:?}");
+}
+
 /// Each refusal names a way out, and the test takes it.
 #[test]
 fn members_go_on_without_the_owner_and_her_central() {

@@ -229,9 +229,7 @@ pub(crate) fn may_invite(node: &mut Node, label: Option<&str>, role: Role) -> Re
             Role::Owner => {
                 "only the owner makes curators; invite with --role contributor, or ask the owner".to_owned()
             }
-            _ => {
-                format!("{}; {}", rights::promotion_hint(node, album, needed_role), rights::IF_OWNER_IS_GONE)
-            }
+            _ => rights::promotion_or_succession_hint(node, album, needed_role),
         };
         let message = format!("inviting a {role} needs the role {needed_role}, and yours is {own_role}");
         return Err(Failure::new(Code::Denied, message, hint));
