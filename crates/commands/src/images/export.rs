@@ -337,7 +337,7 @@ impl Show for ExportReport {
             0 => String::new(),
             _ => format!("{reason}: {}\n", human::list_names(names, 10)),
         };
-        let notes = note(&self.missing, "not downloaded yet, so not written")
+        let notes = note(&self.missing, "no copy on this computer, so not written")
             + &note(&self.clashes, "another file of that name is there, so not written")
             + &note(
                 &cleared.kept,
