@@ -32,6 +32,20 @@ fn a_taken_name_is_explained_before_any_password() {
 }
 
 #[test]
+fn the_advice_before_a_password_fits_a_narrow_terminal() {
+    let world = world_without_bobs_home();
+
+    let mut bob = Person::start(&world.home("bob").command(&[]), 60, 40);
+    bob.until("the prompt", |screen| screen.has("calotype >"));
+    bob.types("/login bob\r");
+    bob.until("the question", |screen| screen.has("Password of bob"));
+
+    // The terminal itself would break the last word of the advice after its fourth letter.
+    assert!(bob.screen.has("escrow.") && !bob.screen.has("turned on escr"));
+    assert!(bob.screen.has("CALOTYPE_CENTRAL_DIR"));
+}
+
+#[test]
 fn the_advice_for_a_taken_name_works() {
     let world = world_without_bobs_home();
     let home = world.home("bob");

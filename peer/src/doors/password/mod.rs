@@ -46,6 +46,15 @@ pub fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
     complete_task_from(task, &mut read_stdin)
 }
 
+/// Prints a paragraph on the terminal, without breaking its words or the commands that it offers.
+fn print_folded(text: &str) {
+    let paragraph = format!("{}\n", commands::ui::clean(text));
+
+    for line in commands::ui::fold_for_terminal(&paragraph, &std::io::stderr()).lines() {
+        print_line(line);
+    }
+}
+
 /// The name to check with the central server, before a person is asked for the password of an account that `home` lacks.
 pub fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
     let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = task else { return None };
@@ -71,9 +80,9 @@ pub fn complete_typed_task(
     match name_check {
         // The login may still work, if the central server keeps the account's key.
         Err(failure) if failure.code == Code::Exists && is_login => {
-            print_line(&format!("{}, but not in this home.", commands::ui::clean(&failure.message)));
-            print_line(&format!("Press Ctrl-C and {}.", ui.spell_offers(&failure.hint)));
-            print_line("The password alone is enough only if you have turned on escrow.");
+            print_folded(&format!("{}, but not in this home.", failure.message));
+            print_folded(&format!("Press Ctrl-C and {}.", ui.spell_offers(&failure.hint)));
+            print_folded("The password alone is enough only if you have turned on escrow.");
         }
         Err(failure) if matches!(failure.code, Code::Exists | Code::Unreachable) => {
             return Err(failure.into());
