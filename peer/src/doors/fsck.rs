@@ -116,8 +116,13 @@ fn damage_in(report: &HomeReport, keys: &CheckKeys, healing_hint: &str) -> Optio
         )
     } else if report.rebuilt || !report.bad_images.is_empty() {
         ("this home had damage; what was damaged is in bad/", healing_hint)
-    } else if keys.missing_originals.iter().any(|original| original.vanished) {
+    } else if keys.missing_originals.iter().any(|original| original.vanished && !original.in_trash) {
         ("originals that this computer is to keep are gone from its disk", healing_hint)
+    } else if keys.missing_originals.iter().any(|original| original.vanished) {
+        (
+            "originals of the trash are gone from this disk",
+            "`calotype restore` has such a photo fetched again from other members or a vault; `calotype purge` gives it up",
+        )
     } else if !report.unreadable.is_empty() {
         ("some files cannot be read", "check the disk, then try again")
     } else {

@@ -410,3 +410,44 @@ fn with_blobs_linked_to_another_disk_the_errors_name_the_way_out() {
     let refused = alice.run(&["status"], "");
     assert!(refused.code != 0 && refused.err.contains("connect its disk"), "{refused:?}");
 }
+
+#[test]
+fn fsck_misses_a_fetched_photo_and_the_photos_of_the_trash() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    for seed in 1..=2 {
+        world.image(&name_of(seed), seed);
+        alice.ok(&["add-image", &name_of(seed)]);
+    }
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["remove-image", &name_of(2)]);
+    for peer in peers {
+        assert_eq!(peer.end(), 0);
+    }
+    assert!(bob.json(&["fsck"]).get("missing_originals").is_none());
+
+    fs::remove_file(stored(&world, "bob", 1)).unwrap();
+    let expected = json!([{"album": "trip", "name": name_of(1), "vanished": true}]);
+    assert_eq!(failing_fsck(&bob)["missing_originals"], expected);
+
+    fs::write(stored(&world, "bob", 1), bmp(1)).unwrap();
+    fs::remove_file(stored(&world, "bob", 2)).unwrap();
+    let expected = json!([{"album": "trip", "name": name_of(2), "vanished": true, "in_trash": true}]);
+    assert_eq!(failing_fsck(&bob)["missing_originals"], expected);
+}
+
+#[test]
+fn fsck_misses_the_only_copy_in_the_trash_until_it_is_purged() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    alice.ok(&["remove-image", &name_of(1)]);
+    fs::remove_file(stored(&world, "alice", 1)).unwrap();
+
+    let run = alice.run(&["fsck"], "");
+    let line = "gone from this disk: photo-01.bmp in the trash of trip";
+    assert!(run.code == 1 && run.out.contains(line) && run.err.contains("purge"), "{run:?}");
+
+    alice.ok(&["purge", &name_of(1), "--yes"]);
+    assert!(alice.json(&["fsck"]).get("missing_originals").is_none());
+}

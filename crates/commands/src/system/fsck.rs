@@ -67,16 +67,21 @@ pub struct CheckKeys {
 impl ReplyKeys for CheckKeys {}
 
 fn missing_lines(missing: &[MissingOriginal]) -> String {
-    let mut groups: BTreeMap<(&str, bool), Vec<String>> = BTreeMap::new();
+    let mut groups: BTreeMap<(&str, bool, bool), Vec<String>> = BTreeMap::new();
     for original in missing {
-        groups.entry((original.album.as_str(), original.vanished)).or_default().push(original.name.clone());
+        let group = (original.album.as_str(), original.in_trash, original.vanished);
+        groups.entry(group).or_default().push(original.name.clone());
     }
 
     let mut lines = String::new();
-    for ((album, has_vanished), names) in groups {
-        let what =
-            if has_vanished { "gone from this disk" } else { "gone from this disk, or not fetched yet" };
-        lines += &format!("  {what}: {} in {}\n", human::list_names(&names, 10), clean(album));
+    for ((album, in_trash, has_vanished), names) in groups {
+        let what = match (has_vanished, in_trash) {
+            (true, _) => "gone from this disk",
+            (false, true) => "gone from this disk, or freed earlier",
+            (false, false) => "gone from this disk, or not fetched yet",
+        };
+        let place = if in_trash { "the trash of " } else { "" };
+        lines += &format!("  {what}: {} in {place}{}\n", human::list_names(&names, 10), clean(album));
     }
     lines
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crdt::Album;
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::{AlbumId, BlobHash, PublicKey};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
@@ -14,17 +14,21 @@ use store::{Blobs, Db, Home};
 use crate::account::device_of_home;
 use crate::common::blocking;
 use crate::keep::awaited::{AWAITED, forget_arrived};
+use crate::keep::fetched::FETCHED;
 use crate::run::{Handle, Node, receive_stored_ops};
 use crate::{albums, explain_home_error, explain_read_error, file_check, keep, vaults};
 
-/// An original that an album shows, that was not freed, and that is not on this disk.
+/// An original of an album or of its trash, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MissingOriginal {
     pub album: String,
     pub name: String,
-    /// Whether it is known to have been here. Otherwise it may still be on its way.
+    /// Whether it is known to have been here. Otherwise it may still be on its way or, in the trash, have been freed earlier.
     pub vanished: bool,
+    /// Whether it is in the album's trash. Such a file is not fetched again until the photo is restored.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_trash: bool,
 }
 
 /// Looks in a home in which no node runs. Blocks.
@@ -60,6 +64,34 @@ pub(crate) fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
     Ok(album)
 }
 
+/// A photo of an album or of its trash.
+struct Entry {
+    file: BlobHash,
+    name: String,
+    was_added_here: bool,
+    in_trash: bool,
+}
+
+/// Entries without a shape are left out, since they were added without a file.
+fn entries_of(album: &Album, device: Option<PublicKey>) -> Vec<Entry> {
+    let own_actors = album.actor_views().into_iter().filter(|actor| Some(actor.device) == device);
+    let own_actors: BTreeSet<_> = own_actors.map(|actor| actor.actor).collect();
+
+    let mut entries = Vec::new();
+    for view in album.images().filter(|view| view.image.shape.is_some()) {
+        let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
+        entries.push(Entry { file: view.image.hash, name: view.name, was_added_here, in_trash: false });
+    }
+
+    for view in album.gone() {
+        if view.image.shape.is_some() && !album.names_blob(&view.image.hash) {
+            let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
+            entries.push(Entry { file: view.image.hash, name: view.name, was_added_here, in_trash: true });
+        }
+    }
+    entries
+}
+
 /// `vanished` are the files that a node took to be here until now.
 fn find(
     home: &Path,
@@ -88,15 +120,9 @@ fn find(
             continue;
         }
 
-        let own_actors = album.actor_views().into_iter().filter(|actor| Some(actor.device) == device);
-        let own_actors: BTreeSet<_> = own_actors.map(|actor| actor.actor).collect();
-
         let is_in_vault = vaults::stored_contents(db, &album);
 
-        // An entry without a shape was added without a file.
-        for view in album.images().filter(|view| view.image.shape.is_some()) {
-            let file = view.image.hash;
-
+        for Entry { file, name, was_added_here, in_trash } in entries_of(&album, device) {
             // What was moved to bad/ is reported as damaged.
             let is_absent = !blobs.has(&file.0) && !home.join("bad").join(file.hex()).exists();
             if !is_absent && !vanished.contains(&file) {
@@ -104,18 +130,26 @@ fn find(
             }
 
             // A file is freed only if another place has it.
-            let may_be_freed = has_limit || policy.previews_only.contains(&id);
-            if may_be_freed && (is_on_other_device(&file) || is_in_vault(&file)) {
+            let has_other_copy = is_on_other_device(&file) || is_in_vault(&file);
+            let may_be_freed = has_other_copy && (has_limit || policy.previews_only.contains(&id));
+            if may_be_freed && !in_trash {
                 given_up.insert(file);
             }
 
-            let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
+            // The originals of the trash are not fetched, so only those that were here can be missed.
+            let was_fetched = db.get(FETCHED, &file.0).map_err(explain_read_error)?.is_some();
+            if in_trash && !was_fetched && (may_be_freed || !was_added_here) {
+                continue;
+            }
+
+            // What was freed before it went into the trash does not come back when the limit is lifted.
             let is_awaited = db.get(AWAITED, &file.0).map_err(explain_read_error)?.is_some();
-            let original = MissingOriginal {
-                album: album.name().to_owned(),
-                name: view.name,
-                vanished: (was_added_here && !is_awaited) || vanished.contains(&file),
-            };
+            let may_have_been_freed = is_awaited || (in_trash && has_other_copy);
+            let has_vanished =
+                was_fetched || (was_added_here && !may_have_been_freed) || vanished.contains(&file);
+
+            let original =
+                MissingOriginal { album: album.name().to_owned(), name, vanished: has_vanished, in_trash };
             missing.push((file, original));
         }
     }

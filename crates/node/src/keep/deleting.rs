@@ -62,5 +62,7 @@ pub(crate) fn delete(handle: &Handle, permit: Permit<'_>, _: WholeHome) -> Delet
             tokio::task::spawn_blocking(move || drop(file));
         }
     }
+
+    super::fetched::forget(handle, deleted.gone.clone());
     deleted
 }

@@ -3,7 +3,7 @@
 //!
 //! `tending` is the task that watches the room, and `freeing` makes room. `proofs` has the request by which a holder shows its copy.
 //! `deleting` deletes, also for purges and quits. `aside` looks after what may not be deleted, and `housemates` knows who proves nothing.
-//! `awaited` remembers the freed originals that are to come back.
+//! `awaited` remembers the freed originals that are to come back, and `fetched` those that have arrived.
 //!
 //! The trash is never freed, only purged. An original stays if the only other copies are at older programs, which give no proof. If
 //! the members have several values of `/storage copies`, the lowest decides in the end.
@@ -12,6 +12,7 @@
 pub mod aside;
 pub(crate) mod awaited;
 mod deleting;
+pub(crate) mod fetched;
 mod freeing;
 #[doc(hidden)]
 pub mod housemates;

@@ -238,6 +238,7 @@ impl Node {
                     crate::find::sharing::wake(&self.handle);
                 }
                 Action::Arrived { album, blob } => {
+                    crate::keep::fetched::note(self, album, blob);
                     news::report_bytes_ready(self, self.followed(album), blob, BytesOrigin::Downloaded);
                     version_audit::retry_waiting_versions(self);
                 }

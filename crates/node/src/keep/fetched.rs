@@ -1,0 +1,29 @@
+//! Remembers which originals were fetched and not deleted since, so that `fsck` can tell one that has vanished from one that is
+//! still on its way.
+
+use crdt::id::{AlbumId, BlobHash};
+use store::Write;
+
+use super::WRITES_AT_ONCE;
+use crate::run::{Handle, Node};
+
+/// The database's space with a key for each such original.
+pub(crate) const FETCHED: &str = "fetched";
+
+/// Called when a file has arrived. Previews are left out.
+pub(crate) fn note(node: &Node, album: AlbumId, file: BlobHash) {
+    let is_original = node.engine.album(&album).is_some_and(|album| album.glances_of(&file).next().is_some());
+    if is_original {
+        node.put(FETCHED, &file.0, Vec::new());
+    }
+}
+
+/// Called when files were deleted on purpose.
+pub(super) fn forget(handle: &Handle, files: Vec<BlobHash>) {
+    handle.enqueue(move |node| {
+        for batch in files.chunks(WRITES_AT_ONCE) {
+            let writes = batch.iter().map(|file| Write::Delete { space: FETCHED, key: file.0.to_vec() });
+            node.write_later("forget fetched files", writes.collect());
+        }
+    });
+}
