@@ -174,3 +174,28 @@ fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
         "two pictures each, and a part"
     );
 }
+
+#[test]
+fn originals_that_an_earlier_release_has_masked_are_replaced_once() {
+    let world = World::new();
+    let alice = begin(&world);
+    alice.ok(&["add-image", "photo1.bmp"]);
+    let id = publish(&alice, &["--originals"]);
+
+    // The release has given such an original the edition 0.
+    let path = world.path(&format!("alice/gallery/published-{id}.ledger"));
+    let mut ledger: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+    let made = ledger["made"].as_object_mut().unwrap();
+    let source = made.keys().find(|source| source.contains(" Original ")).unwrap().clone();
+    let original = made.remove(&source).unwrap();
+    made.insert(format!("{} 0", source.rsplit_once(' ').unwrap().0), original);
+    std::fs::write(&path, ledger.to_string()).unwrap();
+
+    let before = pieces(&world);
+    alice.ok(&["published", "--update"]);
+    let after = pieces(&world);
+    assert!(before.iter().any(|piece| !piece.exists()) && after.iter().any(|piece| !before.contains(piece)));
+
+    alice.ok(&["published", "--update"]);
+    assert!(after.iter().all(|piece| piece.exists()));
+}

@@ -5,6 +5,8 @@ const EDIT_BIT: u16 = 1 << 15;
 /// The two bits below that one count quarter turns. Earlier releases set none of the three.
 const TURN_SHIFT: u16 = 13;
 const NAME_CHANGES_MASK: u16 = (1 << TURN_SHIFT) - 1;
+/// Is flipped for a link without names. Earlier releases have left more names in the files, and so these are replaced.
+const MASKS_AUTHORS_BIT: u16 = 1 << 12;
 
 #[derive(Clone, Copy)]
 pub(super) struct Edition(pub u16);
@@ -15,6 +17,11 @@ impl Edition {
         let edit_bit = if is_edit { EDIT_BIT } else { 0 };
         let quarters = turn / 90 % 4;
         Edition(edit_bit | (quarters << TURN_SHIFT) | (name_changes & NAME_CHANGES_MASK))
+    }
+
+    /// The same edition with people's names overwritten.
+    pub fn without_names(self) -> Self {
+        Edition(self.0 ^ MASKS_AUTHORS_BIT)
     }
 
     /// An edit goes out without second pictures.

@@ -205,7 +205,8 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
         media.mime().clone_into(&mut about.media);
     }
     let turn_of_file = if turned_media.is_some() { turn } else { 0 };
-    let Edition(edition) = Edition::new(link.changes.of_names, image.version.is_some(), turn_of_file);
+    let edition = Edition::new(link.changes.of_names, image.version.is_some(), turn_of_file);
+    let Edition(edition) = if link.names { edition } else { edition.without_names() };
 
     let steps = [
         is_decoded.then_some(Step::Pictures { file: image.hash, turn, pixels }),
