@@ -168,16 +168,18 @@ impl Host {
         let Some(running) = self.own_node.as_ref().filter(|_| task.needs_first_sync()) else { return };
 
         let is_edit = !matches!(task, DoorTask::Ask(request) if request.only_looks());
-        let sync = FirstSync { album, is_one_album: task.reads_one_album(line), is_edit };
-        run_first_sync(running, sync, line, ui).await;
+        let is_one_album = task.reads_one_album(line);
+        let sync = FirstSync { album, is_one_album, is_edit, is_about_album: is_about_album(line) };
+        run_first_sync(running, sync, ui).await;
     }
 
     /// As [`Host::take_in_changes`], before a line of a script. Later lines may read and edit any album.
     #[doc(hidden)]
     pub async fn take_in_all_changes(&self, line: &ParsedLine, album: Option<String>, ui: &Ui) {
         if let Some(running) = &self.own_node {
-            let sync = FirstSync { album, is_one_album: false, is_edit: true };
-            run_first_sync(running, sync, line, ui).await;
+            let sync =
+                FirstSync { album, is_one_album: false, is_edit: true, is_about_album: is_about_album(line) };
+            run_first_sync(running, sync, ui).await;
         }
     }
 
@@ -319,12 +321,13 @@ async fn start_node_for(
     start.await
 }
 
-async fn run_first_sync(running: &RunningNode, sync: FirstSync, line: &ParsedLine, ui: &Ui) {
-    // It fails only if the node has ended, which the command reports.
-    let Ok(Some(warning)) = Box::pin(sync.run(running.handle())).await else { return };
+fn is_about_album(line: &ParsedLine) -> bool {
+    album_in_hints(line.command()) != AlbumInHints::Never
+}
 
-    let is_about_album = album_in_hints(line.command()) != AlbumInHints::Never;
-    if is_about_album {
+async fn run_first_sync(running: &RunningNode, sync: FirstSync, ui: &Ui) {
+    // It fails only if the node has ended, which the command reports.
+    if let Ok(Some(warning)) = Box::pin(sync.run(running.handle())).await {
         ui.print_message(&warning);
     }
 }

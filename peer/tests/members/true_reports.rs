@@ -199,3 +199,20 @@ fn members_learn_of_a_guest_link_that_was_never_announced() {
     alice.ok(&["guest-links"]);
     assert!(alice.json(&["status"])["links"].to_string().contains("0123456789ab"));
 }
+
+#[test]
+fn a_single_command_reads_the_shared_vault_and_warns_only_if_it_is_away() {
+    let world = World::new();
+    let (alice, bob) = share_by_stick(&world);
+    alice.ok(&["add-image", "photo1.bmp"]);
+
+    let run = bob.run(&["ls"], "");
+    assert!(run.out.contains("photo1.bmp") && !run.err.contains("out of date"), "{run:?}");
+    let run = bob.run(&["rate-image", "photo1.bmp", "4"], "");
+    assert!(run.code == 0 && !run.err.contains("out of date"), "{run:?}");
+
+    std::fs::rename(world.path("stick"), world.path("drawer")).unwrap();
+    let run = bob.run(&["ls"], "");
+    assert!(run.code == 0 && run.err.contains("holidays may be out of date"), "{run:?}");
+    assert!(run.err.contains("its vault could not be read"), "{run:?}");
+}

@@ -5,36 +5,13 @@
 //!
 //! A single command has heard from the members and has read the vaults before it gets here (`system/first_sync`).
 
-use tokio::time::{Instant, timeout_at};
-
 use super::exchange;
 use crate::albums::succession_notes::leaves_me_out;
 use crate::prelude::*;
+use crate::vaults::shared_vaults;
 
 /// How long an edit waits for an album's vaults to be read.
 const VAULT_WAIT: Duration = Duration::from_secs(2);
-
-/// Reads the vaults that an album's members share. Those who meet nowhere else hear of a hand-over there.
-pub(crate) async fn read_shared_vaults(node: &Handle, id: AlbumId) -> Result<()> {
-    let find = move |node: &mut Node| {
-        let album = node.engine.album(&id).filter(|album| album.roles().len() > 1);
-        album.map(node::vaults::shared_vaults).unwrap_or_default()
-    };
-    let shared = node.with(find).await?;
-    if shared.is_empty() || node.is_offline() {
-        return Ok(());
-    }
-
-    node::vaults::refresh(node).await?;
-    let deadline = Instant::now() + VAULT_WAIT;
-    for vault in node.vaults.of(id) {
-        if shared.contains_key(&vault.id) {
-            // A vault that is away is reported after the edit, when it cannot be written to.
-            let _ = timeout_at(deadline, vault.look()).await;
-        }
-    }
-    Ok(())
-}
 
 /// Waits while this computer is about to follow an heir. The caller must not have the turn of successions.
 pub(crate) async fn follow_hand_overs(node: &Handle, request: &Request) -> Result<()> {
@@ -59,7 +36,7 @@ pub(crate) async fn follow_hand_overs(node: &Handle, request: &Request) -> Resul
 
     let read_vaults = async {
         for album in albums.clone() {
-            read_shared_vaults(node, album).await?;
+            shared_vaults::read(node, album).await?;
         }
         Ok::<_, Failure>(())
     };

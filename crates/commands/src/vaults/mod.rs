@@ -8,6 +8,7 @@ pub(crate) mod list_vaults;
 pub(crate) mod reading_first;
 pub(crate) mod remove_vault;
 pub(crate) mod second_place;
+pub(crate) mod shared_vaults;
 pub(crate) mod trust_vault;
 pub(crate) mod waiting;
 pub(crate) mod words;

@@ -225,6 +225,15 @@ impl Vault {
         Ok(self.state().files.iter().fold(0, |sum, file| sum.saturating_add(file.size)))
     }
 
+    /// Whether this node has read all of its log, and the last try has worked.
+    #[doc(hidden)]
+    pub fn is_read_in_full(&self) -> bool {
+        let state = self.state();
+        let has_unreadable_files = state.catalog.unreadable().count() > 0;
+
+        state.progress.read_at.is_some() && !state.progress.is_away && !has_unreadable_files
+    }
+
     /// How many of its log files are whole, but were not written for this machine.
     pub fn closed_count(&self) -> u64 {
         self.state().closed_count()

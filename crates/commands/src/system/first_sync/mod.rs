@@ -1,5 +1,6 @@
 //! The *first sync*: a node that was started for a single command or a script takes in the changes of the members that it can
-//! reach, before it carries out the command. Otherwise the command would work on the album as it was when calotype last ran.
+//! reach, and those in the album's shared vaults, before it carries out the command. Otherwise the command would work on the album
+//! as it was when calotype last ran.
 //!
 //! The node connects and fetches changes by itself. This module only waits for that, and `prospect` decides how long. It does not
 //! wait for files, since a command that needs one downloads it (`common/transfers.rs`).
@@ -7,14 +8,17 @@
 mod prospect;
 
 use engine::Reception;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use self::prospect::{Prospect, other_devices};
 use crate::prelude::*;
-use crate::succession::{before_edit, exchange, keeper};
+use crate::succession::{exchange, keeper};
+use crate::vaults::shared_vaults;
 
-/// The longest wait.
+/// The longest wait, for members and vaults together.
 const WAIT_MAX: Duration = Duration::from_secs(2);
+/// How long a command that only reads waits for the members at most, before it asks the vaults too.
+const HEAD_START_MAX: Duration = Duration::from_millis(500);
 /// The longest wait of an edit for an album that may replace the one here. The old album can have members who were removed from the
 /// new one, and they would get what is added.
 const SUCCESSOR_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -29,12 +33,14 @@ pub(crate) struct FirstSync {
     /// Whether the command reads no other album.
     pub(crate) is_one_album: bool,
     pub(crate) is_edit: bool,
+    /// Whether the command shows or changes an album at all.
+    pub(crate) is_about_album: bool,
 }
 
 impl FirstSync {
     /// Returns a line for the user if the command's album may be out of date.
     pub(crate) async fn run(self, node: &Handle) -> Result<Option<String>> {
-        let FirstSync { album: label, is_one_album, is_edit } = self;
+        let FirstSync { album: label, is_one_album, is_edit, is_about_album } = self;
 
         let choose_albums = move |node: &mut Node| {
             let own_album = node.album_id(label.as_deref()).ok();
@@ -45,19 +51,31 @@ impl FirstSync {
             (own_album, shared)
         };
         let (own_album, albums) = node.with(choose_albums).await?;
-        if is_edit && let Some(album) = own_album {
-            Box::pin(before_edit::read_shared_vaults(node, album)).await?;
-        }
-        if albums.is_empty() || node.is_offline() {
+        if node.is_offline() {
             return Ok(None);
         }
 
         let began = Instant::now();
         let mut deadline = began + WAIT_MAX;
-        let _ = timeout_at(deadline, wait_for_changes(node, &albums)).await;
+
+        let read_vaults = async {
+            match own_album {
+                // Only a vault may tell of a hand-over, and an edit must not miss that.
+                Some(album) if is_edit => shared_vaults::read(node, album).await,
+                Some(album) if is_about_album => read_vaults_unless_members_answer(node, album).await,
+                _ => Ok(()),
+            }
+        };
+        let from_vaults = timeout_at(deadline, Box::pin(read_vaults));
+        let from_members = timeout_at(deadline, wait_for_changes(node, &albums));
+        let _ = tokio::join!(from_vaults, from_members);
+
+        if albums.is_empty() {
+            return Ok(None);
+        }
 
         // The warning is about this album, even if a successor takes its place below.
-        let warning = match own_album.filter(|album| albums.contains(album)) {
+        let warning = match own_album.filter(|album| is_about_album && albums.contains(album)) {
             Some(album) => node.with(move |node| warning_about(node, album)).await?,
             None => None,
         };
@@ -93,6 +111,21 @@ async fn wait_for_changes(node: &Handle, albums: &BTreeSet<AlbumId>) -> Result<(
         sleep(POLL_INTERVAL).await;
         waited += poll_began.elapsed().min(COUNTED_PER_POLL_MAX);
     }
+}
+
+/// Requests to a vault take time and may cost money, so a member who is online is preferred.
+async fn read_vaults_unless_members_answer(node: &Handle, album: AlbumId) -> Result<()> {
+    if !node.with(move |node| shared_vaults::has_any(node, album)).await? {
+        return Ok(());
+    }
+
+    let albums = BTreeSet::from([album]);
+    let _ = timeout(HEAD_START_MAX, wait_for_changes(node, &albums)).await;
+
+    if node.with(move |node| node.engine.receptions(&album).contains(&Reception::Complete)).await? {
+        return Ok(());
+    }
+    shared_vaults::read(node, album).await
 }
 
 /// Whether one of these albums takes part in a succession.
@@ -136,7 +169,7 @@ async fn follow_successors(node: &Handle) -> Result<()> {
     }
 }
 
-/// `None` if a member has sent all changes.
+/// `None` if a member has sent all changes, or if no member is online and a shared vault was read.
 fn warning_about(node: &Snapshot, id: AlbumId) -> Option<String> {
     let album = node.engine.album(&id)?;
     let receptions = node.engine.receptions(&id);
@@ -144,8 +177,15 @@ fn warning_about(node: &Snapshot, id: AlbumId) -> Option<String> {
         return None;
     }
 
+    let vaults = if shared_vaults::has_any(node, id) { shared_vaults::in_use(node, id) } else { Vec::new() };
+    if receptions.is_empty() && vaults.iter().any(|vault| vault.is_read_in_full()) {
+        return None;
+    }
+
     let why = if receptions.contains(&Reception::UnderWay) {
         "its latest changes have not all arrived yet".to_owned()
+    } else if receptions.is_empty() && !vaults.is_empty() {
+        "no other computer answered, and its vault could not be read in full".to_owned()
     } else if receptions.is_empty() {
         let devices = other_devices(node, album);
         let contacts = devices.iter().filter_map(|device| node.known_devices.get(device)?.last_seen_ms);
