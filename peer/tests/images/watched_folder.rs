@@ -272,3 +272,26 @@ fn a_new_setting_does_not_take_a_shared_album_that_was_entered_since() {
     wait_for("the report", || watch_job(&alice).filter(|job| job["error"]["code"] == "ambiguous"));
     assert!(names_in(&alice, "family").is_empty());
 }
+
+/// A mistyped setting looks the same as a memory card that is not plugged in.
+#[test]
+fn a_missing_folder_is_named_in_the_status_and_the_log_until_it_appears() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    alice.ok(&["config", "set", "watch_folder", "card"]);
+
+    let log = fs::File::create(world.path("log")).unwrap();
+    let _up = Up::not_ready(alice.command(&["up"]).capture_output().stderr(log).spawn().unwrap());
+    let wait_for_line = |words: &str| {
+        wait_for(words, || fs::read_to_string(world.path("log")).unwrap().contains(words).then_some(()));
+    };
+    let is_waiting = || alice.ok(&["status"]).contains("waiting, because the folder cannot be read");
+
+    wait_for_line("card: the folder cannot be read");
+    wait_for("the remark in the status", || is_waiting().then_some(()));
+
+    fs::rename(world.path("phone"), world.path("card")).unwrap();
+    wait_for_line("card can be read again");
+    wait_for_photos(&alice, "camera", 1);
+    wait_for("the end of the remark", || (!is_waiting()).then_some(()));
+}

@@ -93,8 +93,14 @@ pub async fn run_as_job(
     let mut waiting = WaitingFiles::default();
     let mut retries = Retries::default();
     let mut reported = None;
+    let mut folder_error = None;
 
     loop {
+        let last_folder_error = std::mem::replace(&mut folder_error, tree.error());
+        if folder_error != last_folder_error {
+            findings.remarks.push(readability_line(folder, folder_error.as_ref()));
+        }
+
         // A file that is tried again waits like a new one, since it may be being written by now.
         findings.gone.iter().for_each(|path| retries.remove(path));
         findings.changed.extend(retries.take_due(Instant::now()));
@@ -111,7 +117,7 @@ pub async fn run_as_job(
         // Until the files have been tried, an earlier failure of this folder is not known to be over.
         let has_worked = !complete.is_empty();
         let is_known = has_worked || waiting.is_empty() || reported.is_some();
-        let health = retries.health(tree.error());
+        let health = retries.health(folder_error.clone());
         if is_known && (has_worked || reported.as_ref() != Some(&health)) {
             reported = Some(health.clone());
             job.report(health, has_worked).await;
@@ -126,6 +132,15 @@ pub async fn run_as_job(
         };
         let Some(result) = stop.run_until_cancelled(next_findings).await else { return Ok(()) };
         (tree, findings) = result?;
+    }
+}
+
+/// The line that tells the user that the folder cannot be read, or that it can be read again.
+fn readability_line(folder: &WatchedFolder, error: Option<&Failure>) -> String {
+    let dir = folder.dir.display();
+    match error {
+        Some(error) => format!("{dir}: {}; {}", error.message, error.hint),
+        None => format!("{dir} can be read again"),
     }
 }
 

@@ -390,7 +390,7 @@ fn without_links(path: &Path) -> PathBuf {
 fn top_failure(error: &io::Error) -> Failure {
     let (code, hint) = match error.kind() {
         ErrorKind::PermissionDenied => (Code::Denied, "check the folder's permissions"),
-        _ => (Code::Unreachable, "plug it in, or mount it"),
+        _ => (Code::Unreachable, "check the path; if its disk is missing, plug it in, or mount it"),
     };
     Failure::new(code, format!("the folder cannot be read: {error}"), hint)
 }

@@ -655,7 +655,15 @@ impl NodeState {
     fn watched_folder_rows(&self) -> Vec<(&'static str, String)> {
         let row = |job: &JobStatus| {
             let album = shorten(job.album.as_ref()?, IMAGE_NAME_COLUMNS);
-            Some(("watching", format!("{}, for the album {album}", shorten(&job.name, REASON_COLUMNS))))
+            let mut text = format!("{}, for the album {album}", shorten(&job.name, REASON_COLUMNS));
+
+            // A folder that is missing needs no attention, since it may be on a memory card. So no other row mentions it.
+            if job.state == JobState::Fine
+                && let Some(error) = &job.error
+            {
+                text.push_str(&format!("; waiting, because {}", shorten(&error.message, REASON_COLUMNS)));
+            }
+            Some(("watching", text))
         };
         self.jobs.iter().filter(|job| job.kind == JobKind::Watch).filter_map(row).collect()
     }
