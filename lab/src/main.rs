@@ -38,6 +38,7 @@ mod worker;
 mod worker_connection;
 mod worker_list;
 
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
@@ -84,7 +85,12 @@ fn main() -> ExitCode {
 fn run_command() -> ExitCode {
     let cli = Cli::parse();
     let filter = std::env::var("CALOTYPE_LOG").unwrap_or_else(|_| "warn,symphonia=off".into());
-    tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).init();
+    let mut logger = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
+    if !std::io::stderr().is_terminal() {
+        logger = logger.with_ansi(false);
+    }
+    logger.init();
+
     let runtime = tokio::runtime::Runtime::new()
         .map_err(|error| error::internal(format!("cannot start the runtime: {error}")));
     let outcome: Result<()> = runtime.and_then(|runtime| {

@@ -58,6 +58,13 @@ pub struct Client {
 impl Client {
     /// Takes `https://HOST`, `http://HOST:PORT`, or HOST:PORT alone.
     pub fn new(url: &str) -> Result<Client> {
+        // What stands before an `@` may be a password, so the message does not repeat this address.
+        if url.contains('@') {
+            let message = "the address of a job service cannot contain a name or a password";
+            let hint = "leave out the @ and the login before it; commands read NAME:PASSWORD from their login file, and workers take --token-file";
+            return Err(Failure::new(Code::Usage, message, hint));
+        }
+
         let no_address = || {
             let hint = "write it as http://HOST:PORT or https://HOST";
             Failure::new(Code::Usage, format!("{url:?} is no address of a service"), hint)
@@ -69,8 +76,7 @@ impl Client {
             _ => return Err(no_address()),
         };
         let base_url = format!("{scheme}://{}", host_and_path.trim_end_matches('/'));
-        // Names and passwords before an `@` are not understood.
-        let uri = base_url.parse::<Uri>().ok().filter(|_| !url.contains(['@', '?', '#']));
+        let uri = base_url.parse::<Uri>().ok().filter(|_| !url.contains(['?', '#']));
         let authority = uri.and_then(|uri| uri.into_parts().authority).ok_or_else(no_address)?;
         let address = match authority.port_u16() {
             _ if authority.host().is_empty() => return Err(no_address()),
@@ -195,6 +201,17 @@ mod tests {
         for wrong in ["", "http://", "ftp://lab", "lab:port", ":80", "lab x", "lab\r\nX: y", "me:secret@lab"]
         {
             assert_eq!(is(wrong), None, "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn a_password_in_an_address_is_not_repeated() {
+        for url in ["http://ann:secret@lab:8480", "ann:secret@lab", "htp://ann:secret@lab"] {
+            let failure = Client::new(url).unwrap_err();
+
+            assert_eq!(failure.code, Code::Usage);
+            assert!(!format!("{failure:?}").contains("secret"), "{failure:?}");
+            assert!(failure.hint.contains("login file"), "{failure:?}");
         }
     }
 }

@@ -34,6 +34,12 @@ pub async fn sign_in(url: &str, file: Option<&Path>) -> Result<Client> {
     let address = client.address().to_owned();
     client.login(name, &Secret(password.to_owned())).await.map_err(|failure| match failure.code {
         Code::Auth => refused_login(&address, &path, name, password),
+        // The service itself has answered, but the address has a path that it does not know.
+        Code::NotFound => Failure::new(
+            Code::NotFound,
+            format!("there is no job service at {url}"),
+            "check the path in the address; a service has one only behind a proxy",
+        ),
         _ => failure,
     })
 }

@@ -10,7 +10,7 @@ use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::service::{
     PROGRAM, Running, Service, decoded, filtered, json, png, query, raster, reserved_address, until,
-    workers_are,
+    worker_command, workers_are,
 };
 
 /// An algorithm that takes longer than any test.
@@ -206,4 +206,32 @@ async fn ctrl_c_removes_the_picture_of_one_equalize_and_spares_another() {
     let _worker = service.worker("late", &[]);
     assert_eq!(exit_code(&mut spared).await, Some(0));
     assert_eq!(count(&service.path().join("data"), "job"), 0);
+}
+
+#[test]
+fn a_mistyped_path_in_the_address_is_named() {
+    let service = Service::start(0, &[]);
+    let address = format!("{}/typo", service.address);
+
+    let output = equalize(service.path(), &address).output().unwrap();
+
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(said.contains(&format!("there is no job service at {address}")), "{said}");
+    assert_eq!(output.status.code(), Some(4));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_log_in_a_file_has_no_colour_codes() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = folder.path().join("log");
+    let service = Service::start(0, &[]);
+
+    let mut command = worker_command(&service.address, "attic", &[]);
+    command.env("TMPDIR", folder.path()).env_remove("NO_COLOR").env_remove("CALOTYPE_LOG");
+    let _worker = start_logged(command, &log);
+    until_it_says(&log, "working for").await;
+
+    drop(service);
+    until_it_says(&log, "WARN").await;
+    assert!(!read(&log).contains('\u{1b}'), "{:?}", read(&log));
 }
