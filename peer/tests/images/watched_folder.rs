@@ -295,3 +295,28 @@ fn a_missing_folder_is_named_in_the_status_and_the_log_until_it_appears() {
     wait_for_photos(&alice, "camera", 1);
     wait_for("the end of the remark", || (!is_waiting()).then_some(()));
 }
+
+#[test]
+fn config_set_and_doctor_name_a_missing_folder() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    let has_note = |folder: &str| {
+        let run = alice.run(&["config", "set", "watch_folder", folder], "");
+        assert_eq!(run.code, 0, "{run:?}");
+        format!("{}{}", run.out, run.err).contains("the folder cannot be read now")
+    };
+    assert!(!has_note("phone"));
+    assert!(has_note("card"));
+
+    let _up = alice.up(&[]);
+    wait_for("the report", || watch_job(&alice).filter(|job| !job["error"].is_null()));
+    let doctor = alice.run(&["doctor"], "");
+    assert_eq!(doctor.code, 7, "{doctor:?}");
+    assert!(doctor.out.contains("nothing is added from the watched folder"), "{doctor:?}");
+    assert!(!doctor.out.contains("no vault, link, phone, folder"), "{doctor:?}");
+
+    fs::rename(world.path("phone"), world.path("card")).unwrap();
+    wait_for("the end of the error", || watch_job(&alice).filter(|job| job["error"].is_null()));
+    let doctor = alice.run(&["doctor"], "");
+    assert!(doctor.out.contains("no vault, link, phone, folder"), "{doctor:?}");
+}

@@ -298,6 +298,12 @@ impl ChangedSetting {
             notes.push_str(
                 "the folder will feed one album of this home; --album NAME in this command chooses it\n",
             );
+
+            // The setting is stored all the same, since the folder may be on a memory card.
+            if let Err(error) = std::fs::read_dir(&self.value) {
+                notes.push_str(&format!("the folder cannot be read now: {error}\n"));
+                notes.push_str("check the path; calotype adds its photos as soon as it can be read\n");
+            }
         }
         if key == "home" {
             notes.push_str("your account and albums are not moved there\n");

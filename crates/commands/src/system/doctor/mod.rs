@@ -146,8 +146,10 @@ fn add_offline(diagnosis: &mut Diagnosis) {
     diagnosis.findings.insert(0, finding);
 }
 
-/// Adds a finding for the background jobs that need attention, or one line if none does.
+/// Adds a finding for the background jobs that need attention and for each missing watched folder, or one line if there is none.
 fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
+    let earlier_findings = diagnosis.findings.len();
+
     for group in jobs::needing_attention(statuses) {
         diagnosis.healthy = false;
         diagnosis.findings.push(Finding {
@@ -160,7 +162,20 @@ fn add_jobs(diagnosis: &mut Diagnosis, statuses: &[JobStatus]) {
         });
     }
 
-    if !statuses.iter().any(JobStatus::needs_attention) {
+    for job in statuses {
+        let Some(reason) = job.reason_for_waiting() else { continue };
+        diagnosis.healthy = false;
+        diagnosis.findings.push(Finding {
+            check: "job".to_owned(),
+            kind: "failing".to_owned(),
+            about: Some(job.name.clone()),
+            what: format!("nothing is added from the watched folder {}", shorten(&job.name, REASON_COLUMNS)),
+            why: reason.message.clone(),
+            next: reason.hint.clone(),
+        });
+    }
+
+    if diagnosis.findings.len() == earlier_findings {
         let what = "no vault, link, phone, folder or index needs attention".to_owned();
         diagnosis.passed.push(PassedCheck { check: "job".to_owned(), what });
     }

@@ -132,6 +132,12 @@ impl JobStatus {
     pub(crate) fn needs_attention(&self) -> bool {
         self.state == JobState::Attention
     }
+
+    /// Why a watched folder adds nothing although it needs no attention: it is missing, and may be on a memory card.
+    pub(crate) fn reason_for_waiting(&self) -> Option<&Failure> {
+        let is_watching = self.kind == JobKind::Watch && self.album.is_some();
+        self.error.as_ref().filter(|_| is_watching && self.state == JobState::Fine)
+    }
 }
 
 /// What the error advises, and then the command that tries again or ends the job.

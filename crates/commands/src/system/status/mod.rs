@@ -658,9 +658,7 @@ impl NodeState {
             let mut text = format!("{}, for the album {album}", shorten(&job.name, REASON_COLUMNS));
 
             // A folder that is missing needs no attention, since it may be on a memory card. So no other row mentions it.
-            if job.state == JobState::Fine
-                && let Some(error) = &job.error
-            {
+            if let Some(error) = job.reason_for_waiting() {
                 text.push_str(&format!("; waiting, because {}", shorten(&error.message, REASON_COLUMNS)));
             }
             Some(("watching", text))
