@@ -64,6 +64,30 @@ fn an_operator_closes_checks_and_backs_up_a_central() {
 }
 
 #[test]
+fn status_and_doctor_agree_about_a_central_that_shuts_a_member_out() {
+    let world = World::new();
+    std::fs::write(world.path("members"), "alice\n").unwrap();
+    let central = Central::start_with(&world, "served", "127.0.0.1:0", &["--allow", "members"]);
+    let address = central.address.as_str();
+    let alice = world.home("alice");
+    alice.ok(&["register", "alice", "--central", address, "--password-file", "pw"]);
+
+    let doctor = || alice.run(&["doctor", "--central", address], "").out;
+    let passes_central =
+        |report: &str| report.lines().any(|line| line.split_whitespace().take(2).eq(["ok", "central"]));
+    let report = doctor();
+    assert!(passes_central(&report), "{report}");
+
+    std::fs::write(world.path("members"), "somebody\n").unwrap();
+    let problem = "does not let this device in";
+    let status = || alice.run(&["status", "--central", address], "").out;
+    wait_for("the problem in the status", || status().contains(problem).then_some(()));
+
+    let report = doctor();
+    assert!(report.contains(problem) && !passes_central(&report), "{report}");
+}
+
+#[test]
 fn a_tagged_photo_is_found_and_exported() {
     let world = World::new();
     let alice = album(&world);

@@ -26,8 +26,13 @@ fn judge_connection(check: &CentralCheck, report: &mut Diagnosis) {
     match check {
         CentralCheck::NotAsked => {}
         CentralCheck::Connected { address, server, ahead_ms, session_error, name_owner } => {
-            report.pass("central", format!("{server} at {address}"));
+            let earlier_findings = report.findings.len();
             check_account_at_central(address, *name_owner, session_error.as_deref(), report);
+
+            // That the central answers is not enough: it has to know this user, and let this device in.
+            if report.findings.len() == earlier_findings {
+                report.pass("central", format!("{server} at {address}"));
+            }
             if let Some(ahead_ms) = ahead_ms {
                 check_clock(*ahead_ms, report);
             }
