@@ -48,9 +48,8 @@ impl User {
             Action::Add { name, password_file } => {
                 let (password, is_made_up) = match password_file {
                     Some(file) => {
-                        let text = std::fs::read_to_string(file)?;
-                        // Some editors write a byte order mark (U+FEFF) at the start of a text file.
-                        let line = text.trim_start_matches('\u{feff}').lines().next().unwrap_or_default();
+                        let text = lab_client::read_text_file(file)?;
+                        let line = text.lines().next().unwrap_or_default();
                         (line.to_owned(), false)
                     }
                     None => (new_password(), true),

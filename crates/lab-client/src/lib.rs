@@ -10,6 +10,7 @@ mod api;
 mod cleanup;
 mod login;
 mod session;
+mod text_file;
 
 use std::time::Duration;
 
@@ -34,6 +35,8 @@ pub use login::sign_in;
 pub use remote::http::{Http, client as http, first_cause};
 #[doc(hidden)]
 pub use session::{OnWait, Session, Wait};
+#[doc(hidden)]
+pub use text_file::read_text_file;
 
 pub type Result<T> = std::result::Result<T, Failure>;
 
@@ -75,7 +78,13 @@ impl Client {
             "https" => ("https", 443),
             _ => return Err(no_address()),
         };
-        let base_url = format!("{scheme}://{}", host_and_path.trim_end_matches('/'));
+
+        // A proxy may not find its folder in a path that has a doubled slash.
+        let (host, path) = host_and_path.split_once('/').unwrap_or((host_and_path, ""));
+        let mut parts = vec![host];
+        parts.extend(path.split('/').filter(|folder| !folder.is_empty()));
+        let base_url = format!("{scheme}://{}", parts.join("/"));
+
         let uri = base_url.parse::<Uri>().ok().filter(|_| !url.contains(['?', '#']));
         let authority = uri.and_then(|uri| uri.into_parts().authority).ok_or_else(no_address)?;
         let address = match authority.port_u16() {
@@ -201,6 +210,13 @@ mod tests {
         for wrong in ["", "http://", "ftp://lab", "lab:port", ":80", "lab x", "lab\r\nX: y", "me:secret@lab"]
         {
             assert_eq!(is(wrong), None, "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn extra_slashes_in_an_address_are_left_out() {
+        for url in ["http://host/my/lab/", "http://host//my//lab", "host/my///lab//"] {
+            assert_eq!(Client::new(url).unwrap().base_url, "http://host/my/lab", "{url}");
         }
     }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use messages::{Code, Failure, Secret};
 use rand::RngCore as _;
 
-use crate::{Client, Result};
+use crate::{Client, Result, read_text_file};
 
 /// How many random bytes go into a made-up login.
 const RANDOM_BYTES: usize = 20;
@@ -26,9 +26,8 @@ pub async fn sign_in(url: &str, file: Option<&Path>) -> Result<Client> {
         let hint = "write NAME:PASSWORD into its first line; `calotype-lab user add NAME` makes an account";
         Failure::new(Code::Usage, format!("{}: {why}", path.display()), hint)
     };
-    let text = std::fs::read_to_string(&path).map_err(|error| unreadable(error.to_string()))?;
-    // Some editors write a byte order mark (U+FEFF) at the start of a text file.
-    let line = text.trim_start_matches('\u{feff}').lines().next().unwrap_or_default().trim();
+    let text = read_text_file(&path).map_err(|error| unreadable(error.to_string()))?;
+    let line = text.lines().next().unwrap_or_default().trim();
     let (name, password) = line.split_once(':').ok_or_else(|| unreadable("no NAME:PASSWORD in it".into()))?;
 
     let address = client.address().to_owned();

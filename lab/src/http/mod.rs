@@ -10,6 +10,7 @@ mod background;
 mod bytes;
 mod download;
 mod events;
+mod extra_slashes;
 mod files;
 mod images;
 mod music;
@@ -40,6 +41,10 @@ pub use download::percent_encode;
 pub const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
 
 pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
+    extra_slashes::accept(routes(lab, trust_local))
+}
+
+fn routes(lab: Lab, trust_local: TrustLocal) -> Router {
     Router::new()
         .route("/login", get(users::login).post(users::login))
         .route("/logout", delete(users::logout))
@@ -72,7 +77,7 @@ pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
         .route("/reset", post(music::reset))
         .route("/bytes/{hash}", get(bytes::load).put(bytes::store))
         .route("/worker", get(bytes::worker))
-        .merge(page::router())
+        .merge(page::router(trust_local))
         .fallback(not_found)
         .method_not_allowed_fallback(method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX as usize))

@@ -45,11 +45,11 @@ impl Worker {
         let Some(file) = &self.token_file else {
             return Ok(std::env::var(TOKEN_VARIABLE).ok().map(Secret));
         };
-        let text = std::fs::read_to_string(file).map_err(|error| {
+        let text = lab_client::read_text_file(file).map_err(|error| {
             let hint = "`calotype-lab user worker-token > FILE` writes one on the service's machine";
             error::new(Code::Internal, format!("cannot read {}: {error}", file.display()), hint)
         })?;
-        Ok(Some(Secret(text.trim_start_matches('\u{feff}').trim().to_owned())))
+        Ok(Some(Secret(text.trim().to_owned())))
     }
 
     async fn open_websocket(&self, client: &Client) -> Result<Socket> {

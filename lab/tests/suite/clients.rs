@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::album::Album;
+use crate::classic::send_request;
 use crate::output::Capture as _;
 use crate::readers::{are_installed, output_of};
 use crate::service::{
@@ -234,4 +235,61 @@ async fn a_log_in_a_file_has_no_colour_codes() {
     drop(service);
     until_it_says(&log, "WARN").await;
     assert!(!read(&log).contains('\u{1b}'), "{:?}", read(&log));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_login_file_is_read_as_editors_on_windows_write_it() {
+    let service = Service::start(0, &[]);
+    let file = service.path().join("login");
+    let sign_in = async |content: &[u8]| {
+        std::fs::write(&file, content).unwrap();
+        lab_client::sign_in(&service.address, Some(file.as_path())).await.map(|_| ())
+    };
+
+    // The first login creates the account, so every later one has to send the same password.
+    sign_in("ann:grüne Tür".as_bytes()).await.unwrap();
+    for text in ["ann:grüne Tür\r\n", "\u{feff}ann:grüne Tür\r\nsecond line\r\n"] {
+        let little_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big_endian: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        for content in [text.as_bytes().to_vec(), little_endian, big_endian] {
+            sign_in(content.as_slice()).await.unwrap();
+        }
+    }
+    assert_eq!(service.query("SELECT name FROM account WHERE name LIKE '%ann%'").len(), 1);
+
+    let failure = sign_in(b"ann:gr\xfcne T\xfcr".as_slice()).await.unwrap_err();
+    assert!(failure.message.contains("save it as UTF-8"), "{failure:?}");
+}
+
+#[test]
+fn the_page_offers_a_new_account_only_if_a_login_creates_one() {
+    // The name `ann` and the password `a password`.
+    let login = [("Authorization", "Basic YW5uOmEgcGFzc3dvcmQ=")];
+
+    for (option, creates_accounts) in [("--trust-local=yes", true), ("--trust-local=no", false)] {
+        let service = Service::start(0, &[option]);
+        let (status, _) = send_request(&service.address, "POST", "/login", &login, b"");
+        assert_eq!(status, if creates_accounts { 200 } else { 401 });
+
+        let (_, page) = send_request(&service.address, "GET", "/", &[], b"");
+        let page = String::from_utf8(page).unwrap();
+        assert_eq!(page.contains("creates a new account"), creates_accounts, "{page}");
+        assert_eq!(page.contains("calotype-lab user add NAME"), !creates_accounts, "{page}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn extra_slashes_in_a_path_are_ignored() {
+    let service = Service::start(0, &[]);
+    let status_of = |path: &str| send_request(&service.address, "GET", path, &[], b"").0;
+
+    for path in ["//", "//page.js", "/healthz/", "//healthz//?a=b"] {
+        assert_eq!(status_of(path), 200, "{path}");
+    }
+    assert_eq!(status_of("//workloads/"), 401);
+    assert_eq!(status_of("//nothing/"), 404);
+
+    let ann = service.login("ann").await;
+    let id = crate::service::workload(&ann, "sepia").await.workload_id;
+    assert_eq!(json(&ann, &format!("//workloads//{id}/")).await["workload_id"], id.as_str());
 }
