@@ -10,7 +10,6 @@ mod background;
 mod bytes;
 mod download;
 mod events;
-mod extra_slashes;
 mod files;
 mod images;
 mod music;
@@ -41,10 +40,6 @@ pub use download::percent_encode;
 pub const BODY_BYTES_MAX: u64 = store::BLOB_BYTES_MAX + (1 << 20);
 
 pub fn router(lab: Lab, trust_local: TrustLocal) -> Router {
-    extra_slashes::accept(routes(lab, trust_local))
-}
-
-fn routes(lab: Lab, trust_local: TrustLocal) -> Router {
     Router::new()
         .route("/login", get(users::login).post(users::login))
         .route("/logout", delete(users::logout))

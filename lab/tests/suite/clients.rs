@@ -277,19 +277,3 @@ fn the_page_offers_a_new_account_only_if_a_login_creates_one() {
         assert_eq!(page.contains("calotype-lab user add NAME"), !creates_accounts, "{page}");
     }
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn extra_slashes_in_a_path_are_ignored() {
-    let service = Service::start(0, &[]);
-    let status_of = |path: &str| send_request(&service.address, "GET", path, &[], b"").0;
-
-    for path in ["//", "//page.js", "/healthz/", "//healthz//?a=b"] {
-        assert_eq!(status_of(path), 200, "{path}");
-    }
-    assert_eq!(status_of("//workloads/"), 401);
-    assert_eq!(status_of("//nothing/"), 404);
-
-    let ann = service.login("ann").await;
-    let id = crate::service::workload(&ann, "sepia").await.workload_id;
-    assert_eq!(json(&ann, &format!("//workloads//{id}/")).await["workload_id"], id.as_str());
-}
