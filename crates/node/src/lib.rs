@@ -172,7 +172,7 @@ fn explain_home_error(error: &HomeError) -> Failure {
 
 /// The failure if the home's database cannot be read.
 fn explain_read_error(error: store::ReadError) -> Failure {
-    Failure::new(Code::Damaged, error.to_string(), "`calotype fsck` sets it aside")
+    Failure::new(Code::Damaged, error.to_string(), "`calotype fsck` repairs it, and keeps the damaged one")
 }
 
 /// Each element once, in the order of its first appearance.

@@ -81,12 +81,14 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Opt
     let ((keys, report), healing_hint) = match answer {
         Ok(reply) => (
             (reply.keys::<CheckKeys>()?, HomeReport::try_from(reply)?),
-            "calotype fetches it again from other members or a vault",
+            "calotype fetches it again from other members or a vault; \
+             or run `calotype backup` with the folder of your last backup, which copies it back",
         ),
         // No node runs, it has ended meanwhile, or it is too old to know the request.
         Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => (
             run_blocking(check_here).await??,
-            "start calotype: it fetches what is missing from other members or a vault",
+            "start calotype: it fetches what is missing from other members or a vault; \
+             or run `calotype backup` with the folder of your last backup, which copies it back",
         ),
         Err(failure) => return Err(failure),
     };

@@ -391,6 +391,49 @@ fn a_backup_notices_an_unmounted_disk() {
 }
 
 #[test]
+fn fsck_warns_that_a_damaged_page_may_have_taken_the_vault_with_it() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    let vault = world.path("vault-in-the-attic").display().to_string();
+    alice.ok(&["add-vault", &vault, "--all-albums"]);
+    alice.ok(&["sync"]);
+
+    let path = world.path("alice/calotype.db");
+    let mut bytes = fs::read(&path).unwrap();
+    let places: Vec<usize> =
+        (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"vault-in-the-attic")).collect();
+    assert!(!places.is_empty());
+    for at in places {
+        zero_page(&mut bytes, at);
+    }
+    fs::write(path, bytes).unwrap();
+
+    let repaired = alice.run(&["fsck"], "");
+    assert!(repaired.code == 1 && repaired.out.contains("add your vaults again"), "{repaired:?}");
+
+    alice.ok(&["enter-album", "trip"]);
+    alice.ok(&["add-vault", &vault, "--all-albums"]);
+    assert!(alice.ok(&["sync"]).contains("in sync with its vault"));
+    assert!(!alice.ok(&["fsck"]).contains("settings may be lost"));
+}
+
+#[test]
+fn the_hint_of_fsck_leads_to_the_backup_that_has_a_damaged_original() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    alice.ok(&["backup", "stick"]);
+    let original = stored(&world, "alice", 1);
+    platform::scratch::remove_file(&original).unwrap();
+    fs::write(&original, "damaged").unwrap();
+
+    let checked = alice.run(&["fsck"], "");
+    assert!(checked.code == 1 && checked.err.contains("folder of your last backup"), "{checked:?}");
+
+    alice.ok(&["backup", "stick"]);
+    assert_eq!(fs::read(&original).unwrap(), bmp(1));
+}
+
+#[test]
 fn with_blobs_linked_to_another_disk_the_errors_name_the_way_out() {
     if !is_in_namespace(&["--map-root-user", "--mount"]) {
         return;

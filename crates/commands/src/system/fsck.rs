@@ -9,6 +9,8 @@ use crate::common::persons_report::PersonsReport;
 use crate::keep::storage::unlisted_text;
 use crate::prelude::*;
 
+const SETTINGS_WARNING: &str = "settings may be lost: add your vaults again if `calotype vaults` lacks them, and check pins and storage limits";
+
 /// Check all stored files for damage, and set damaged files aside
 ///
 /// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
@@ -99,9 +101,7 @@ fn rescue_lines(rescue: &Rescue) -> String {
 
     if !rescue.albums_to_enter.is_empty() {
         let albums = human::list_names(&rescue.albums_to_enter, 10);
-        lines.push(format!(
-            "settings were lost: enter {albums} again, and check your vaults and storage limits"
-        ));
+        lines.push(format!("enter {albums} again"));
     }
 
     for incomplete in &rescue.incomplete_albums {
@@ -179,6 +179,11 @@ impl Show for HomeReport {
         }
         if self.rebuilt {
             add_line("the database was made anew from what is good; the old one is in bad/".into());
+
+            // Checkpoints have no settings, and those on a page that cannot be read cannot even be counted.
+            if !self.problems.is_empty() || !self.bad_settings.is_empty() {
+                add_line(SETTINGS_WARNING.into());
+            }
         }
         if self.stopped {
             add_line("stopped before the end".into());
