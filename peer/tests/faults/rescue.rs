@@ -434,6 +434,31 @@ fn the_hint_of_fsck_leads_to_the_backup_that_has_a_damaged_original() {
 }
 
 #[test]
+fn a_new_folder_on_a_known_disk_is_refused_while_the_disk_is_away() {
+    if !is_in_namespace(&["--map-root-user", "--mount"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    mount_disk(&world);
+    alice.ok(&["backup", "disk/january"]);
+    unmount_disk(&world);
+
+    let commands: [&[&str]; 2] = [&["backup", "disk/february"], &["export", "disk/photos", "--all-albums"]];
+    for command in commands {
+        let refused = alice.run(command, "");
+        assert!(refused.code != 0 && refused.err.contains("is not connected at"), "{refused:?}");
+        assert_eq!(fs::read_dir(world.path("disk")).unwrap().count(), 0);
+    }
+
+    // The disk is no longer used, and its place has become an ordinary folder.
+    fs::write(world.path("disk/notes.txt"), "").unwrap();
+    for command in commands {
+        alice.ok(command);
+    }
+}
+
+#[test]
 fn with_blobs_linked_to_another_disk_the_errors_name_the_way_out() {
     if !is_in_namespace(&["--map-root-user", "--mount"]) {
         return;

@@ -24,6 +24,8 @@ mod report;
 mod root;
 mod wanted;
 
+use node::custody::further::FurtherCopies;
+
 use self::folders::AlbumFolders;
 use self::memory::Memory;
 use self::people::{Part, PeoplesTrees};
@@ -121,7 +123,15 @@ async fn write_tree(
     progress_sender: &ProgressSender,
 ) -> Result<Vec<AlbumReport>> {
     let mut memory = Memory::load(node, &dir).await?;
-    let root = Root::open(&dir, memory.disk.clone(), starter, progress_sender).await?;
+
+    // A new folder has no disk of its own in the memory, but a backup or another tree may have been on the same one.
+    let mut former_disk = memory.disk.clone();
+    if former_disk.is_none() {
+        let folder = dir.clone();
+        former_disk = node.read_snapshot(move |node| FurtherCopies::of(node).absent_disk_of(&folder)).await?;
+    }
+
+    let root = Root::open(&dir, former_disk, starter, progress_sender).await?;
     memory.disk = Some(root.disk.clone());
     memory.store(node, &dir).await?;
 

@@ -17,6 +17,7 @@ mod memory;
 mod record;
 pub(crate) mod told_vaults;
 
+use std::path::Path;
 use std::sync::Arc;
 
 use crdt::id::{BlobHash, PublicKey};
@@ -68,6 +69,12 @@ impl<'a> FurtherCopies<'a> {
 
     pub fn records(&self) -> impl Iterator<Item = &CopyRecord> {
         self.copies.iter().map(|copy| &copy.record)
+    }
+
+    /// Where the disk of a backup or a tree belongs, if `folder` lies on that disk and the disk is not connected.
+    pub fn absent_disk_of(&self, folder: &Path) -> Option<String> {
+        let record = self.records().find(|record| record.is_absent_disk_of(folder))?;
+        record.disk.clone()
     }
 
     /// Whether one of [`Self::records`] had a file when it was last written.

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use platform::disk::mount_point;
+use platform::disk::{is_unmounted, mount_point};
 use serde::{Deserialize, Serialize};
 
 use crate::custody::SILENT_DAYS;
@@ -60,6 +60,18 @@ impl CopyRecord {
         let is_silent = now.saturating_sub(self.seen_ms) >= SILENT_DAYS * DAY_MS;
 
         self.is_separate && self.presence != Presence::Gone && !is_silent
+    }
+
+    /// Whether `folder` lies below the place where this copy's disk was mounted, and the disk is not there now. Blocks.
+    pub(super) fn is_absent_disk_of(&self, folder: &Path) -> bool {
+        let Some(disk) = self.disk.as_deref().map(Path::new) else { return false };
+        if !self.is_separate || !folder.starts_with(disk) {
+            return false;
+        }
+
+        // A disk leaves an empty folder behind, or none. A folder with files has become an ordinary one.
+        let is_in_use = std::fs::read_dir(disk).is_ok_and(|mut entries| entries.next().is_some());
+        !is_in_use && mount_point(folder).is_some_and(|present| is_unmounted(disk, &present))
     }
 
     /// The record after a look at its folder. Blocks.
