@@ -296,7 +296,7 @@ impl ChangedSetting {
         }
         if key == "watch_folder" && self.is_set {
             notes.push_str(
-                "the folder will feed one album of this home; --album NAME in this command chooses it\n",
+                "while the service runs, the folder feeds one album of this home (chosen with --album); `calotype status` then shows which\n",
             );
 
             // The setting is stored all the same, since the folder may be on a memory card.
