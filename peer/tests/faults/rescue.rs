@@ -184,8 +184,7 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
     assert_eq!(failing_fsck(&alice)["rescue"]["unlisted_files"], 6);
     assert_eq!(up.end(), 0);
 
-    let rescue = failing_fsck(&alice)["rescue"].clone();
-    assert_eq!([&rescue["set_aside"], &rescue["albums_to_enter"]], [&json!([]), &json!(["trip"])]);
+    assert_eq!(failing_fsck(&alice)["rescue"]["set_aside"], json!([]));
     assert_eq!(alice.json(&["get-images", "--all-albums"])["total"], 3);
     alice.ok(&["enter-album", "trip"]);
     assert_eq!(alice.names(), all_names()[..3]);

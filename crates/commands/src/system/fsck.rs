@@ -99,11 +99,6 @@ fn rescue_lines(rescue: &Rescue) -> String {
         lines.push(format!("not repaired: {}", edits(rescue.lost_edits)));
     }
 
-    if !rescue.albums_to_enter.is_empty() {
-        let albums = human::list_names(&rescue.albums_to_enter, 10);
-        lines.push(format!("enter {albums} again"));
-    }
-
     for incomplete in &rescue.incomplete_albums {
         let album = shorten(&incomplete.album, IMAGE_NAME_COLUMNS);
         lines.push(format!(

@@ -99,7 +99,7 @@ pub fn check_and_rescue(
     let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
     checkpoints::remove_spent(&home, &db);
     if !report.stopped {
-        rescue::in_resting_home(&home, &db, &blobs, report.rebuilt, &mut rescue)?;
+        rescue::in_resting_home(&home, &db, &blobs, &mut rescue)?;
     }
     Ok((report, rescue))
 }

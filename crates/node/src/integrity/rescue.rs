@@ -31,8 +31,6 @@ pub struct Rescue {
     /// How many damaged edits no checkpoint has.
     pub lost_edits: u64,
     pub incomplete_albums: Vec<IncompleteAlbum>,
-    /// The albums of which a rebuilt database no longer knows that the user has entered them.
-    pub albums_to_enter: Vec<String>,
     /// The names of the originals that no album lists, and that were set aside.
     pub set_aside: Vec<String>,
     /// How many files that look like previews were set aside with them.
@@ -72,7 +70,6 @@ pub(super) fn in_resting_home(
     home: &Home,
     db: &Db,
     blobs: &Blobs,
-    was_rebuilt: bool,
     rescue: &mut Rescue,
 ) -> Result<(), Failure> {
     let stored = blobs.list().map_err(images_failure)?;
@@ -83,22 +80,11 @@ pub(super) fn in_resting_home(
         let stored = StoredAlbum::read(home, db, id)?;
         stored.album().keep_named(&mut unlisted_files, &[]);
         rescue.incomplete_albums.extend(find_stranded_ops(db, stored.album(), &mut names)?);
-
-        if was_rebuilt && stored.album().has_genesis() && is_entering_forgotten(db, id) {
-            rescue.albums_to_enter.push(stored.album().name().to_owned());
-        }
     }
 
     let has_photos = set_aside(blobs, &unlisted_files, &names, rescue)?;
     rescue.may_be_last_copies = has_photos && unlisted::may_have_lost_edits(db);
     Ok(())
-}
-
-/// A stored album was entered, unless the user has quit it, or follows another one in its place.
-fn is_entering_forgotten(db: &Db, id: AlbumId) -> bool {
-    let lacks = |space: &str| matches!(db.get(space, &id.0), Ok(None));
-
-    lacks("entered") && lacks(crate::succession::SPACE) && !crate::albums::has_stored_quit(db, id)
 }
 
 /// Looks in the home of a running node. It moves no file, since an import may be about to list it.
