@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 use serde_json::{Value, json};
 
 use crate::world::namespace::is_in_namespace;
+use crate::world::set_ups::refused;
 use crate::world::{Home, World, bmp, wait_for};
 
 const PHOTO_COUNT: u8 = 14;
@@ -191,6 +192,28 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
     assert!(!alice.ok(&["storage"]).contains("given-up"));
     assert!(alice.json(&["status"]).get("unlisted_files").is_none());
     alice.ok(&["fsck"]);
+}
+
+#[test]
+fn a_vault_that_was_forgotten_with_the_database_may_have_the_last_copy() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    let add_vault = ["add-vault", "stick", "--name", "stick"];
+    alice.ok(&add_vault);
+    alice.ok(&["vaults", "--check"]);
+
+    fs::remove_file(stored(&world, "alice", 1)).unwrap();
+    empty_database(&world);
+    failing_fsck(&alice);
+    alice.ok(&["enter-album", "trip"]);
+
+    let status = alice.run(&["status"], "").out;
+    assert!(!status.contains("LOST") && status.contains("not used here"), "{status}");
+    assert!(refused(&alice, &["remove-vault", "stick"], "denied").contains(&name_of(1)));
+
+    alice.ok(&add_vault);
+    alice.ok(&["save", &name_of(1), "back.bmp"]);
+    assert_eq!(fs::read(world.path("back.bmp")).unwrap(), bmp(1));
 }
 
 #[test]

@@ -235,9 +235,11 @@ async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()
     let ids: BTreeSet<_> = vaults.iter().map(|vault| vault.id).collect();
     let mut originals = Vec::new();
     for vault in vaults {
-        if let Ok(used) = &vault.used {
-            originals.push((vault.album, used.originals_in_it().await?));
-        }
+        let files = match &vault.used {
+            Ok(used) => Some(used.originals_in_it().await?),
+            Err(_) => None,
+        };
+        originals.push((vault.album, files));
     }
 
     let find_names = move |node: &Snapshot| {
@@ -245,6 +247,9 @@ async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()
         for (album, files) in originals {
             let Some(album) = node.engine.album(&album) else { continue };
             let custody = node::custody::Custody::of(node, album);
+
+            // A vault that this computer does not use may have any original.
+            let files = files.unwrap_or_else(|| originals_of(album));
 
             for file in files {
                 let rest =
@@ -270,6 +275,14 @@ async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()
     let message = format!("the vault may have the only copy of {count}: {}", human::list_names(&names, 5));
     let hint = "add another vault first, which gets them from this one; --yes removes it anyway";
     Err(Failure::new(Code::Denied, message, hint))
+}
+
+fn originals_of(album: &Album) -> Vec<crdt::id::BlobHash> {
+    let outlines = album.entry_refs().map(|entry| entry.outline());
+    let files: BTreeSet<_> =
+        outlines.filter(|outline| outline.media.is_some()).map(|outline| outline.file).collect();
+
+    files.into_iter().collect()
 }
 
 /// With `names_album` a failure says which album it is about.

@@ -57,6 +57,11 @@ impl Engine {
         stocks.extend(stock.map(|stock| ((album, vault), stock.into())));
     }
 
+    /// Whether the shell uses a vault, and so says what it has.
+    pub fn knows_vault(&self, album: AlbumId, vault: VaultId) -> bool {
+        self.transfer.vaults.0.contains_key(&(album, vault))
+    }
+
     /// Whether a vault has a blob, within reach or not, or has not been looked at yet.
     pub fn may_be_in_vault(&self, blob: &BlobHash) -> bool {
         self.transfer.vaults.0.values().any(|it| it.held.as_ref().is_none_or(|held| held.contains(blob)))

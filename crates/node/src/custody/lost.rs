@@ -19,7 +19,8 @@ pub struct Losses<'a> {
     engine: &'a Engine,
     devices: &'a BTreeMap<PublicKey, KnownDevice>,
     album: &'a Album,
-    /// Both are read when they are first needed, which in most lists is never.
+    /// These are read when they are first needed, which in most lists is never.
+    has_unused_vault: OnceCell<bool>,
     copies: OnceCell<Vec<(&'a Album, Copies<'a>)>>,
     machines: OnceCell<Machines>,
 }
@@ -38,7 +39,14 @@ struct Machines {
 
 impl<'a> Losses<'a> {
     pub fn new(engine: &'a Engine, devices: &'a BTreeMap<PublicKey, KnownDevice>, album: &'a Album) -> Self {
-        Self { engine, devices, album, copies: OnceCell::new(), machines: OnceCell::new() }
+        Self {
+            engine,
+            devices,
+            album,
+            has_unused_vault: OnceCell::new(),
+            copies: OnceCell::new(),
+            machines: OnceCell::new(),
+        }
     }
 
     pub fn is_lost(&self, view: &ImageView) -> bool {
@@ -56,6 +64,10 @@ impl<'a> Losses<'a> {
             return false;
         }
         let Some(me) = engine.me().map(|me| &me.author) else { return false };
+        if *self.has_unused_vault.get_or_init(|| self.find_unused_vault(me.user())) {
+            return false;
+        }
+
         let machines = self.machines.get_or_init(|| self.read_machines(&me.certificate.device, me.user()));
         // A file that began here leaves with a receipt. To get further unseen it needs a third machine, which then takes its
         // receipt back: over a link that is later than the file, and than the last one with the absent machine.
@@ -71,6 +83,15 @@ impl<'a> Losses<'a> {
         machines.absent_since.is_none_or(was_out_of_reach)
             && was_asked_for
             && machines.linked.iter().all(|peer| engine.has_denied(peer, &self.album.id(), file))
+    }
+
+    /// Whether the user has added a vault that this computer does not use, for example because its settings were lost with a damaged
+    /// database. That vault may have any original.
+    fn find_unused_vault(&self, me: UserId) -> bool {
+        self.album.vaults().iter().any(|vault| {
+            let takes_own_originals = vault.is_live && !vault.fact.previews_only && vault.author.user() == me;
+            takes_own_originals && !self.engine.knows_vault(self.album.id(), vault.fact.id)
+        })
     }
 
     fn read_machines(&self, own_device: &PublicKey, me: UserId) -> Machines {
