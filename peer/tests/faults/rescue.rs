@@ -511,7 +511,8 @@ fn fsck_misses_a_fetched_photo_and_the_photos_of_the_trash() {
         alice.ok(&["add-image", &name_of(seed)]);
     }
     world.sync(&["alice", "bob"]);
-    bob.ok(&["remove-image", &name_of(2)]);
+    alice.ok(&["remove-image", &name_of(2)]);
+    world.sync(&["alice", "bob"]);
     for peer in peers {
         assert_eq!(peer.end(), 0);
     }
