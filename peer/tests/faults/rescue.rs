@@ -181,6 +181,9 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
         assert!(format!("{}{}", run.out, run.err).contains("6 stored files are in no album"), "{run:?}");
     }
 
+    assert_eq!(alice.json(&["backup", "stick"])["unlisted_files"], 6);
+    assert!(alice.run(&["backup", "stick"], "").err.contains("the backup is incomplete"));
+
     let up = world.up("alice", &[]);
     assert_eq!(failing_fsck(&alice)["rescue"]["unlisted_files"], 6);
     assert_eq!(up.end(), 0);

@@ -73,6 +73,9 @@ struct BackupKeys {
     /// The user's albums that the backup lacks because this computer does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     missing_albums: Vec<AbsentAlbum>,
+    /// How many stored files no album lists since the database has lost edits. A restore would not list them either.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unlisted_files: Option<u64>,
 }
 
 impl ReplyKeys for BackupKeys {}
@@ -97,8 +100,10 @@ impl Command for Backup {
         let mut given_back = recovered.images;
         let mut edits = recovered.edits;
         let mut kept_states = Vec::from_iter(recovered.kept_state.map(|folder| folder.display().to_string()));
+        let mut unlisted_count = 0;
         if !report.stopped {
             node::custody::further::remember_backup(node, &dir).await;
+            unlisted_count = node::unlisted::count_after_loss(node).await?;
         }
 
         for person in people {
@@ -117,6 +122,7 @@ impl Command for Backup {
                 given_back.extend(keys.given_back);
                 edits += keys.edits_given_back.unwrap_or(0);
                 kept_states.extend(keys.kept_states);
+                unlisted_count += keys.unlisted_files.unwrap_or(0);
                 missing_albums.extend(keys.missing_albums.into_iter().map(|it| it.of_person(&person.name)));
             }
 
@@ -139,6 +145,7 @@ impl Command for Backup {
             edits_given_back: (edits > 0).then_some(edits),
             kept_states,
             missing_albums,
+            unlisted_files: (unlisted_count > 0).then_some(unlisted_count),
         };
         Ok(Reply::BackedUp(report).with_keys(&keys))
     }
@@ -224,6 +231,10 @@ impl Show for BackupReport {
                 &format!("the earlier state may have more than this one, and is kept as {}\n", clean(folder));
         }
         page.notes += &absent_albums::notes(&keys.missing_albums);
+        if let Some(count) = keys.unlisted_files {
+            let text = crate::keep::storage::unlisted_text(count);
+            page.notes += &format!("the backup is incomplete: {text}; then back up again\n");
+        }
         Ok(page)
     }
 
