@@ -195,9 +195,10 @@ class World(Processes):
         self.photos[len(photo.content)] = photo
         self.expected.add(photo)
 
-        # A visitor's photo waits on the web space first.
-        if not photo.pieces:
-            photo.added_in.entries.add((photo.albums[0], photo))
+    def acknowledge_added(self, photo: Photo) -> None:
+        """Unlike "stored", which a phone or a visitor is told, "added" means that the album lists the photo."""
+        self.acknowledge(photo)
+        self.note_entry(photo.added_in, photo.albums[0], photo)
 
     def share(self, album: Album, *users: str) -> None:
         """A person chooses who gets an album, with all that was chosen for it. That counts even if the command then fails."""

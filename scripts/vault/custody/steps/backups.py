@@ -52,7 +52,7 @@ def back_up_computer(world: World, computer: Computer) -> None:
     lost = called_lost(world, home, world.photos_below(folder) - before)
 
     # Only with this flag does a backup read again what it has written.
-    world.do(home, "backup", folder, *(["--verify"] if computer.folders.is_backup_damaged else []))
+    reply = world.do(home, "backup", folder, *(["--verify"] if computer.folders.is_backup_damaged else []))
     computer.folders.is_backup_damaged = False
 
     links = [link for link in world.links if link.home is home]
@@ -60,6 +60,10 @@ def back_up_computer(world: World, computer: Computer) -> None:
     # What the home has lost since an earlier backup must stay in the folder.
     earlier = next((backup.entries for backup in world.backups if backup.folder == folder), {})
     entries = {each.user: each.entries | earlier.get(each.user, set()) for each in computer.homes}
+    if reply.get("unlisted_files"):
+        world.tell("    the backup is called incomplete")
+        entries = earlier
+
     world.backups = [backup for backup in world.backups if backup.folder != folder]
     world.backups.append(Backup(folder, home, links, phones, entries))
 

@@ -30,7 +30,7 @@ def add_photos(world: World, home: Home, album: Album, count: int, picture: Path
         photo.audience -= {user for other, user in home.has_removed if other is album}
 
     for image in world.run(home, "add-image", *photos, "--album", album.name).reply.get("added", []):
-        world.acknowledge(photos[image["name"]])
+        world.acknowledge_added(photos[image["name"]])
 
 
 @draws("add-image", may_be_disturbed=True, household=4, members=4, trash=5, backups=2, vaults=3, account=3, repairs=3, trees=2, folders=1)

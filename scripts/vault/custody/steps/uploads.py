@@ -102,7 +102,7 @@ def upload_in_page(world: World, url: str, photo: Photo) -> None:
     reply = json.loads(browser.send("POST", "api/uploads/add", request, "application/json").splitlines()[-1])
     if reply.get("added"):
         world.tell(f"a browser has added {photo.name}")
-        world.acknowledge(photo)
+        world.acknowledge_added(photo)
         world.worked["AddUploads"] += 1
 
 
