@@ -48,7 +48,7 @@ impl User {
             Action::Add { name, password_file } => {
                 let (password, is_made_up) = match password_file {
                     Some(file) => {
-                        let text = lab_client::read_text_file(file)?;
+                        let text = lab_client::read_text_file(&file)?;
                         let line = text.lines().next().unwrap_or_default();
                         (line.to_owned(), false)
                     }
