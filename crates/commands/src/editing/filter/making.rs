@@ -33,7 +33,7 @@ pub(super) type NamedImages = Vec<(String, Image)>;
 pub(super) enum VersionMaker {
     ThisMachine(Recipe),
     /// A job service.
-    Lab(Lab),
+    Lab(Box<Lab>),
     /// Members who share work, and this machine.
     Together(SharedWork),
     /// This machine, with another recipe for each image.
