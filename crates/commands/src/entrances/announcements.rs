@@ -209,13 +209,9 @@ pub(crate) struct Announcement {
 impl Announcement {
     /// Tells the members of a new link.
     pub async fn write(self, node: &Handle) -> Result<()> {
-        self.write_by(node, Origin::Person).await
-    }
-
-    pub async fn write_by(self, node: &Handle, origin: Origin) -> Result<()> {
         let write = move |node: &mut Node| {
             let notes = vec![self.note(self.id.clone()).into(), self.open_note().into()];
-            edit_by(node, origin, node.album_id(Some(&self.album))?, notes, Vec::new())
+            edit_by(node, Origin::Person, node.album_id(Some(&self.album))?, notes, Vec::new())
         };
         wait_until_stored(node.with(write).await??).await
     }

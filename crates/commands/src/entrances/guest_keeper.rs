@@ -1,24 +1,19 @@
 //! Keeps the guest links of a home in step with what their albums say of them. It ends a link that has lost its permit, and tells
 //! the members of each link that has ended (`announcements.rs`).
 
-use super::announcements::{Announcement, Extent, Retraction, Terms, has_permit, retract};
+use super::announcements::{Retraction, has_permit, retract};
 use super::shared_album::shared_album;
 use super::{GalleryFolder, Guest, change_record, tv_announcing};
 use crate::prelude::*;
 
-/// The command that makes a link has announced it long before this time is over.
-const ANNOUNCING_MS: u64 = 10 * 60_000;
-
-/// It does not wake the node unless there is a guest link or a TV.
+/// It does not wake the node unless a guest link or a TV is announced.
 pub(crate) async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
     let folder = folder.clone();
     let record = blocking(move || folder.read()).await?;
     tv_announcing::catch_up(node, &record.televisions).await?;
 
     let mut guests = record.guests;
-    for guest in guests.extract_if(.., |guest| guest.announced_in.is_none()).collect::<Vec<_>>() {
-        announce_late(node, guest).await?;
-    }
+    guests.retain(|guest| guest.announced_in.is_some());
     if guests.is_empty() {
         return Ok(());
     }
@@ -42,34 +37,6 @@ pub(crate) async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()
         }
     }
     Ok(())
-}
-
-/// Tells the members of an open link of which they know nothing: an early release has made it, or its command was killed.
-async fn announce_late(node: &Handle, guest: Guest) -> Result<()> {
-    let now = clock_ms();
-    if !guest.is_live(now) || now.saturating_sub(guest.made) < ANNOUNCING_MS {
-        return Ok(());
-    }
-
-    let Guest { id, album, maker, made, until, chosen, .. } = guest;
-    let (of_link, link_id) = (album.clone(), id.clone());
-    let look = move |node: &mut Node| {
-        shared_album(node, &of_link, &maker).ok().map(|album| has_permit(album, &link_id, &maker))
-    };
-
-    // A link whose maker has lost the album shows nothing.
-    let Some(is_known) = node.with(look).await? else { return Ok(()) };
-    if !is_known {
-        let extent = if chosen.is_some() { Extent::ChosenPhotos } else { Extent::WholeAlbum };
-        let terms = Terms::Guests { until, extent };
-        let announcement = Announcement { album: album.clone(), id: id.clone(), made, terms };
-
-        // It is tried again at the next look, and must not keep other links from ending.
-        if announcement.write_by(node, Origin::Background).await.is_err() {
-            return Ok(());
-        }
-    }
-    change_guest(node, id, move |guest| guest.announced_in = Some(album)).await
 }
 
 fn has_lost_permit(node: &Node, guest: &Guest) -> bool {
