@@ -79,6 +79,8 @@ class Folders:
     # The photos whose file in the tree was damaged by a mishap.
     damaged_in_tree: set["Photo"] = field(default_factory=set)
     is_backup_damaged: bool = False
+    # The last backup of a household has failed, so a person's part may be missing.
+    is_backup_partial: bool = False
 
     @property
     def backup(self) -> Path:

@@ -10,7 +10,7 @@ from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_bel
 from ..world import World
 from .links import send_photo
 
-# The exit code of a restore that has skipped damaged files.
+# The exit code of a restore that names what it had to leave out.
 PARTLY_DONE = 7
 
 
@@ -51,9 +51,11 @@ def back_up_computer(world: World, computer: Computer) -> None:
     before = {photo for photo in world.on_computer(computer) if not photo.all_purges()}
     lost = called_lost(world, home, world.photos_below(folder) - before)
 
+    computer.folders.is_backup_partial = len(computer.homes) > 1
     # Only with this flag does a backup read again what it has written.
     reply = world.do(home, "backup", folder, *(["--verify"] if computer.folders.is_backup_damaged else []))
     computer.folders.is_backup_damaged = False
+    computer.folders.is_backup_partial = False
 
     links = [link for link in world.links if link.home is home]
     phones = [phone for phone in world.phones if phone.home is home]
@@ -103,7 +105,8 @@ def restore_backup(world: World) -> None:
     # Other backups from that computer may have the same devices.
     world.backups = [other for other in world.backups if other.home.computer is not old.computer]
 
-    good_codes = (0, PARTLY_DONE) if old.computer.folders.is_backup_damaged else (0,)
+    folders = old.computer.folders
+    good_codes = (0, PARTLY_DONE) if folders.is_backup_damaged or folders.is_backup_partial else (0,)
     with world.new_computer(old.user) as home:
         if world.run(home, "restore-backup", backup.folder).code not in good_codes:
             world.complain("a backup cannot be restored", backup.folder.name)
@@ -111,7 +114,7 @@ def restore_backup(world: World) -> None:
 
     if old.is_first:
         home.computer.knows_gone.add(old.computer.name)
-        home.computer.folders = old.computer.folders
+        home.computer.folders = folders
     world.find_homes_and_albums(home.computer)
     world.find_vaults(home)
     for restored in home.computer.homes:
