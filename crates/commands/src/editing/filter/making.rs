@@ -33,9 +33,9 @@ pub(super) type NamedImages = Vec<(String, Image)>;
 pub(super) enum VersionMaker {
     ThisMachine(Recipe),
     /// A job service.
-    Lab(Box<Lab>),
+    Lab(Lab),
     /// Members who share work, and this machine.
-    Together(SharedWork),
+    Together(Box<SharedWork>),
     /// This machine, with another recipe for each image.
     Edits(std::sync::Arc<super::edit::Jobs>),
 }

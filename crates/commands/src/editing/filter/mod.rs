@@ -232,7 +232,8 @@ impl Command for Filter {
             true => {
                 let image_count = 1;
                 let shared_work = SharedWork::begin(node, id, recipe.clone(), image_count).await;
-                let (image, maker) = ((source_name.clone(), source), VersionMaker::Together(shared_work));
+                let (image, maker) =
+                    ((source_name.clone(), source), VersionMaker::Together(Box::new(shared_work)));
                 filter_one(node, image, progress_sender, &maker).await?
             }
             false => {
@@ -268,7 +269,7 @@ impl Command for FilterAtLab {
         };
 
         let lab = Lab::open(node, &lab, order).await?;
-        let maker = VersionMaker::Lab(Box::new(lab.clone()));
+        let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
         let lab_keys = FilterKeys { lab_notes: lab.notes(), ..FilterKeys::default() };
         lab.leave().await;
@@ -406,12 +407,10 @@ impl FilterMany {
         let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, recipe_text);
         let (mut report, images) = node.read_snapshot(find_images).await??;
         let maker = match (&self.lab, order) {
-            (Some(url), order) if !images.is_empty() => {
-                VersionMaker::Lab(Box::new(Lab::open(node, url, order).await?))
-            }
+            (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(node, url, order).await?),
             (None, Order::Filters(recipe)) if self.together => {
                 let image_count = images.len() as u64;
-                VersionMaker::Together(SharedWork::begin(node, id, recipe, image_count).await)
+                VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
             }
             (_, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
             // There is no image for it.

@@ -45,7 +45,7 @@ impl RunProgress {
         RunProgress {
             sender: progress_sender.clone(),
             shared_work: match maker {
-                VersionMaker::Together(shared_work) => Some(shared_work.clone()),
+                VersionMaker::Together(shared_work) => Some(SharedWork::clone(shared_work)),
                 _ => None,
             },
             pixel_count: images.iter().map(|(_, image)| pixel_count(image)).sum(),
