@@ -17,7 +17,7 @@ use crate::entrances::shared_album::shared_album;
 use crate::guests::guest_talk::{GuestDeed, Speaker, checked_name};
 use crate::images::add_image::stated::Stated;
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
-use crate::images::watch_folder::is_fault_of_file;
+use crate::images::watch_folder::{has_run_out_of_time, is_fault_of_file};
 use crate::notes::writing::checked_words;
 use crate::prelude::*;
 use crate::published::link::{Link, LinkFiles};
@@ -257,6 +257,11 @@ fn deed_of(
 fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, String>) -> Result<Outcome> {
     if let Some(failed) = report.failed.iter().find(|failed| failed.path == path) {
         return match failed.code {
+            // A visitor can send a file that always takes too long. Only with this code do the tries get rarer, and end with the
+            // file being set aside.
+            _ if has_run_out_of_time(&failed.message) => {
+                Err(Failure::new(Code::Internal, failed.message.clone(), failed.hint.clone()))
+            }
             _ if !is_fault_of_file(failed) => {
                 Err(Failure::new(failed.code, failed.message.clone(), failed.hint.clone()))
             }
@@ -313,5 +318,23 @@ impl Recipient for AlbumOfLink {
         stored_ms: Option<u64>,
     ) -> BoxFuture<'_, Result<Outcome>> {
         Box::pin(self.write_words(sender, words, stored_ms))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_takes_too_long_gets_the_code_whose_tries_are_limited() {
+        let outcome_with = |message: String| {
+            let failed =
+                node::import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
+            let report = AddedImages { failed: vec![failed], ..AddedImages::default() };
+            outcome_of("a.jpg", &report, &BTreeMap::new()).map_err(|failure| failure.code)
+        };
+
+        assert_eq!(outcome_with(decoder::DecodeError::Time.to_string()), Err(Code::Internal));
+        assert_eq!(outcome_with("it has too many pixels".to_owned()), Ok(Outcome::TooLarge));
     }
 }
