@@ -8,6 +8,7 @@ cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh
 
 REPEATS="${1:-25}"
+# shellcheck disable=SC2034 # machines.sh writes this into the settings of each home.
 SETTINGS=""
 machine alice 192.168.7.20
 machine bob 192.168.7.30

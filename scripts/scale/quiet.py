@@ -161,7 +161,7 @@ def watch_one(peers: Peers, options: argparse.Namespace, mounts: contextlib.Exit
         watched = peers.at / "share"
         watched.mkdir()
         subprocess.run(["bindfs", photos, watched], check=True)
-        mounts.callback(subprocess.run, ["fusermount", "-uz", watched], check=True)
+        mounts.callback(subprocess.check_call, ["fusermount", "-uz", str(watched)])
 
     peers.run("a", "config", "set", "watch_folder", watched)
     peers.down("a")
