@@ -294,6 +294,9 @@ impl ChangedSetting {
         if key == "export_folder" && self.is_set && !self.needs_restart {
             notes.push_str("the folder is kept current while the service, the prompt or the gallery runs\n");
         }
+        if key == "export_folder" && self.is_set {
+            notes.push_str("it gets all albums, and in a household also the other people's private ones\n");
+        }
         if key == "watch_folder" && self.is_set {
             notes.push_str(
                 "while the service runs, the folder feeds one album of this home (chosen with --album); `calotype status` then shows which\n",
