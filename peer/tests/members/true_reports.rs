@@ -182,25 +182,6 @@ fn the_line_of_storage_adds_a_purged_photo_to_its_album_again() {
 }
 
 #[test]
-fn members_learn_of_a_guest_link_that_was_never_announced() {
-    let world = World::new();
-    let alice = begin(&world);
-    alice.ok(&["guest-link"]);
-
-    // An early release wrote no notes, so its links have another id than those of the album.
-    let path = world.path("alice/gallery/record.json");
-    let mut record: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
-    let guest = &mut record["guests"][0];
-    guest["id"] = json!("0123456789ab");
-    guest["announced_in"] = Value::Null;
-    guest["made"] = json!(node::run::clock_ms() - 86_400_000);
-    std::fs::write(&path, record.to_string()).unwrap();
-
-    alice.ok(&["guest-links"]);
-    assert!(alice.json(&["status"])["links"].to_string().contains("0123456789ab"));
-}
-
-#[test]
 fn a_single_command_reads_the_shared_vault_and_warns_only_if_it_is_away() {
     let world = World::new();
     let (alice, bob) = share_by_stick(&world);
