@@ -162,7 +162,7 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   expect(await names()).toContain("quick.jpg");
 });
 
-test("of a dropped folder, Apple's libraries, thumbnails and deleted files are never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
+test("of a dropped folder, Apple's libraries, thumbnails, deleted files and exports are never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
   const [album, folder] = [await newAlbum({ photos: 1 }), newFolder()];
   const paths = [
     "hands/thumbs/wanted.jpg",
@@ -171,6 +171,12 @@ test("of a dropped folder, Apple's libraries, thumbnails and deleted files are n
     "old copy/originals/3/deleted.jpg",
     "immich/thumbs/0b1c2d3e-1111-4222-8333-444455556666/1f/preview.jpg",
     "#recycle/gone.jpg",
+    "all/.calotype-tree",
+    "all/diary/private.jpg",
+    "site/index_files/album.js",
+    "site/index_files/timeline.js",
+    "site/index_files/language.js",
+    "site/index_files/shown.jpg",
   ];
   const photos = await makePhotos(paths.length);
   for (const [index, path] of paths.entries()) {

@@ -23,6 +23,8 @@ export async function isAppleLibrary(folder) {
 
 /** Files by which calotype's exports and homes are known. A browser cannot see the label of a plain export. */
 const OWN_MARKS = [".calotype-tree", ".calotype-album", ".calotype-follow", "calotype.db"]; // untranslated
+/** The folder with the pictures of an exported web page has all of these. */
+const PAGE_FILES = ["album.js", "timeline.js", "language.js"]; // untranslated
 
 /**
  * Whether calotype has written a folder, which may then have the photos of other albums.
@@ -31,6 +33,9 @@ const OWN_MARKS = [".calotype-tree", ".calotype-album", ".calotype-follow", "cal
  */
 export async function isOwnFolder(folder, parent) {
   if (folder.name === "removed" && (await hasFile(parent, ".calotype-follow"))) return true;
+
+  const pageFiles = await Promise.all(PAGE_FILES.map((path) => hasFile(folder, path)));
+  if (!pageFiles.includes(false)) return true;
 
   const found = await Promise.all(OWN_MARKS.map((path) => hasFile(folder, path)));
   return found.includes(true);
