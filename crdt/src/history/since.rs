@@ -35,6 +35,18 @@ impl Album {
         wanted.map(|fact| (self.user_of(fact), self.element(fact)))
     }
 
+    /// The lines of chat and the comments among [`Album::live_after`], each with what [`Album::received`] was just before it came.
+    /// The chat comes first, in its own order. No image is looked at, so this is quick however many were added.
+    #[doc(hidden)]
+    pub fn live_talk_after(&self, count: u64) -> impl Iterator<Item = (u64, UserId, Fact)> + '_ {
+        let comments = self.live.notes.of_fields(&[Field::Comment]).map(|(_, comment)| comment);
+        let talk = self.live.chat.iter().copied().chain(comments);
+
+        let new_talk =
+            talk.filter(move |fact| u64::from(fact.op) >= count && !self.graph.is_inherited(*fact));
+        new_talk.map(|fact| (u64::from(fact.op), self.user_of(fact), self.said(fact)))
+    }
+
     fn live_positions_after(&self, count: u64) -> impl Iterator<Item = FactPosition> + '_ {
         let ops = self.graph.numbers().skip(count.min(self.received()) as usize);
         // What the old album had is not new.

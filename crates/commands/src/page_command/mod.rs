@@ -288,6 +288,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "chat" => anywhere(|page| {
             Ok(Chat { album: page.album()?, limit: page.limit(200)?, since: page.get("since")? })
         }),
+        "unread" => anywhere(|page| Ok(ListUnread { seen: page.get("seen")? })),
         "log" => anywhere(|page| {
             Ok(Log {
                 album: page.album()?,

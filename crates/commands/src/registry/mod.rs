@@ -106,7 +106,7 @@ use crate::system::{
 use crate::ui::json;
 use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
 use crate::viewing::{browse_album, compare, open, picture_of, preview, show};
-use crate::web::{add_uploads, browse, gallery, gallery_acts, page_find, stored_files};
+use crate::web::{add_uploads, browse, gallery, gallery_acts, page_find, stored_files, unread};
 use crate::{backup, browsers, page_command, tv};
 
 // The help lists the commands in this order.
@@ -287,6 +287,7 @@ commands! {
     gallery: asks Details answers Details(Box<ImageDetails>) answers Gallery(GalleryPage);
     gallery_acts: asks Originals asks ListFinished asks Standing changes GalleryAct changes GalleryEdit answers FinishedList(FinishedList) answers Acted(ChangeReport) answers OriginalFiles(OriginalFiles) answers MyStanding(MyStanding);
     browse: asks Months asks Tiles says HomeAlbums answers AlbumCards(AlbumCards) answers Months(MonthCounts) answers Tiles(TilePage);
+    unread: asks ListUnread answers Unread(UnreadList);
     page_command: asks PageCommand asks VisitorCommand;
     page_find: asks FindHits asks MapPlaces asks MapWindow answers Hits(HitList) answers MapPlaces(PlaceOverview) answers MapWindow(MapMarks);
     at_place: asks AtPlace;

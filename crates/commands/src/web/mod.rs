@@ -6,3 +6,4 @@ pub mod gallery;
 pub(crate) mod gallery_acts;
 pub(crate) mod page_find;
 pub(crate) mod stored_files;
+pub(crate) mod unread;

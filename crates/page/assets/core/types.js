@@ -24,6 +24,7 @@
  *   "keep-best": Rust.KeptBest,
  *   "say": Rust.ChatLine,
  *   "chat": Rust.ChatLines,
+ *   "unread": Rust.UnreadList,
  *   "remove-chat": Rust.DoneMessage,
  *   "held": Rust.HeldList,
  *   "recovery-words": Rust.AccountWords,

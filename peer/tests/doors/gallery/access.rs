@@ -112,6 +112,7 @@ away    duplicates
 visitor keep-best
 away    say {"text":"hello"}
 away    chat
+away    unread
 visitor remove-chat {"text":"hello"}
 away    log
 away    held

@@ -45,10 +45,20 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         offset: 0,
         images: Vec::new(),
     };
+    let unread = AlbumUnread {
+        id: HASH.into(),
+        seen: 7,
+        mark: 12,
+        messages: 2,
+        first_message_at: Some("2026-11-21T08:30:00Z".into()),
+        comments: 0,
+        newest_comments: Vec::new(),
+    };
     vec![
         ("contact-sheet", Reply::ContactSheet(sheet)),
         ("album-cards", Reply::AlbumCards(cards)),
         ("months", Reply::Months(counts)),
         ("tiles", Reply::Tiles(TilePage { total: 3, offset: 2, tiles: vec![tile] })),
+        ("unread", Reply::Unread(UnreadList { albums: vec![unread] })),
     ]
 }

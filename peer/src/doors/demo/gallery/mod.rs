@@ -45,6 +45,7 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
 
 /// They keep to this machine, whatever is done in the page.
 async fn start_peers(world: &mut World) -> Result<()> {
+    // The page translates this name of a computer (`crates/page/assets/core/people.js`).
     let flags = ["--no-lan", "--no-mdns", "--no-internet", "--device-name", "folder on this computer"];
 
     // The first one serves the central.

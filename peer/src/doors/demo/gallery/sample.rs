@@ -47,7 +47,7 @@ const PHOTOS: [Photo; 17] = photos! {
     "lake-sherburne" "20250614", "183000" ALICE [5, 5, 4] "mountains" "The lake, after nine hours on foot";
     "perched-osprey" "20250614", "151200" BOB [0, 4, 0] "animals" "";
     "dragonfly-on-lavender" "20250614", "114500" CAROL [4, 0, 5] "flowers" "";
-    "kitten-on-lawn" "20250614", "091000" CAROL [5, 5, 5] "animals" "She came to breakfast every day";
+    "kitten-on-lawn" "20250614", "091000" CAROL [5, 5, 5] "animals" "The kitten came to breakfast every day";
     "singaporean-cityscape" "20241103", "191500" BOB [0, 0, 0] "cities" "";
     "orange-hallway" "20241103", "140500" ALICE [5, 4, 0] "cities" "";
     "tea-gardens" "20241103", "073000" ALICE [0, 0, 0] "mountains" "Tea as far as we could see";
