@@ -9,6 +9,8 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const SOURCES = ["crates/page/assets", "crates/commands/src/images/export_web/page"];
+/** The server translates the public texts of this file itself. */
+const SERVER_TEXTS = "crates/page/src/refusal.rs";
 const CATALOGS = "crates/page/translations";
 
 /** A word with a capital, or a word beside another or beside a value. */
@@ -108,6 +110,7 @@ process.chdir(fileURLToPath(new URL("../..", import.meta.url)));
 const filesIn = (folder) => readdirSync(folder, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? filesIn(`${folder}/${entry.name}`) : `${folder}/${entry.name}`));
 const scripts = SOURCES.flatMap(filesIn).filter((path) => path.endsWith(".js") && !path.endsWith("core/language.js"));
 const words = process.argv.slice(2);
+for (const [, text] of readFileSync(SERVER_TEXTS, "utf8").matchAll(/^pub const \w+: &str =\s+"(.+)";$/gm)) texts.set(text, [text]);
 
 if (words[0] === "--missing") {
   scripts.forEach(readSource);

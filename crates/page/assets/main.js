@@ -44,7 +44,7 @@ function placeOfAddress() {
 async function goToStart(signal) {
   /** @type {import("./core/types.js").Home} */
   const { albums, invited, start_album, start_is_named, user, person } = await home.get("api/home", {}, signal);
-  // The bare address and a used code lead back here by this (crates/web/src/pairing/refusal_page.rs).
+  // The bare address and a used code lead back here by this (crates/web/src/refusal_page.rs).
   if (person?.may_set_up) remember("page-path", location.pathname);
   if (person?.may_set_up && !recall("phone-is-set-up")) return go("#/phone", { replace: true });
   const ids = albums.filter((album) => !album.deleted).map((album) => album.id);

@@ -1,6 +1,6 @@
 //! The catalogs of the pages' texts, as scripts.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use serde_json::{Map, Value};
 
@@ -33,6 +33,22 @@ pub fn catalogs_for<'a>(sources: impl IntoIterator<Item = &'a str>) -> Vec<(&'st
         script(&Value::Object(texts).to_string())
     };
     CATALOGS.into_iter().map(|(name, json)| (name, cut(json))).collect()
+}
+
+/// Each language's code, such as `de`, with its translations of these English texts.
+pub(crate) fn translations_of(english_texts: &[&str]) -> Vec<(&'static str, HashMap<String, String>)> {
+    let pick = |json: &str| {
+        let catalog: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
+
+        let mut translations = HashMap::new();
+        for &english in english_texts {
+            if let Some(Value::String(translation)) = catalog.get(english) {
+                translations.insert(english.to_owned(), translation.clone());
+            }
+        }
+        translations
+    };
+    CATALOGS.into_iter().map(|(name, json)| (name.trim_end_matches(".js"), pick(json))).collect()
 }
 
 /// The byte order mark overrules whatever encoding a web server declares.

@@ -2,12 +2,13 @@
 //!
 //! There are three pages: the user's gallery, that of guests, and that of a published album. The crate `web` serves the first
 //! two, a [`file()`] at a time. The crate `commands` puts the [`published()`] page on a web space. `modules` joins their scripts,
-//! and [`languages`] has their texts. A [`television`] gets a fourth, plainer page.
+//! and [`languages`] has their texts. A [`television`] gets a fourth, plainer page, and a browser without access a [`refusal`].
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod languages;
 mod modules;
+pub mod refusal;
 pub mod television;
 
 use std::borrow::Cow;

@@ -57,6 +57,7 @@ mod pictures;
 mod progress;
 mod queries;
 mod ranges;
+mod refusal_page;
 mod responses;
 mod routes;
 mod stored_files;

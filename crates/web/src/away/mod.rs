@@ -27,19 +27,18 @@ use crate::in_album::{self, InAlbum};
 use crate::limits::AWAY_TICKET_LIFE;
 use crate::node_connection::NodeConnection;
 use crate::pairing::note_visit;
+use crate::refusal_page::{RefusalPage, refuse};
 use crate::responses::{Answer, or_failure, response, set_header};
 use crate::{Gallery, GalleryState, routes};
 use commands::api::{Access, Code, Failure, Result};
 use commands::sharing::{Audience, AwayPass, Browser, PAIRING_LIFE, Proxy, Record, new_secret, secret_hash};
 use commands::ui::json::to_line;
 use node::run::clock_ms;
+use page::refusal;
 
 const PREFIX: &str = "/away/";
 const OPEN: &str = "/away/open";
 const COOKIE: &str = "calotype-away";
-/// The last sentence of refusals that a new ticket would fix.
-const NEW_TICKET: &str =
-    "At home, open Browsers in the gallery on this phone, and choose Use away from home.\n";
 
 /// Adds the page for paired browsers to what the proxy's port serves. It has caches and limits of its own.
 pub fn beside(others: Router, node: &NodeConnection, records: &Arc<Records>) -> Router {
@@ -99,6 +98,8 @@ async fn admit(
     request: Request,
     next: Next,
 ) -> Answer {
+    let refusal_page = RefusalPage::for_request(request.headers());
+
     // A stranger is not told what is wrong with this machine.
     let mut answer =
         Box::pin(answer(&gallery.guard, &connection, request, next)).await.unwrap_or_else(|_| {
@@ -107,7 +108,7 @@ async fn admit(
         });
     guard::add_headers(&mut answer);
     set_header(&mut answer, header::HeaderName::from_static("x-robots-tag"), "noindex");
-    answer
+    refusal_page.apply(answer).await
 }
 
 async fn answer(guard: &Guard, connection: &Connection, mut request: Request, next: Next) -> Result<Answer> {
@@ -134,10 +135,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
 
         return Ok(opened.unwrap_or_else(|| {
             guard.link_guesses.note_wrong(machine);
-            text_response(
-                StatusCode::GONE,
-                format!("This link was used already, or is too old.\n{NEW_TICKET}"),
-            )
+            refuse(StatusCode::GONE, refusal::LINK_ENDED, &[refusal::PREPARE_AT_HOME])
         }));
     }
 
@@ -147,10 +145,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
     }
     let Some((browser, cookie)) = found else {
         guard.cookie_guesses.note_wrong(machine);
-        return Ok(text_response(
-            StatusCode::FORBIDDEN,
-            format!("This browser is not let in here.\n{NEW_TICKET}"),
-        ));
+        return Ok(refuse(StatusCode::FORBIDDEN, refusal::NOT_PAIRED, &[refusal::PREPARE_AT_HOME]));
     };
     guard.cookie_guesses.note_right(machine, &browser.id);
     if let Some(refusal) = site.refuse_other_pages(&request, guard.word()) {

@@ -7,8 +7,8 @@ use std::time::Instant;
 
 use axum::http::{HeaderValue, StatusCode, header};
 
-use crate::guard::text_response;
 use crate::limits::{GUESS_PAUSE, GUESSERS_MAX};
+use crate::refusal_page::refuse;
 use crate::responses::Answer;
 
 pub struct Guesses {
@@ -70,8 +70,7 @@ fn network_of(machine: IpAddr) -> IpAddr {
 
 /// The answer to a machine that has no try left.
 pub fn refuse_guesser() -> Answer {
-    let why = "Too many wrong links or passwords came from here. Try again in a moment.\n";
-    let mut answer = text_response(StatusCode::TOO_MANY_REQUESTS, why.to_owned());
+    let mut answer = refuse(StatusCode::TOO_MANY_REQUESTS, page::refusal::TOO_MANY_TRIES, &[]);
     answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(GUESS_PAUSE.as_secs()));
     answer
 }

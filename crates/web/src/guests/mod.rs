@@ -20,10 +20,12 @@ use crate::Gallery;
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Site, text_response};
 use crate::in_album::InAlbum;
+use crate::refusal_page::{RefusalPage, refuse};
 use crate::responses::{Answer, json_response};
 use commands::api::{AdmitGuest, Code, Failure, Result};
 use commands::sharing::{Audience, Guest, Record, secret_hash};
 use node::run::clock_ms;
+use page::refusal;
 
 /// The routes that end with the hash of an image: those that give words about it, and those that give what it shows.
 const WORDS_OF_IMAGE: [&str; 3] = ["api/image/", "api/position/", "api/talk/"];
@@ -46,6 +48,8 @@ async fn admit(
     request: Request,
     next: Next,
 ) -> Answer {
+    let refusal_page = RefusalPage::for_request(request.headers());
+
     // A guest is not told what is wrong with this machine.
     let mut answer = Box::pin(gate.answer(&connection, request, next)).await.unwrap_or_else(|_| {
         text_response(
@@ -55,7 +59,7 @@ async fn admit(
     });
     guard::add_headers(&mut answer);
     answer.headers_mut().insert("x-robots-tag", HeaderValue::from_static("noindex"));
-    answer
+    refusal_page.apply(answer).await
 }
 
 impl Gate {
@@ -149,9 +153,9 @@ fn add_slash(token: &str) -> Answer {
 }
 
 fn no_such_link() -> Answer {
-    text_response(StatusCode::NOT_FOUND, "There is no such link. Is a part of it missing?\n".to_owned())
+    refuse(StatusCode::NOT_FOUND, refusal::NO_SUCH_LINK, &[refusal::ASK_SENDER])
 }
 
 fn link_has_ended() -> Answer {
-    text_response(StatusCode::GONE, "This link has ended. Ask whoever sent it for a new one.\n".to_owned())
+    refuse(StatusCode::GONE, refusal::LINK_ENDED, &[refusal::ASK_SENDER])
 }

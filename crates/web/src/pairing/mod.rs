@@ -7,7 +7,6 @@
 
 mod browser_name;
 mod link;
-mod refusal_page;
 mod routes;
 
 use std::sync::Arc;
@@ -25,17 +24,17 @@ use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Guard, Site, single_value, text_response};
 use crate::in_album::{self, InAlbum};
 use crate::limits::GUESS_PAUSE;
+use crate::refusal_page::{self, RefusalPage, refuse};
 use crate::responses::Answer;
 use commands::api::{Failure, Result};
 use commands::sharing::{AwayPass, Browser, PAIRING_LIFE, Record, new_secret, secret_hash};
 use node::run::clock_ms;
+use page::refusal;
 
 const SESSION_COOKIE: &str = "calotype";
 const LASTING_COOKIE: &str = "calotype-paired";
 /// How old the time of a browser's last visit may get before it is written again, in milliseconds.
 const LAST_SEEN_MS: u64 = 5 * 60 * 1000;
-/// The last sentence of refusals that a new link would mend.
-const NEW_LINK: &str = "For a new link type /gallery at calotype's prompt, or run `calotype gallery`; if that runs, start it again.\n";
 
 /// Checks each request to the user's page first, and adds the guard's headers to each response.
 pub async fn admit(
@@ -44,18 +43,15 @@ pub async fn admit(
     request: Request,
     next: Next,
 ) -> Answer {
-    let is_shown = refusal_page::is_wanted(request.headers());
+    let refusal_page = RefusalPage::for_request(request.headers()).leading_back();
     let answer = Box::pin(answer(&gallery.guard, &connection, request, next)).await;
     let mut answer = answer.unwrap_or_else(|Failure { message, .. }| {
         tracing::warn!("gallery: {message}");
         let why = "The gallery cannot read or write its list of browsers. Is the disk full?\n";
         text_response(StatusCode::SERVICE_UNAVAILABLE, why.to_owned())
     });
-    if is_shown {
-        answer = refusal_page::of(answer).await;
-    }
     guard::add_headers(&mut answer);
-    answer
+    refusal_page.apply(answer).await
 }
 
 /// Requests to `/` only open a link. All others need the secret path too, since the router knows no route outside it.
@@ -123,10 +119,7 @@ async fn refuse_stranger(guard: &Guard, connection: &Connection) -> Answer {
     } else {
         guard.cookie_guesses.note_wrong(connection.peer);
     }
-    text_response(
-        StatusCode::FORBIDDEN,
-        format!("This browser is not paired with the gallery, or not any more.\n{}", new_link_advice(guard)),
-    )
+    refuse(StatusCode::FORBIDDEN, refusal::NOT_PAIRED, new_link_advice(guard))
 }
 
 /// `former` is an older pairing of the same browser.
@@ -157,13 +150,8 @@ async fn open_link(
     let (request, _) = request.into_parts();
     let token =
         request.uri.query().unwrap_or_default().split('&').find_map(|pair| pair.strip_prefix("token="));
-    let unknown = || {
-        let why = format!(
-            "This page needs a link that is not too old, or the bookmark of a paired browser.\n{}",
-            new_link_advice(guard)
-        );
-        text_response(StatusCode::FORBIDDEN, why)
-    };
+    let advice = [&[refusal::USE_BOOKMARK][..], new_link_advice(guard)].concat();
+    let unknown = || refuse(StatusCode::FORBIDDEN, refusal::NEEDS_LINK, &advice);
     let Some(hash) = token.map(secret_hash) else { return Ok(unknown()) };
     if guard.link_guesses.is_used_up(connection.peer) {
         return Ok(refuse_guesser());
@@ -204,11 +192,7 @@ async fn open_link(
     };
     if !guard.records.change(pair).await? {
         // The answer does not name the page's path: others may have seen the link, and the path protects the cookie.
-        let why = format!(
-            "This link was used already. The browser that used it has the page in its history.\n{}",
-            new_link_advice(guard)
-        );
-        return Ok(text_response(StatusCode::GONE, why));
+        return Ok(refuse(StatusCode::GONE, refusal::LINK_USED, &advice));
     }
     let prefix = guard.path_prefix();
     // The page forwards by `refresh`, not by a redirect: if the link stood on another website, the browser would leave out
@@ -233,9 +217,9 @@ fn set_cookie(answer: &mut Answer, cookie: &str, path: &str, connection: &Connec
 }
 
 /// A person in a household gets a new link from whoever looks after the computer.
-fn new_link_advice(guard: &Guard) -> &'static str {
+fn new_link_advice(guard: &Guard) -> &'static [&'static str] {
     if guard.records.last_read().last_code_address.is_none() {
-        return NEW_LINK;
+        return &[refusal::USE_LAUNCHER, refusal::PAIR_PHONE, refusal::USE_TERMINAL];
     }
-    "Ask for a new code. On the computer it is under Account, Household, or `calotype household code NAME`.\n"
+    &[refusal::ASK_FOR_CODE]
 }
