@@ -201,6 +201,13 @@ impl Album {
         self.graph.find(op).is_some_and(|op| first_op_of(&self.graph, op, &mut FirstOps::new()) != op)
     }
 
+    /// The id of the command to which a received op belongs.
+    #[doc(hidden)]
+    pub fn command_of(&self, op: &HeaderHash) -> Option<HeaderHash> {
+        let first_op = first_op_of(&self.graph, self.graph.find(op)?, &mut FirstOps::new());
+        Some(self.graph.node(first_op).hash)
+    }
+
     /// The ops whose hash begins with these hex digits, 6 or more. People name a command so.
     pub fn ops_named(&self, digits: &str) -> Vec<HeaderHash> {
         let digits = digits.to_ascii_lowercase();

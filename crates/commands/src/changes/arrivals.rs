@@ -28,15 +28,19 @@ pub async fn fill_arrival_times(
 ) -> Result<()> {
     let db = node.with(|node| node.db().clone()).await?;
     let ids: Vec<String> = ops.iter().map(|(id, _)| (*id).clone()).collect();
-    let read_times = move || match ids.len() <= ARRIVALS_ONE_BY_ONE {
-        true => read_one_by_one(&db, album, ids),
-        false => read_all(&db, album),
-    };
-    let times = blocking(read_times).await;
+    let times = blocking(move || arrival_times(&db, album, ids)).await;
     for (id, time) in ops {
         *time = times.get(id).cloned();
     }
     Ok(())
+}
+
+/// The times of these ops, and perhaps of others. Blocks.
+pub(crate) fn arrival_times(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {
+    match ops.len() <= ARRIVALS_ONE_BY_ONE {
+        true => read_one_by_one(db, album, ops),
+        false => read_all(db, album),
+    }
 }
 
 fn read_one_by_one(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {

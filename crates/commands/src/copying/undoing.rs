@@ -22,6 +22,20 @@ pub(crate) fn key_of((album, command): Half) -> Vec<u8> {
     [album.0, command.0].concat()
 }
 
+/// The commands that have taken images out of an album by moving them. Blocks.
+pub(crate) fn removals_by_moves(node: &Snapshot, album: AlbumId) -> BTreeSet<CommandId> {
+    let mut removals = BTreeSet::new();
+    for (key, value) in node.db().scan(SPACE, &album.0).unwrap_or_default() {
+        // A link describes the other half, so that of a removal leads to an addition.
+        let is_removal = serde_json::from_slice::<Link>(&value).is_ok_and(|other| !other.is_removal);
+
+        if is_removal && let Some(command) = key.last_chunk::<32>() {
+            removals.insert(crdt::id::HeaderHash(*command));
+        }
+    }
+    removals
+}
+
 /// Links the command that put images into one album with the one that removed them from another.
 pub(crate) async fn link(node: &Handle, adding: Half, removal: Half) {
     for (half, (album, command), is_removal) in [(adding, removal, true), (removal, adding, false)] {

@@ -154,7 +154,7 @@ impl DeleteSetAside {
 }
 
 impl Command for DeleteSetAside {
-    const ACCESS: Access = Access::Terminal;
+    const ACCESS: Access = Access::Local;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // What an album shows must not go with the rest.

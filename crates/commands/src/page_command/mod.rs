@@ -625,6 +625,21 @@ fn request_for(command: &str) -> Option<Rule> {
         }),
         "purges" => anywhere(|page| Ok(Purges { album: page.album()?, limit: page.limit(20)? })),
         "call-back" => at_home(|page| Ok(CallBack { album: page.album()?, digits: page.get("digits")? })),
+
+        // The page's Trash.
+        "whole-trash" => anywhere(|page| {
+            let (only, moved, offset) = (page.get("only")?, page.get("moved")?, page.get("offset")?);
+            Ok(WholeTrash { only, moved, offset, limit: page.limit(60)?.unwrap_or_default() })
+        }),
+        "set-aside" => at_home(|page| Ok(ListSetAside { with_other_people: page.sender() >= Access::Local })),
+        // Not the album of the page's address, for which the server has a default.
+        "restore-set-aside" => at_home(|page| {
+            let with_other_people = page.sender() >= Access::Local;
+            Ok(RestoreSetAside { album: page.get("to")?, folder: page.get("folder")?, with_other_people })
+        }),
+        "delete-set-aside" => {
+            at_home(|page| Ok(DeleteSetAside { folder: Some(page.get("folder")?), is_confirmed: true }))
+        }
         _ => return None,
     })
 }

@@ -123,6 +123,10 @@ impl Command for Purges {
             let mut commands: Vec<Vec<Purge>> = commands.into_values().collect();
             commands.sort_by_key(|purges| std::cmp::Reverse(purges[0].at));
             let listed = commands.iter().take(self.limit.unwrap_or(LISTED));
+            let entries = listed.clone().flat_map(|purges| album.purged_by(purges));
+            let edits = entries.filter(|entry| entry.image.version.is_some());
+            let edits: BTreeSet<String> = edits.map(|entry| entry.image.hash.hex()).collect();
+
             let reply = Reply::Purges(PurgeList {
                 album: album.name().to_owned(),
                 purges: listed.map(|purges| describe(node, album, purges)).collect(),
@@ -132,11 +136,11 @@ impl Command for Purges {
             let note = node.engine.album(&node.followed(id)).and_then(|used| of_purges_behind(node, used));
             let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !commands.is_empty());
             let successions = note.into_iter().chain(out_of_reach).collect();
-            Ok::<_, Failure>((reply, successions))
+            Ok::<_, Failure>((reply, successions, edits))
         };
         let former_vaults = crate::vaults::continued::with_purged_files(node, id).await?;
-        let (reply, successions) = node.read_snapshot(read_list).await??;
-        Ok(reply.with_keys(&PurgeListKeys { successions, former_vaults }))
+        let (reply, successions, edits) = node.read_snapshot(read_list).await??;
+        Ok(reply.with_keys(&PurgeListKeys { successions, former_vaults, purged_edits: edits }))
     }
 }
 
@@ -313,6 +317,9 @@ struct PurgeListKeys {
     /// The vaults from before the album was continued that have purged files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_vaults: Vec<FormerVault>,
+    /// The hashes of the listed images that are edited versions.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    purged_edits: BTreeSet<String>,
 }
 
 impl ReplyKeys for PurgeListKeys {}

@@ -106,7 +106,9 @@ use crate::system::{
 use crate::ui::json;
 use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
 use crate::viewing::{browse_album, compare, open, picture_of, preview, show};
-use crate::web::{add_uploads, browse, gallery, gallery_acts, page_find, stored_files, unread};
+use crate::web::{
+    add_uploads, browse, gallery, gallery_acts, page_find, set_aside, stored_files, unread, whole_trash,
+};
 use crate::{backup, browsers, page_command, tv};
 
 // The help lists the commands in this order.
@@ -290,6 +292,8 @@ commands! {
     unread: asks ListUnread answers Unread(UnreadList);
     page_command: asks PageCommand asks VisitorCommand;
     page_find: asks FindHits asks MapPlaces asks MapWindow answers Hits(HitList) answers MapPlaces(PlaceOverview) answers MapWindow(MapMarks);
+    whole_trash: asks WholeTrash answers WholeTrash(TrashContents);
+    set_aside: asks ListSetAside changes RestoreSetAside answers SetAsideList(SetAsideList);
     at_place: asks AtPlace;
     last_copies: asks LastCopies answers LastCopies(LastCopyList);
     admit_guest: asks AdmitGuest asks AdmitByGrant;

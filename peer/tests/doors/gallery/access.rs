@@ -190,6 +190,10 @@ phone   free-space
 phone   purge {"consent":"all"}
 phone   purge*
 phone   call-back {"digits":"000000"}
+away    whole-trash
+phone   set-aside
+phone   restore-set-aside {"folder":"none"}
+desktop delete-set-aside {"folder":"none"}
 "#;
 
 const REFUSALS: [&str; 7] = [

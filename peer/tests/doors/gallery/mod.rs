@@ -26,6 +26,7 @@ mod pairing;
 mod pictures;
 mod stacks;
 mod timeline;
+mod trash;
 mod tv;
 mod uploads;
 

@@ -36,6 +36,10 @@ pub(crate) fn set_strip_gps(strip_gps: bool) {
     STRIP_GPS.store(strip_gps, Ordering::Relaxed);
 }
 
+pub(crate) fn strips_gps() -> bool {
+    STRIP_GPS.load(Ordering::Relaxed)
+}
+
 /// Whether something came as an answer to a published link, and not by a guest link.
 pub(crate) fn is_visitor(guest: Guest<'_>) -> bool {
     guest.browser.starts_with(VISITOR_PREFIX)
@@ -147,7 +151,7 @@ impl AlbumOfLink {
         let add = AddImage {
             album: Some(self.album_id().await?.hex()),
             paths: paths.clone(),
-            strip_gps: STRIP_GPS.load(Ordering::Relaxed),
+            strip_gps: strips_gps(),
             ..AddImage::default()
         };
         let mut hashes = BTreeMap::new();

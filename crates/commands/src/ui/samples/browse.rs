@@ -54,7 +54,29 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         comments: 0,
         newest_comments: Vec::new(),
     };
+    let photo = TrashedPhoto {
+        album_id: HASH.into(),
+        hash: HASH.into(),
+        name: "sea.sepia.jpg".into(),
+        is_edit: true,
+        edit_of: Some("sea.jpg".into()),
+        removed_by: "bob".into(),
+        removed: None,
+        shown_in: None,
+        work_by: None,
+        may_restore: true,
+    };
+    let set_aside = SetAsideSummary {
+        name: "trip".into(),
+        first_files: vec!["sea.jpg".into()],
+        count: 1,
+        bytes: 900,
+        in_albums: 0,
+        kept_for: vec!["bob".into()],
+    };
     vec![
+        ("whole-trash", Reply::WholeTrash(TrashContents { photos: vec![photo], albums: Vec::new() })),
+        ("set-aside-list", Reply::SetAsideList(SetAsideList { folders: vec![set_aside] })),
         ("contact-sheet", Reply::ContactSheet(sheet)),
         ("album-cards", Reply::AlbumCards(cards)),
         ("months", Reply::Months(counts)),
