@@ -1,6 +1,7 @@
 //! What replies say about albums that go on under another owner.
 
 use crate::prelude::*;
+use crate::selection::page_image::PageImage;
 
 /// Something that the user can or should do about a succession.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -93,6 +94,9 @@ pub struct FollowedAlbum {
     /// Whether the user returns to an album that the present one continues.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub goes_back: bool,
+    /// If the user goes back: the photos that `lacks` counts, so that they can be copied to another album first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_behind: Vec<PageImage>,
     /// Whether the former owner has deleted the album that is left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_deleted: bool,

@@ -15,6 +15,7 @@ use crate::albums::succession_notes::{has_lost_member, leaves_me_out, open_offer
 use crate::albums::succession_texts::FollowedAlbum;
 use crate::prelude::*;
 use crate::selection::all_albums::AllAlbumsFlag;
+use crate::selection::page_image::PageImage;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -251,6 +252,13 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         old.entry_refs().filter(|entry| !new.names_blob(&entry.file()) && !goes_along(entry.user()));
     let missing: BTreeSet<BlobHash> = missing.map(|entry| entry.file()).collect();
 
+    let goes_back = node.predecessors_of(from).contains(&id);
+    let mut left_behind = Vec::new();
+    if goes_back {
+        let views = missing.iter().filter_map(|file| old.images_of_blob(file).pop());
+        left_behind.extend(views.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name }));
+    }
+
     let album = FollowedAlbum {
         album: new.name().to_owned(),
         album_id: id.hex(),
@@ -263,13 +271,14 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         owner_heard: old.owner().and_then(|owner| last_heard(node, owner)).map(rfc3339),
         lacks: (!missing.is_empty()).then_some(missing.len() as u64),
         removes: super::removals::if_followed(node, old, new),
-        goes_back: node.predecessors_of(from).contains(&id),
+        goes_back,
+        left_behind,
         was_deleted: old.is_deleted(),
     };
     Ok(Some((from, album)))
 }
 
-fn last_heard(node: &Snapshot, user: UserId) -> Option<u64> {
+pub(super) fn last_heard(node: &Snapshot, user: UserId) -> Option<u64> {
     if node.engine.linked().any(|(_, linked)| linked == user) {
         return Some(clock_ms());
     }

@@ -6,6 +6,7 @@
 //! | `continue_album` | `continue-album` |
 //! | `entering`, `follow_albums` | `enter-album`, where it means to follow |
 //! | `successions` | the gallery's request for what there is to know |
+//! | `splits` | with whom the user no longer shares an album |
 //! | `keeper` | what a home does unasked |
 //! | `before_edit` | follows a hand-over before a command writes |
 //! | `carrying` | writes the old album's content into the successor |
@@ -25,6 +26,7 @@ pub(crate) mod keeper;
 mod late_purges;
 mod moves;
 mod removals;
+mod splits;
 pub(crate) mod successions;
 
 use crate::prelude::*;

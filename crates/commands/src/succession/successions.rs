@@ -1,5 +1,7 @@
 //! The gallery's request for the notes about hand-overs and successors.
 
+use super::follow_albums::last_heard;
+pub use super::splits::AlbumSplit;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::prelude::*;
 
@@ -12,6 +14,11 @@ pub struct SuccessionNotes {
     pub notes: Vec<SuccessionNote>,
     /// For the id of each archive, that of the album which is followed instead.
     pub followed: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splits: Vec<AlbumSplit>,
+    /// For the name of each album's owner: when this computer was last connected with one of theirs, if it ever was.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub owners_heard: BTreeMap<String, String>,
 }
 
 impl Command for Successions {
@@ -24,10 +31,21 @@ impl Command for Successions {
             let archives = node.engine.shelves().map(|(id, _)| id).filter(|id| node.followed(*id) != *id);
             let followed = archives.map(|id| (id.hex(), node.followed(id).hex())).collect();
 
-            SuccessionNotes { notes: crate::albums::succession_notes::quick(node), followed }
+            SuccessionNotes {
+                notes: crate::albums::succession_notes::quick(node),
+                followed,
+                splits: super::splits::all(node),
+                owners_heard: owners_heard(node),
+            }
         };
         node.with(read).await.map(Reply::Successions)
     }
+}
+
+fn owners_heard(node: &Snapshot) -> BTreeMap<String, String> {
+    let owners: BTreeSet<UserId> = node.engine.albums().filter_map(Album::owner).collect();
+    let with_time = |owner: UserId| Some((node.name_of(&owner), rfc3339(last_heard(node, owner)?)));
+    owners.into_iter().filter_map(with_time).collect()
 }
 
 impl Show for SuccessionNotes {

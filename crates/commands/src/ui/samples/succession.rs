@@ -58,7 +58,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("followed", Reply::Followed(FollowedAlbums { albums, failed: Vec::new() })),
         (
             "successions",
-            Reply::Successions(SuccessionNotes { notes: vec![note], followed: Default::default() }),
+            Reply::Successions(SuccessionNotes {
+                notes: vec![note],
+                followed: Default::default(),
+                splits: Vec::new(),
+                owners_heard: Default::default(),
+            }),
         ),
     ]
 }
