@@ -62,13 +62,7 @@ impl Folder {
     }
 
     pub(crate) fn is_on_disk_of(&self, other: &Path) -> bool {
-        const FREE_BYTES_DRIFT: u64 = 256 << 20;
-        let device = |path| Some(disk::file_id(&platform::dirs::canonical(path).ok()?).ok()?.0);
-        // The volumes of one Btrfs or APFS have device numbers of their own, but share their room.
-        let shares_room = disk::space(&self.top).zip(disk::space(other)).is_some_and(|(a, b)| {
-            a.total_bytes == b.total_bytes && a.free_bytes.abs_diff(b.free_bytes) < FREE_BYTES_DRIFT
-        });
-        shares_room || device(&self.top).zip(device(other)).is_none_or(|(a, b)| a == b)
+        disk::may_share_disk(&self.top, other)
     }
 
     pub(crate) async fn create(&self) -> Result<()> {

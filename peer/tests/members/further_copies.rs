@@ -256,3 +256,21 @@ fn a_healthy_status_is_short_on_a_terminal_and_whole_with_the_flag_or_in_a_pipe(
     assert!(on_terminal(&alice, &["status", "-v"]).iter().any(|line| line.starts_with("process")));
     assert!(alice.ok(&["status"]).contains("process"));
 }
+
+#[test]
+fn no_copy_counts_on_the_disk_to_which_the_originals_are_linked() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+
+    let originals = stick.disk.path().join("originals");
+    fs::create_dir(&originals).unwrap();
+    fs::remove_dir_all(world.path("alice/blobs")).unwrap();
+    std::os::unix::fs::symlink(&originals, world.path("alice/blobs")).unwrap();
+    add_photo(&world, &alice, "a.bmp", 400);
+
+    alice.ok(&["backup", "stick/backup"]);
+    alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
+    alice.ok(&["sync"]);
+    assert!(verdict(&alice).starts_with("1 photo of holidays exists only here"), "{}", verdict(&alice));
+}

@@ -13,8 +13,7 @@ pub(super) struct SameDisk(Arc<OnceLock<u64>>);
 impl SameDisk {
     /// Errors: `unreachable` if the folder has gone since, or is on another disk. Blocks.
     pub fn require(&self, folder: &Path) -> Result<()> {
-        let real_path = platform::dirs::canonical(folder).ok();
-        let disk = real_path.and_then(|path| platform::disk::file_id(&path).ok()).map(|(disk, _)| disk);
+        let disk = platform::disk::disk_number(folder);
 
         let first_disk = match disk {
             Some(disk) => Some(*self.0.get_or_init(|| disk)),

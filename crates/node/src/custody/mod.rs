@@ -19,6 +19,7 @@ mod sources;
 mod verdict;
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 use crdt::Album;
@@ -155,6 +156,14 @@ pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     let vault_says_so = || node.handle.vaults.of(album.id()).iter().any(|vault| vault.tells_of_removal());
 
     album_says_so || node.uninvited(album).is_some() || vault_says_so()
+}
+
+/// Whether a copy is on the disk of the home, or on that of the home's originals, which may be linked to another disk.
+/// `is_on_disk_of` compares the copy's disk with that of a folder. Blocks.
+pub(crate) fn shares_disk_with_home(home: &Path, is_on_disk_of: impl Fn(&Path) -> bool) -> bool {
+    let originals = home.join("blobs");
+
+    is_on_disk_of(home) || (originals.exists() && is_on_disk_of(&originals))
 }
 
 fn vault_places(

@@ -255,7 +255,8 @@ impl Vault {
     /// A folder on the home's own disk is no second copy, and proves no upload.
     pub async fn is_on_own_disk(&self) -> Result<bool> {
         let (store, home) = (self.store()?, self.handle.with(|node| node.home.path().to_owned()).await?);
-        Ok(crate::common::blocking(move || store.is_on_disk_of(&home)).await)
+        let compare = move || crate::custody::shares_disk_with_home(&home, |own| store.is_on_disk_of(own));
+        Ok(crate::common::blocking(compare).await)
     }
 
     /// If the user trusts this vault: reads the marked files back, and notes those that are as they are here.

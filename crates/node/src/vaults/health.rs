@@ -124,12 +124,6 @@ impl State {
     }
 }
 
-/// The number that the system has for a folder's disk now. Blocks.
-fn disk_of(folder: &std::path::Path) -> Option<u64> {
-    let real_path = platform::dirs::canonical(folder).ok()?;
-    platform::disk::file_id(&real_path).ok().map(|(disk, _)| disk)
-}
-
 fn damaged_log_failure(paths: &[String]) -> Option<Failure> {
     let first_path = paths.first()?;
     let count = terminal::human::count(paths.len() as u64, "file", "files");
@@ -211,9 +205,9 @@ impl Vault {
         let others = self.handle.vaults.of(self.album).into_iter().filter(|other| other.id != self.id);
         let others: Vec<_> = others.filter_map(|other| Some((other.id, folder_of(&other)?))).collect();
         let compare = move || {
-            let own_disk = disk_of(&own_folder);
+            let own_disk = platform::disk::disk_number(&own_folder);
             let same =
-                others.into_iter().filter(|(_, folder)| own_disk.is_some() && disk_of(folder) == own_disk);
+                others.into_iter().filter(|(_, folder)| own_disk.is_some() && platform::disk::disk_number(folder) == own_disk);
             same.map(|(id, _)| id).collect::<BTreeSet<_>>()
         };
 

@@ -75,6 +75,7 @@ impl Library {
 
         let store = self.place.open()?;
         let home = handle.with(|node| node.home.path().to_owned()).await?;
-        Ok(blocking(move || store.is_on_disk_of(&home)).await)
+        let compare = move || crate::custody::shares_disk_with_home(&home, |own| store.is_on_disk_of(own));
+        Ok(blocking(compare).await)
     }
 }

@@ -1,6 +1,7 @@
 //! Files and the disks that they are on: room, holes, access at an offset, durable names.
 
 mod cloning;
+mod identity;
 mod labels;
 mod mounts;
 mod moving;
@@ -12,6 +13,8 @@ mod system;
 
 #[doc(hidden)]
 pub use cloning::clone_into;
+#[doc(hidden)]
+pub use identity::{disk_number, may_share_disk};
 #[doc(hidden)]
 pub use labels::{has_label, set_label};
 #[doc(hidden)]

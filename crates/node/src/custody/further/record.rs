@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use platform::disk::{is_unmounted, mount_point};
+use platform::disk::{is_unmounted, may_share_disk, mount_point};
 use serde::{Deserialize, Serialize};
 
-use crate::custody::SILENT_DAYS;
+use crate::custody::{SILENT_DAYS, shares_disk_with_home};
 use crate::jobs::DAY_MS;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -96,16 +96,8 @@ impl CopyRecord {
     }
 }
 
-fn disk_number(path: &Path) -> Option<u64> {
-    let real_path = platform::dirs::canonical(path).ok()?;
-    platform::disk::file_id(&real_path).ok().map(|(disk, _)| disk)
-}
-
-/// Whether a folder shares its disk neither with the home nor with the home's originals, which may be linked to another one.
 pub(super) fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
-    let disk = disk_number(folder);
-
-    disk.is_some() && disk != disk_number(home) && disk != disk_number(&home.join("blobs"))
+    !shares_disk_with_home(home, |own| may_share_disk(folder, own))
 }
 
 #[cfg(test)]
