@@ -1,7 +1,6 @@
 //! Small helpers for the files in a user's data folder (the *home*): hashes as file names, private folders, durable
 //! renames, and noticing a full disk.
 
-use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -56,15 +55,14 @@ pub fn rename_without_replacing(temp: NamedTempFile, dest: &Path) -> io::Result<
         Err(e) if e.error.kind() == io::ErrorKind::AlreadyExists => Err(e.error),
         // That needs RENAME_NOREPLACE or hard links. exFAT through FUSE and some network disks have neither, and each refuses
         // with an error of its own. Any other cause will fail the second way too.
-        Err(e) => rename_over_placeholder(e.file, dest),
+        Err(e) => {
+            // This closes the file, because some network disks rename no open one.
+            let mut path = e.file.into_temp_path();
+            disk::move_without_replacing(&path, dest)?;
+            path.disable_cleanup(true);
+            Ok(())
+        }
     }
-}
-
-/// Takes the name with an empty file, which every file system does atomically, and then replaces that. A crash in between leaves
-/// the empty file; a mere look whether the name is free could cost somebody else's.
-fn rename_over_placeholder(temp: NamedTempFile, dest: &Path) -> io::Result<()> {
-    File::create_new(dest)?;
-    disk::persist(temp, dest).inspect_err(|_| _ = platform::scratch::remove_file(dest))
 }
 
 /// Whether an error means that there is no room: the disk or the user's quota is full, or the file may not grow any
@@ -90,28 +88,7 @@ pub(crate) fn was_there(removed: io::Result<()>) -> io::Result<bool> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
-
-    #[test]
-    fn a_placeholder_replaces_nothing_and_does_not_stay() {
-        let folder = tempfile::tempdir().unwrap();
-        let dest = folder.path().join("a.jpg");
-        let temp_with = |text: &str| {
-            let temp = NamedTempFile::new_in(folder.path()).unwrap();
-            fs::write(&temp, text).unwrap();
-            temp
-        };
-        let vanished = temp_with("lost");
-        platform::scratch::remove_file(&vanished).unwrap();
-        assert!(rename_over_placeholder(vanished, &dest).is_err() && !dest.exists());
-        rename_over_placeholder(temp_with("first"), &dest).unwrap();
-        let refused = rename_over_placeholder(temp_with("second"), &dest).unwrap_err();
-        assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
-        assert_eq!(fs::read_to_string(&dest).unwrap(), "first");
-        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
-    }
 
     #[test]
     fn hex_goes_both_ways_and_takes_nothing_else() {

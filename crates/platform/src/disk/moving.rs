@@ -16,7 +16,34 @@ pub fn move_without_replacing(from: &Path, to: &Path) -> io::Result<()> {
         }
     }
 
-    // An empty file takes the name first, which every file system does atomically.
+    move_over_placeholder(from, to)
+}
+
+/// Takes the name with an empty file, which every file system does atomically, and then replaces that. A crash in between leaves
+/// the empty file; only looking whether the name is free could cost somebody else's file.
+fn move_over_placeholder(from: &Path, to: &Path) -> io::Result<()> {
     std::fs::File::create_new(to)?;
     super::rename(from, to).inspect_err(|_| _ = crate::scratch::remove_file(to))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_placeholder_replaces_nothing_and_does_not_stay() {
+        let folder = tempfile::tempdir().unwrap();
+        let [first, second, target] = ["first", "second", "a.jpg"].map(|name| folder.path().join(name));
+        assert!(move_over_placeholder(&first, &target).is_err() && !target.exists());
+
+        fs::write(&first, "first").unwrap();
+        move_over_placeholder(&first, &target).unwrap();
+
+        fs::write(&second, "second").unwrap();
+        let refusal = move_over_placeholder(&second, &target).unwrap_err();
+        assert_eq!(refusal.kind(), io::ErrorKind::AlreadyExists);
+        assert_eq!(fs::read_to_string(&target).unwrap(), "first");
+    }
 }
