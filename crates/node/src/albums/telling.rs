@@ -9,7 +9,7 @@ use net::Responder;
 use serde::{Deserialize, Serialize};
 
 use super::own::{self, Note};
-use crate::common::has_quit;
+use crate::common::{has_quit, is_own_computer};
 use crate::devices;
 use crate::run::Node;
 
@@ -47,10 +47,6 @@ fn decode(body: &[u8]) -> Option<Vec<Entry>> {
     let is_valid =
         albums.len() <= ALBUMS_PER_REQUEST && albums.iter().all(|entry| entry.note.is_acceptable());
     is_valid.then_some(albums)
-}
-
-fn is_own_computer(node: &Node, peer: PublicKey) -> bool {
-    node.engine.linked().any(|(device, user)| device == peer && Some(user) == node.user())
 }
 
 /// An older program is not told, since its `doctor` would report the unknown request.

@@ -5,6 +5,7 @@ mod blocking_pool;
 mod known_device;
 mod listed_album;
 pub(crate) mod name_to_show;
+mod own_computers;
 mod quits;
 mod whole_home;
 
@@ -15,6 +16,7 @@ pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
 pub use blocking_pool::blocking;
 pub use known_device::{ADDRESSES_MAX, DEVICES_MAX, KnownDevice};
 pub use listed_album::ListedAlbum;
+pub(crate) use own_computers::is_own_computer;
 pub(crate) use quits::{Step, step_of, was_deleted_by_quitting};
 pub use quits::{has_quit, quitters};
 pub use whole_home::WholeHome;

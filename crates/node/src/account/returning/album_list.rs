@@ -41,8 +41,7 @@ fn list_for(node: &Node, peer: PublicKey) -> AlbumList {
     let albums = node.engine.albums_and_archives().filter(|album| node.gate.may_read(&peer, &album.id()));
 
     // An album that is being quit is still here without its files. Another computer of the same user must not take it up.
-    let is_own_device =
-        node.engine.linked().any(|(device, user)| device == peer && Some(user) == node.user());
+    let is_own_device = crate::common::is_own_computer(node, peer);
     let albums = albums.filter(|album| !(is_own_device && crate::common::has_quit(node, &album.id())));
     let albums: Vec<_> = albums.take(ALBUMS_MAX).collect();
     let members = albums.iter().flat_map(|album| album.members());
