@@ -274,3 +274,25 @@ fn no_copy_counts_on_the_disk_to_which_the_originals_are_linked() {
     alice.ok(&["sync"]);
     assert!(verdict(&alice).starts_with("1 photo of holidays exists only here"), "{}", verdict(&alice));
 }
+
+#[test]
+fn a_restored_home_counts_the_backup_that_it_came_from_without_its_damaged_files() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "a.bmp", 400);
+    alice.ok(&["backup", "stick/calotype"]);
+
+    let restored = world.home("restored");
+    restored.ok(&["restore-backup", "stick/calotype"]);
+    assert_eq!(verdict(&restored), "1 photo: on 1 computer and in a backup");
+
+    let copy = stick.copy_of(&photo);
+    fs::remove_file(&copy).unwrap();
+    fs::write(&copy, vec![0; photo.len()]).unwrap();
+    let second = world.home("second");
+    assert_eq!(second.run(&["restore-backup", "stick/calotype"], "").code, 7);
+
+    second.ok(&["add-image", "a.bmp"]);
+    assert_eq!(verdict(&second), "1 photo of holidays exists only here");
+}

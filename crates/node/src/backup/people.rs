@@ -87,9 +87,10 @@ pub(super) fn restore_all(
             continue;
         }
 
-        let restore = Backup::open(&folder_of_person(dir, &name)).map_err(explain).and_then(|part| {
+        let part_dir = folder_of_person(dir, &name);
+        let restore = Backup::open(&part_dir).map_err(explain).and_then(|part| {
             let is_outdated = part.seconds() < backup.seconds();
-            Ok((restore_part(&part, &persons_home, progress)?, is_outdated))
+            Ok((restore_part(&part, &part_dir, &persons_home, progress)?, is_outdated))
         });
 
         match restore {

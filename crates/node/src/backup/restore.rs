@@ -17,6 +17,7 @@ use store::{Blobs, Db, Home, PrivateError};
 use super::central_files::{self, Outcome};
 use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, other_files, people};
 use crate::account::Account;
+use crate::custody::further::remember_restored_backup;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, siblings_of};
 use crate::integrity::albums_in_use;
 use crate::run::rfc3339;
@@ -82,7 +83,7 @@ pub fn restore(
         Outcome::OtherInUse => report.other_central = central_name,
     }
 
-    restore_images(&backup, &home, &mut report, progress)?;
+    restore_images(&backup, dir, &home, &mut report, progress)?;
     if !report.stopped {
         people::restore_all(&backup, dir, &home, &mut report, progress)?;
     }
@@ -92,9 +93,10 @@ pub fn restore(
     Ok(report)
 }
 
-/// Fills a person's home from their part of a household's backup. It stays marked as unfinished.
+/// Fills a person's home from their part of a household's backup, which is in `dir`. It stays marked as unfinished.
 pub(super) fn restore_part(
     part: &Backup,
+    dir: &Path,
     home: &Path,
     progress: OnProgress<'_>,
 ) -> Result<(Home, RestoreReport), Failure> {
@@ -106,7 +108,7 @@ pub(super) fn restore_part(
         tracing::warn!("cannot share files with the other homes: {error}");
     }
 
-    restore_images(part, &home, &mut report, progress)?;
+    restore_images(part, dir, &home, &mut report, progress)?;
     Ok((home, report))
 }
 
@@ -137,6 +139,7 @@ fn begin(backup: &Backup, home: &Path) -> Result<(Home, RestoreReport), Failure>
 
 fn restore_images(
     backup: &Backup,
+    dir: &Path,
     home: &Home,
     report: &mut RestoreReport,
     progress: OnProgress<'_>,
@@ -154,6 +157,9 @@ fn restore_images(
 
     if !report.stopped {
         report.lacking = lacking_images(home, &report.damaged)?;
+
+        let (db, _) = Db::open(home).map_err(|error| error.failure())?;
+        remember_restored_backup(home, &db, dir, backup.seconds().saturating_mul(1000));
     }
     Ok(())
 }

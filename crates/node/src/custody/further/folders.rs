@@ -6,8 +6,10 @@ use std::time::Duration;
 use crdt::id::BlobHash;
 use platform::disk::mount_point;
 use store::backup::Backup;
+use store::{Blobs, Db, Home};
 
 use super::file_list::FileList;
+use super::memory::Memory;
 use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
@@ -39,23 +41,10 @@ pub async fn remember_folder(
         return;
     };
     let memory = handle.further.memory.clone();
-    // `photos/` and `photos` are one folder.
-    let folder: PathBuf = folder.components().collect();
+    let folder = folder.to_owned();
 
     let remember = move || {
-        let now = clock_ms();
-        let mut record = CopyRecord {
-            kind,
-            place: folder.display().to_string(),
-            disk: mount_point(&folder).map(|disk| disk.display().to_string()),
-            is_separate: is_on_other_disk(&folder, &home),
-            presence: Presence::Connected,
-            written_ms: now,
-            seen_ms: now,
-            sample_paths: Vec::new(),
-            version,
-            digests: Vec::new(),
-        };
+        let mut record = CopyRecord { version, ..record_of(kind, &folder, &home) };
 
         if let Some(old) = memory.find(&db, kind, &record.place)
             && record.version.is_some()
@@ -70,6 +59,41 @@ pub async fn remember_folder(
         }
     };
     blocking(remember).await;
+}
+
+/// The record of a folder that was written just now, still without its files. Blocks.
+fn record_of(kind: CopyKind, folder: &Path, home: &Path) -> CopyRecord {
+    // `photos/` and `photos` are one folder.
+    let folder: PathBuf = folder.components().collect();
+    let now = clock_ms();
+
+    CopyRecord {
+        kind,
+        place: folder.display().to_string(),
+        disk: mount_point(&folder).map(|disk| disk.display().to_string()),
+        is_separate: is_on_other_disk(&folder, home),
+        presence: Presence::Connected,
+        written_ms: now,
+        seen_ms: now,
+        sample_paths: Vec::new(),
+        version: None,
+        digests: Vec::new(),
+    }
+}
+
+/// Remembers the backup from which a home was just filled. The database in it knows only the backups that came before it.
+/// Only the files that have arrived count, since the others are damaged there. No node may run in the home. Blocks.
+pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, written_ms: u64) {
+    let Some(contents) = read_backup(folder) else { return };
+    let blobs = Blobs::open(home);
+    let arrived = contents.files.into_iter().filter(|file| blobs.has(&file.0));
+
+    let record = CopyRecord {
+        written_ms,
+        sample_paths: contents.sample_paths,
+        ..record_of(CopyKind::Backup, folder, home.path())
+    };
+    Memory::default().store(db, record, &FileList::new(arrived));
 }
 
 /// Remembers the backup that was just finished in a folder.

@@ -22,6 +22,7 @@ use std::sync::Arc;
 
 use crdt::id::{BlobHash, PublicKey};
 
+pub(crate) use folders::remember_restored_backup;
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
 use memory::{Memory, Remembered};
 pub use record::{CopyKind, CopyRecord, Presence};
