@@ -198,6 +198,25 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
 }
 
 #[test]
+fn an_emptied_database_gets_back_the_vaults_in_use_and_none_that_was_removed() {
+    let world = World::new();
+    let alice = album_of(&world, 1);
+    alice.ok(&["add-vault", "removed", "--all-albums", "--name", "removed"]);
+    alice.ok(&["add-vault", "kept", "--name", "kept"]);
+    alice.ok(&["remove-vault", "removed", "--all-albums", "--yes"]);
+    alice.ok(&["sync"]);
+
+    empty_database(&world);
+    alice.run(&["status"], "");
+    let recovered = failing_fsck(&alice)["rescue"]["recovered_vaults"].take();
+    assert_eq!(recovered.as_array().map(Vec::len), Some(1), "{recovered}");
+    assert!(recovered[0].as_str().unwrap().ends_with("kept"), "{recovered}");
+
+    alice.ok(&["enter-album", "trip"]);
+    assert!(alice.ok(&["sync"]).contains("in sync with its vault"));
+}
+
+#[test]
 fn a_vault_that_was_forgotten_with_the_database_may_have_the_last_copy() {
     let world = World::new();
     let alice = album_of(&world, 1);
@@ -206,6 +225,7 @@ fn a_vault_that_was_forgotten_with_the_database_may_have_the_last_copy() {
     alice.ok(&["vaults", "--check"]);
 
     fs::remove_file(stored(&world, "alice", 1)).unwrap();
+    fs::remove_file(world.path("alice/vault-settings.json")).unwrap();
     empty_database(&world);
     failing_fsck(&alice);
     alice.ok(&["enter-album", "trip"]);
@@ -416,7 +436,7 @@ fn a_backup_notices_an_unmounted_disk() {
 }
 
 #[test]
-fn fsck_warns_that_a_damaged_page_may_have_taken_the_vault_with_it() {
+fn fsck_puts_back_the_vault_that_a_damaged_page_has_taken_with_it() {
     let world = World::new();
     let alice = album_of(&world, 1);
     let vault = world.path("vault-in-the-attic").display().to_string();
@@ -433,11 +453,13 @@ fn fsck_warns_that_a_damaged_page_may_have_taken_the_vault_with_it() {
     }
     fs::write(path, bytes).unwrap();
 
+    // A start with the damaged database must not empty the spare copy.
+    alice.run(&["status"], "");
     let repaired = alice.run(&["fsck"], "");
-    assert!(repaired.code == 1 && repaired.out.contains("add your vaults again"), "{repaired:?}");
+    assert!(repaired.code == 1 && repaired.out.contains("settings may be lost"), "{repaired:?}");
+    assert!(repaired.out.contains("vaults that are in use again"), "{repaired:?}");
 
     alice.ok(&["enter-album", "trip"]);
-    alice.ok(&["add-vault", &vault, "--all-albums"]);
     assert!(alice.ok(&["sync"]).contains("in sync with its vault"));
     assert!(!alice.ok(&["fsck"]).contains("settings may be lost"));
 }

@@ -95,6 +95,10 @@ fn rescue_lines(rescue: &Rescue) -> String {
     if rescue.repaired_edits > 0 {
         lines.push(format!("repaired from a checkpoint: {}", edits(rescue.repaired_edits)));
     }
+    if !rescue.recovered_vaults.is_empty() {
+        let places = human::list_names(&rescue.recovered_vaults, 10);
+        lines.push(format!("vaults that are in use again, but no longer trusted: {places}"));
+    }
     if rescue.lost_edits > 0 {
         lines.push(format!("not repaired: {}", edits(rescue.lost_edits)));
     }

@@ -31,6 +31,8 @@ pub(super) fn kind_of(path: &str) -> Kind {
         ["lock" | "lease" | "ballast" | "sockets" | "sockets.new" | "service" | SETTINGS_IN_HOME, ..] => {
             Kind::Cache
         }
+        // The database has the same settings, and a person who moves out must not get the household's secrets.
+        [crate::vaults::spare_settings::FILE] => Kind::Cache,
         [name] | [GALLERY, name] if name.starts_with(".tmp") => Kind::Cache,
 
         [GALLERY, "uploads" | "open.html", ..] => Kind::Cache,

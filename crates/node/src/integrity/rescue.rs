@@ -39,6 +39,9 @@ pub struct Rescue {
     pub unlisted_files: u64,
     /// Whether lost edits may be the reason why no album lists originals. Otherwise an import was cut short.
     pub may_be_last_copies: bool,
+    /// The places of the vaults whose settings were put back from their spare copy.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recovered_vaults: Vec<String>,
 }
 
 /// An album with good edits that have no effect, because they build on lost ones.

@@ -11,7 +11,7 @@ use vault::{LibraryMarker, Marker};
 
 use super::files::get;
 use super::opening::try_full_pack;
-use super::{Place, Result, Vault, lock, refresh};
+use super::{Place, Result, Vault, lock, refresh, spare_settings};
 use crate::common::blocking;
 use crate::run::Handle;
 
@@ -79,6 +79,8 @@ impl Library {
     /// Uses the library from now on, in place of one with the same id.
     pub async fn keep(self, handle: &Handle) -> Result<()> {
         handle.keep_json(SPACE, &self.id.0, &self).await?;
+        spare_settings::update(handle, None).await;
+
         lock(&handle.vaults.0).libraries.insert(self.id, self);
         refresh(handle).await
     }
@@ -90,6 +92,7 @@ impl Library {
         let db = handle.with(|node| node.db().clone()).await?;
         let write = store::Write::Delete { space: SPACE, key: self.id.0.to_vec() };
         blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
+        spare_settings::update(handle, Some(self.id)).await;
 
         lock(&handle.vaults.0).libraries.remove(&self.id);
         refresh(handle).await

@@ -5,7 +5,7 @@
 //! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
 //! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
 //! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
-//! `own_albums` finds the user's further albums in a library.
+//! `own_albums` finds the user's further albums in a library. `spare_settings` keeps the settings outside the database too.
 //! `trust` says which vaults count as a copy, and `succession` how they go on when an album is continued.
 
 mod checking;
@@ -30,6 +30,7 @@ mod searching;
 mod sending;
 mod settings;
 mod spare_key;
+pub(crate) mod spare_settings;
 mod standstill;
 mod status;
 mod stock;
@@ -119,12 +120,16 @@ fn key_bytes((album, vault): Key) -> Vec<u8> {
     [&album.0[..], &vault.0].concat()
 }
 
+fn parse_key(bytes: &[u8]) -> Option<Key> {
+    let (album, vault) = bytes.split_first_chunk()?;
+    Some((AlbumId(*album), VaultId(vault.try_into().ok()?)))
+}
+
 impl Vaults {
     pub(crate) fn load(db: &store::Db) -> Self {
-        let choices = db.scan(CHOICES, b"").unwrap_or_default().into_iter().filter_map(|(key, value)| {
-            let (album, vault) = key.split_first_chunk()?;
-            Some(((AlbumId(*album), VaultId(vault.try_into().ok()?)), serde_json::from_slice(&value).ok()?))
-        });
+        let stored_choices = db.scan(CHOICES, b"").unwrap_or_default().into_iter();
+        let choices = stored_choices
+            .filter_map(|(key, value)| Some((parse_key(&key)?, serde_json::from_slice(&value).ok()?)));
 
         let stored_libraries = db.scan(library::SPACE, b"").unwrap_or_default().into_iter();
         let libraries =
@@ -327,6 +332,7 @@ pub async fn refresh(handle: &Handle) -> Result<()> {
 pub async fn choose(handle: &Handle, key: Key, change: impl FnOnce(&mut Choices)) -> Result<()> {
     handle.vaults.change_in_memory(key, change);
     store_choices(handle, key).await?;
+    spare_settings::update(handle, None).await;
     refresh(handle).await
 }
 
@@ -356,6 +362,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
         }
     }
     let running = Running(handle);
+    spare_settings::update(&running.0, None).await;
     refresh(&running.0).await?;
     Ok(async move {
         while refresh(&running.0).await.is_ok() {
