@@ -127,7 +127,20 @@ fn check_way_back(write: &[&str], offered: &str) {
     assert!(status.contains(offered) && !status.to_lowercase().contains("lost"), "{status}");
     assert_eq!(alice.json(&["status"])["further_copies"]["missing"][0]["names"], json!(["lake.bmp"]));
 
+    let lists = [&["get-images"][..], &["info", "lake.bmp"], &["holders"], &["save", "lake.bmp", "out.bmp"]];
+    let check_lists = |expected: &[&str]| {
+        for command in lists {
+            let run = alice.run(command, "");
+            let told = run.out + &run.err;
+            assert!(expected.iter().all(|words| told.contains(words)), "{command:?}: {told}");
+            assert_eq!(told.contains("lost"), expected == ["lost"], "{command:?}: {told}");
+        }
+    };
+    check_lists(&["stick/copy has it", offered]);
+
+    // The lists come first, so that they are the ones to notice that the disk is away.
     stick.pull_out();
+    check_lists(&["stick/copy had it", "connect that disk", offered]);
     let status = alice.ok(&["status"]);
     assert!(status.contains("look in the") && status.contains("connect that disk"), "{status}");
 
@@ -139,6 +152,7 @@ fn check_way_back(write: &[&str], offered: &str) {
     let copy = stick.copy_of(&photo);
     fs::remove_file(&copy).unwrap();
     fs::write(&copy, vec![0; photo.len()]).unwrap();
+    check_lists(&["lost"]);
     assert!(alice.ok(&["status"]).starts_with("LOST"));
     stick.pull_out();
     assert!(alice.ok(&["status"]).starts_with("LOST"));

@@ -88,13 +88,13 @@ fn calling_back_the_purge_of_an_only_copy_does_not_claim_to_bring_it_back() {
         assert!(alice.run(&["purge", "lake.bmp", "--yes"], "").err.contains("cannot be called back"));
         let run = alice.run(call_back, "");
         let told = run.out + &run.err;
-        assert!(told.contains("lost, as no member has the original: lake.bmp"), "{told}");
+        assert!(told.contains("no member has the original: lake.bmp"), "{told}");
         assert!(["brought back", "restored", "coming"].iter().all(|claim| !told.contains(claim)), "{told}");
         assert!(is_lost(&alice));
     }
     alice.ok(&["remove-image", "lake.bmp"]);
     alice.ok(&["empty-trash", "--yes"]);
-    assert!(alice.ok(&["undo"]).contains("lost, as no member has the original: lake.bmp"));
+    assert!(alice.ok(&["undo"]).contains("no member has the original: lake.bmp"));
 }
 
 #[test]

@@ -15,6 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Names of images that have come back, and of whose originals no copy is known.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct WithoutCopy {
+    /// No member has these. A backup may.
     pub lost: Vec<String>,
     /// A vault, or a computer that has not answered, may have these.
     pub unlocated: Vec<String>,
@@ -30,7 +31,7 @@ impl WithoutCopy {
 
     pub(crate) fn text(&self) -> String {
         let kinds = [
-            ("lost, as no member has the original", &self.lost),
+            ("no member has the original", &self.lost),
             ("on no known computer (a vault or an absent member may have it)", &self.unlocated),
         ];
         let kinds = kinds.iter().filter(|(_, names)| !names.is_empty());

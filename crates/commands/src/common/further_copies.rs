@@ -1,7 +1,8 @@
 //! What replies say about backups, exported trees, and the vaults of the user's other computers. `system/health` fills these in.
 
-use node::custody::further::{CopyKind, Presence};
+use node::custody::further::{CopyKind, CopyRecord, Presence};
 
+use super::holders::device_name;
 use crate::prelude::*;
 
 /// Most images of an album that a line names.
@@ -65,6 +66,53 @@ impl FurtherReport {
 }
 
 impl FurtherPlace {
+    pub(crate) fn of(node: &Snapshot, record: &CopyRecord) -> Self {
+        let name = match PublicKey::from_hex(&record.place) {
+            Some(device) if record.kind == CopyKind::Vault => device_name(node, &device),
+            _ => record.place.clone(),
+        };
+
+        FurtherPlace {
+            kind: record.kind,
+            name,
+            disk: record.disk.clone(),
+            presence: record.presence,
+            date: rfc3339(record.written_ms),
+            is_separate: record.is_separate,
+            counts: record.counts(clock_ms()),
+        }
+    }
+
+    /// The command that brings a backup or a tree up to date, and copies back from it what the home has lost.
+    pub(crate) fn writing_command(&self) -> Option<String> {
+        let folder = as_argument(&self.name);
+
+        match self.kind {
+            CopyKind::Backup => Some(format!("`calotype backup {folder}`")),
+            CopyKind::Tree => Some(format!("/export {folder} --all-albums")),
+            _ => None,
+        }
+    }
+
+    /// How to get `count` originals back from here.
+    pub(crate) fn way_back(&self, count: u64) -> String {
+        let them = if count == 1 { "it" } else { "them" };
+        let Some(command) = self.writing_command() else {
+            return format!("download {them} on that computer, from its vault");
+        };
+
+        let first_step = if self.presence == Presence::Away { "connect that disk; then " } else { "" };
+        format!("{first_step}{command} brings {them} back")
+    }
+
+    /// `the backup in /media/stick/calotype has them`. Of a place that is out of reach, only the past is known.
+    pub(crate) fn has_text(&self, count: u64) -> String {
+        let verb = if self.presence == Presence::Away { "had" } else { "has" };
+        let them = if count == 1 { "it" } else { "them" };
+
+        format!("{} {verb} {them}", self.title())
+    }
+
     fn row(&self) -> (&'static str, String) {
         let name = shorten(&self.name, REASON_COLUMNS);
         let date = shorten(&terminal::time::date(&self.date), USER_NAME_COLUMNS);
@@ -113,7 +161,7 @@ impl MissingImages {
             (_, Presence::Away) => {
                 format!("look in {title}, which had {them} on {date} and is not connected")
             }
-            _ => format!("{title} has {them}"),
+            _ => place.has_text(self.count),
         };
         [("MISSING", format!("{originals}; {found}")), ("to fix", fix)]
     }

@@ -3,6 +3,7 @@
 use node::custody::{Custody, HomePlace, Location, is_in_any_vault, was_removed_from};
 use node::view::Losses;
 
+use super::recoverable::Recoverable;
 use crate::prelude::*;
 
 /// Most machines that a line names. `--json` has all.
@@ -11,6 +12,9 @@ const HOLDERS_SHOWN: usize = 4;
 /// What to do about a lost image.
 pub(crate) const LOST_HINT: &str =
     "`calotype backup DIR` gets it from a backup; from a memory card, /addImage FILE puts it back";
+
+/// What to do about an image whose original no member has, in a reply that has not looked into the backups.
+pub(crate) const WITHOUT_ORIGINAL_HINT: &str = "/status says whether a backup has it, and how to get it back";
 
 /// Members who have left an album for a successor. Their copies do not count in it, but may well exist.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -142,6 +146,15 @@ impl Holder {
     }
 }
 
+/// `laptop (9f86d081)`. A computer and the one that has replaced it often have the same label.
+pub(crate) fn device_name(node: &Snapshot, device: &PublicKey) -> String {
+    let id = human::short_id(&device.hex());
+    match node.known_devices.get(device).and_then(|known| known.label.as_ref()) {
+        Some(label) => format!("{label} ({id})"),
+        None => id,
+    }
+}
+
 /// The other homes that may still give a file. One that has long been silent is among them, with its date.
 pub(crate) fn holders_in(node: &Snapshot, custody: &Custody<'_>, blob: &BlobHash) -> Vec<Holder> {
     let homes = custody.holders(blob).filter(|home| !home.contact.is_cut_off);
@@ -159,6 +172,10 @@ pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
             "a vault has it; /vaults shows whether that is within reach".to_owned()
         }
         [] if is_lost(node, blob) => {
+            if let Some(hint) = Recoverable::hint_for(node, vec![*blob]) {
+                return format!("no member has it, but {hint}");
+            }
+
             let hint = node.engine.album_showing(blob).map(|album| lost_hint_of(node, album));
             format!("it is lost: {}", hint.as_deref().unwrap_or(LOST_HINT))
         }

@@ -14,7 +14,7 @@ use crate::changes::effects::{Effect, LogEntry, effects_text};
 use crate::changes::history_reader::HistoryReader;
 use crate::changes::overruled::later_work::TouchedWork;
 use crate::changes::without_copy::{WithoutCopy, ask_members};
-use crate::common::holders::LOST_HINT;
+use crate::common::holders::WITHOUT_ORIGINAL_HINT;
 use crate::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
 use crate::history::last_change::first_by_person;
 use crate::prelude::*;
@@ -440,7 +440,7 @@ impl UndoReport {
         };
         let is_any_lost =
             self.did.iter().any(|it| matches!(it, Effect::WithoutCopy(it) if !it.lost.is_empty()));
-        let next = if is_any_lost { LOST_HINT.to_owned() } else { next };
+        let next = if is_any_lost { WITHOUT_ORIGINAL_HINT.to_owned() } else { next };
         let also = self.also.as_ref().map(|other| other.page(paint, columns)).unwrap_or_default();
         let later_work: Vec<String> =
             keys.later_work.iter().map(|work| format!("  {}\n", work.line())).collect();

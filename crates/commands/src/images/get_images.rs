@@ -1,8 +1,9 @@
 //! `get-images`: lists the images of an album with their ratings.
 
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::selection::all_albums::{AllAlbumsFlag, Meant, Shelf, Shelved};
-use crate::selection::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks};
+use crate::selection::entries::{ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with};
 use crate::selection::select::{SelectFlags, SelectedImages, StackFlags, stack_remark};
 
 /// List the images with their date and average rating
@@ -114,6 +115,17 @@ impl Images {
     }
 }
 
+/// The added keys of `get-images`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct ImagesKeys {
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recoverable: Vec<Recoverable>,
+}
+
+impl ReplyKeys for ImagesKeys {}
+
 impl Command for GetImages {
     const ACCESS: Access = Access::Visitor;
     const ONLY_LOOKS: bool = true;
@@ -131,10 +143,13 @@ impl Command for GetImages {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, select, .. } = self;
         let read_images = move |shelf: &Shelf<'_>| {
-            Ok(Reply::Images(match shelf.single() {
+            let list = match shelf.single() {
                 Some(album) => Images::of(shelf.node, album, select.find(shelf.node, album)?, &select),
                 None => Images::across(shelf, select.find_across(shelf, None)?, &select),
-            }))
+            };
+
+            let recoverable = Recoverable::among(shelf.node, &list.images);
+            Ok(Reply::Images(list).with_keys(&ImagesKeys { recoverable }))
         };
         Meant::by(node, album).await?.read(node, read_images).await
     }
@@ -142,6 +157,16 @@ impl Command for GetImages {
 
 impl Show for Images {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.render(&[], paint, columns)
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        Ok(self.render(&keys.read::<ImagesKeys>()?.recoverable, paint, columns))
+    }
+}
+
+impl Images {
+    fn render(&self, recoverable: &[Recoverable], paint: Paint, columns: Option<usize>) -> Page {
         let Self { offset, total, .. } = *self;
         let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
         let shown_count = self.images.len() as u64;
@@ -149,9 +174,12 @@ impl Show for Images {
         let (note, next) = part.note_and_next();
         let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
         let next = next.or_else(|| hides_files.then(|| "/getImages --no-stacks lists every file".to_owned()));
+
+        let images = self.images.iter().map(|image| (image, None));
+        let remarks_of = |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
         Page {
-            out: image_table(&self.images, is_stacked, paint, columns),
-            notes: note + &hold_note(self.held),
+            out: table_with_remarks(None, images, &remarks_of, is_stacked, paint, columns),
+            notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable),
             next,
         }
     }
@@ -175,13 +203,24 @@ pub(crate) fn image_table_with<'a>(
     paint: Paint,
     columns: Option<usize>,
 ) -> String {
+    table_with_remarks(further_head, images, &remarks, is_stacked, paint, columns)
+}
+
+fn table_with_remarks<'a>(
+    further_head: Option<&str>,
+    images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
+    remarks_of: &dyn Fn(&ImageEntry) -> String,
+    is_stacked: bool,
+    paint: Paint,
+    columns: Option<usize>,
+) -> String {
     let row = |(image, further): (&ImageEntry, Option<String>)| {
         let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
         let beneath = stack_remark(image).filter(|_| is_stacked);
         let remarks: Vec<String> = beneath
             .into_iter()
             .chain(caption)
-            .chain(Some(remarks(image)).filter(|it| !it.is_empty()))
+            .chain(Some(remarks_of(image)).filter(|it| !it.is_empty()))
             .collect();
         let mut cells = vec![
             left(shorten(&image.name, IMAGE_NAME_COLUMNS)),

@@ -12,9 +12,10 @@ use crate::changes::overruled::OverruledWork;
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
 use crate::notes::source::CameFrom;
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::selection::camera_facts::{self, Place, PlaceAndCamera};
-use crate::selection::entries::{rating_text, remarks, word_lines};
+use crate::selection::entries::{rating_text, remarks_with, word_lines};
 
 /// How much of the beginning and of the end of a file is searched for EXIF, in bytes. WebP and some PNG have it last.
 const SEARCHED_BYTES: u64 = 1 << 20;
@@ -77,6 +78,9 @@ struct InfoKeys {
     overruled: Vec<OverruledWork>,
     #[serde(flatten)]
     carried: CarriedBy,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recoverable: Vec<Recoverable>,
 }
 
 impl ReplyKeys for InfoKeys {}
@@ -105,9 +109,10 @@ impl Command for Info {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, overruled, carried))
+            let keys = InfoKeys { overruled, carried, recoverable: Recoverable::among(node, [&details.image]) };
+            Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, keys))
         };
-        let (album, details, added, taken_from, place_from, overruled, carried) =
+        let (album, details, added, taken_from, place_from, keys) =
             node.read_snapshot(read_details).await??;
         let facts =
             camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
@@ -128,7 +133,7 @@ impl Command for Info {
             lens,
             exposure: Exposure { seconds, aperture, iso, focal_length },
         }))
-        .with_keys(&InfoKeys { overruled, carried }))
+        .with_keys(&keys))
     }
 }
 
@@ -229,7 +234,7 @@ impl ImageInfo {
             ("camera", self.camera.iter().cloned().collect()),
             ("lens", self.lens.iter().cloned().collect()),
             ("exposure", vec![self.exposure.text()]),
-            ("file", vec![file.join(", "), remarks(image)]),
+            ("file", vec![file.join(", "), remarks_with(image, || Recoverable::remark(&keys.recoverable, &image.hash))]),
             (
                 "added",
                 vec![format!("{} by {}{as_name}", terminal::time::date_and_time(&image.added), image.author)],
@@ -254,6 +259,7 @@ impl ImageInfo {
         }
         let mut notes = match image.local {
             true => String::new(),
+            false if !keys.recoverable.is_empty() => Recoverable::notes(&keys.recoverable),
             false if image.lost => format!("{}\n", crate::common::holders::LOST_HINT),
             false => {
                 "the original is not on this machine, so lens and exposure are not known; /pin fetches it\n"

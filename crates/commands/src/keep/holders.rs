@@ -5,6 +5,7 @@ use node::custody::{Archives, Custody};
 use node::view::Losses;
 
 use crate::common::holders::{GoneOn, Holder, holders_in, list};
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::selection::entries::{ListPart, heads};
 use crate::selection::image_choice::ImageChoice;
@@ -124,6 +125,9 @@ struct HoldersKeys {
     /// Whether a backup, a tree or another computer's vault may be among the places that are counted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     counts_further_copies: bool,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recoverable: Vec<Recoverable>,
 }
 
 impl ReplyKeys for HoldersKeys {}
@@ -159,16 +163,16 @@ impl Command for Holders {
             let archives = Archives::of(node, album.id());
             let others = other_albums(node, album.id());
             let further = FurtherCopies::of(node);
+            let without_original = selected.views.iter().filter(|view| losses.is_lost(view));
+            let recoverable = Recoverable::find(node, without_original.map(|view| view.image.hash));
             let mut verdicts = Vec::new();
             let describe = |view: crdt::ImageView| {
                 let blob = view.image.hash;
                 let verdict = custody.verdict(&blob);
                 let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
                 let is_safe = further.is_safe(&blob, &verdict);
-                let further_copy = match verdict.exists() {
-                    true => further.second_place(&blob, &verdict),
-                    false => further.best_kind_with(&blob),
-                };
+                let found = Recoverable::with(&recoverable, &blob.hex());
+                let further_copy = further.second_place(&blob, &verdict).or(found.map(|found| found.place.kind));
                 let safe_in_other_album = !is_safe
                     && others
                         .iter()
@@ -213,7 +217,8 @@ impl Command for Holders {
             };
             let gone_on = Vec::from_iter(crate::common::holders::gone_on_from(node, album));
             let counts_further_copies = further.records().any(|record| record.counts(clock_ms()));
-            Ok(Reply::Holders(list).with_keys(&HoldersKeys { verdicts, gone_on, counts_further_copies }))
+            let keys = HoldersKeys { verdicts, gone_on, counts_further_copies, recoverable };
+            Ok(Reply::Holders(list).with_keys(&keys))
         };
         node.read_snapshot(read).await?
     }
@@ -259,10 +264,8 @@ impl HolderList {
                     .paint(|t| if is_safe { paint.dim(t) } else { paint.warn(t) }),
                 left(if let Some(gone) = gone_on.filter(|_| !image.lost && places.is_empty()) {
                     gone.advice()
-                } else if let Some(copy) = further_copy.filter(|_| image.lost) {
-                    format!("no member has the original, but {copy} had it")
                 } else if image.lost {
-                    "lost: no member has the original".to_owned()
+                    Recoverable::remark(&keys.recoverable, &image.hash)
                 } else if places.is_empty() {
                     "nobody is known to have it".to_owned()
                 } else if is_safe_elsewhere {
@@ -279,6 +282,6 @@ impl HolderList {
         let head = (!self.images.is_empty() && columns.is_some())
             .then(|| heads(paint, [left("name"), left("copies"), left("where")]));
         let rows: Vec<_> = head.into_iter().chain(self.images.iter().enumerate().map(row)).collect();
-        Page { out: lay_out_rows("", &rows), notes, next }
+        Page { out: lay_out_rows("", &rows), notes: notes + &Recoverable::notes(&keys.recoverable), next }
     }
 }

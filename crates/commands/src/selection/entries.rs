@@ -82,6 +82,12 @@ impl ListPart<'_> {
 
 /// What is special about an image: `sepia of sunset.jpg, verified, downloading`.
 pub fn remarks(image: &ImageEntry) -> String {
+    // The entry does not tell whether a backup has the original, so this does not call it lost.
+    remarks_with(image, || "no member has the original".to_owned())
+}
+
+/// As [`remarks`]. `without_original` gives the remark for an image whose original no member has.
+pub(crate) fn remarks_with(image: &ImageEntry, without_original: impl FnOnce() -> String) -> String {
     let mut remarks = Vec::new();
     remarks.extend(version_text(image));
     if let Some(restorer) = &image.restored_by {
@@ -101,7 +107,7 @@ pub fn remarks(image: &ImageEntry) -> String {
     match &*image.state {
         "ready" => {}
         "fetching" => remarks.push("downloading".to_owned()),
-        "missing" if image.lost => remarks.push("lost: no member has the original".to_owned()),
+        "missing" if image.lost => remarks.push(without_original()),
         // An entry counts only computers, and a vault may have the file.
         "missing" if image.preview_only && image.lacks_copy() => {
             remarks.push("preview only, on no known computer".to_owned())

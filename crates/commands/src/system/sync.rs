@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep};
 use crate::arguments::when::parse_duration;
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::holders::lost_hint_of;
+use crate::common::recoverable::Recoverable;
 use crate::common::only_here::count_copied_only_here;
 use crate::common::transfers::{Amount, Transfers, has_other_members, is_pending};
 use crate::prelude::*;
@@ -400,12 +401,14 @@ fn refuse_lost(node: &Snapshot, id: AlbumId) -> Result<()> {
     let (album, me) = (album_here(node, id)?, node.user());
     let losses = Losses::new(&node.engine, &node.known_devices, album);
     let lost = album.images().filter(|view| Some(view.user) == me && losses.is_lost(view));
-    let names: Vec<String> = lost.map(|view| view.name).collect();
+    let (names, files): (Vec<String>, Vec<BlobHash>) = lost.map(|view| (view.name, view.image.hash)).unzip();
     if names.is_empty() {
         return Ok(());
     }
+
+    let hint = Recoverable::hint_for(node, files).unwrap_or_else(|| lost_hint_of(node, album));
     let message = format!("no member has the original of {}", human::list_names(&names, 5));
-    Err(Failure::new(Code::Partial, message, lost_hint_of(node, album)))
+    Err(Failure::new(Code::Partial, message, hint))
 }
 
 /// The user's originals that no other machine has, and that those online do not have among them in parts.

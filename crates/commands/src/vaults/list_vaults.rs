@@ -6,6 +6,7 @@ use terminal::time::date_and_time;
 
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::covering;
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::vaults::continued::FormerVault;
 
@@ -208,10 +209,14 @@ fn loss_in(node: &Snapshot, album: AlbumId) -> Option<Failure> {
     let losses = Losses::new(&node.engine, &node.known_devices, album);
 
     let mut names = Vec::new();
+    let mut files = Vec::new();
     for entry in album.entry_refs() {
         let crdt::Outline { file, media, .. } = entry.outline();
-        if media.is_some() && custody.places(&file).next().is_none() {
-            names.extend(entry.view().filter(|view| losses.is_lost(view)).map(|view| view.name));
+        if media.is_some() && custody.places(&file).next().is_none()
+            && let Some(view) = entry.view().filter(|view| losses.is_lost(view))
+        {
+            names.push(view.name);
+            files.push(file);
         }
     }
     if names.is_empty() {
@@ -221,7 +226,9 @@ fn loss_in(node: &Snapshot, album: AlbumId) -> Option<Failure> {
     let originals = human::count(names.len() as u64, "original", "originals");
     let names = human::list_names(&names, LOST_NAMED);
     let message = format!("no vault or computer has {originals} of {}: {names}", album.name());
-    Some(Failure::new(Code::Partial, message, "add the files again, from a memory card or a backup"))
+    let hint = Recoverable::hint_for(node, files)
+        .unwrap_or_else(|| "add the files again, from a memory card or a backup".to_owned());
+    Some(Failure::new(Code::Partial, message, hint))
 }
 
 /// `2 originals: a.jpg and b.jpg`

@@ -6,7 +6,8 @@ use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use super::folders::MARK_NAME;
-use crate::images::writing::{LEDGER_NAME, io_failure};
+use crate::common::export_ledger::LEDGER_NAME;
+use crate::images::writing::io_failure;
 use crate::prelude::*;
 
 /// The export writes no deeper than `2024/07/`.

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use node::custody::further::{CopyKind, FolderContents, remember_folder};
 
-use crate::images::writing::{LEDGER_NAME, originals_in};
+use crate::common::export_ledger::{LEDGER_NAME, album_folders, originals_in};
 use crate::prelude::*;
 
 /// Most albums of which a later look checks one photo.
@@ -18,20 +18,6 @@ pub(super) async fn remember(node: &Handle, tree: &Path) {
     let version = blocking(move || version_of(&dir)).await;
 
     remember_folder(node, CopyKind::Tree, tree, Some(version), contents_of).await;
-}
-
-/// The path of each original that the export has written or found in a tree. Blocks.
-pub(crate) fn files_in_tree(tree: &Path) -> BTreeMap<BlobHash, PathBuf> {
-    album_folders(tree).iter().flat_map(|folder| originals_in(folder)).collect()
-}
-
-fn album_folders(tree: &Path) -> Vec<PathBuf> {
-    let entries = tree.read_dir().into_iter().flatten().flatten();
-    let mut folders: Vec<PathBuf> =
-        entries.map(|entry| entry.path()).filter(|folder| folder.join(LEDGER_NAME).is_file()).collect();
-
-    folders.sort();
-    folders
 }
 
 /// Changes when the list of files in an album's folder does. A star or a comment does not change it.

@@ -20,8 +20,6 @@ use store::Blobs;
 pub use self::archive::{ArchiveWriter, archive_time};
 pub(super) use self::folder::io_failure;
 pub use self::folder::{FolderWriter, create_folder, file_time};
-pub(super) use self::followed::LEDGER_NAME;
-pub(crate) use self::followed::originals_in;
 pub use self::followed::{Cleared, FollowedFolder, Leftover, Standing, lost_originals, recover_originals};
 use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::common::holders::holders_hint;

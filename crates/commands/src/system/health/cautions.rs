@@ -3,7 +3,7 @@
 use node::custody::{Archives, Custody, HomePlace, Place, was_removed_from};
 
 use super::jobs::album_flag;
-use crate::common::holders::gone_on_from;
+use crate::common::holders::{device_name, gone_on_from};
 use crate::common::safety::{SafetyCaution, SafetyCautionKind as Kind};
 use crate::prelude::*;
 use crate::vaults::words::unconfirmed_words;
@@ -89,15 +89,6 @@ pub(crate) fn new_device(node: &Snapshot, device: &PublicKey, since_ms: u64) -> 
         name: device_name(node, device),
         date: Some(rfc3339(since_ms)),
         fix,
-    }
-}
-
-/// `laptop (9f86d081)`. A computer and the one that has replaced it often have the same label.
-pub(super) fn device_name(node: &Snapshot, device: &PublicKey) -> String {
-    let id = human::short_id(&device.hex());
-    match node.known_devices.get(device).and_then(|known| known.label.as_ref()) {
-        Some(label) => format!("{label} ({id})"),
-        None => id,
     }
 }
 

@@ -10,7 +10,8 @@ use node::view::Losses;
 use super::further;
 use super::jobs::{album_flag, sync_command};
 use crate::common::absent_albums::AbsentAlbum;
-use crate::common::further_copies::FurtherReport;
+use crate::common::further_copies::{FurtherPlace, FurtherReport};
+use crate::common::recoverable::Recoverable;
 use crate::common::safety::{Risk, RiskKind, Safety, SafetyCaution, SafetyCautionKind};
 use crate::prelude::*;
 
@@ -107,7 +108,7 @@ fn look_for_lost(
     albums: &[&Album],
     files: &[Whereabouts],
 ) -> FurtherReport {
-    let places = copies.records().map(|record| further::describe(node, record)).collect();
+    let places = copies.records().map(|record| FurtherPlace::of(node, record)).collect();
     let mut report = FurtherReport { places, ..FurtherReport::default() };
     if report.is_empty() {
         return report;
@@ -118,11 +119,11 @@ fn look_for_lost(
         lost_by_album.entry(lost.album).or_default().insert(lost.file);
     }
 
-    let found = further::find(node, copies, lost_by_album.values().flatten().copied().collect());
+    let found = Recoverable::find(node, lost_by_album.values().flatten().copied());
     if !found.is_empty() {
-        report.recoverable = found.len() as u64;
+        report.recoverable = found.iter().map(|recoverable| recoverable.files.len() as u64).sum();
         for (position, lost) in &lost_by_album {
-            report.missing.extend(further::missing_in(node, albums[*position], lost, &found));
+            report.missing.extend(further::missing_in(albums[*position], lost, &found));
         }
     }
     report
@@ -244,7 +245,7 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album, report: &FurtherRepor
     // Whoever makes backups or exports to another disk needs only to make the next one.
     let write_again = || {
         let on_other_disks = report.places.iter().filter(|place| place.is_separate);
-        let mut commands = on_other_disks.filter_map(|place| Some((place, further::writing_command(place)?)));
+        let mut commands = on_other_disks.filter_map(|place| Some((place, place.writing_command()?)));
         let (place, command) = commands.next()?;
 
         Some(if place.presence == Presence::Away {

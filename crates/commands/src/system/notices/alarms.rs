@@ -1,10 +1,12 @@
 //! The notices about lost photos, successions, and computers that have joined the account. Each is stored until it was delivered, because
 //! the node that finds it may end with its command.
 
+use crdt::ImageView;
 use node::custody::{Custody, Losses, is_housemate};
 use node::jobs::Channel;
 
 use crate::albums::succession_texts::SuccessionKind;
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::system::health::cautions;
 
@@ -19,8 +21,10 @@ static CHANGING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 #[serde(default)]
 struct Alarm {
     text: String,
-    /// The number of lost photos. The alarm is raised again when that grows.
+    /// The number of photos that no member has. The alarm is raised again when that grows.
     count: usize,
+    /// How many of them a backup or an export had. The alarm is also raised again when more of them are lost for good.
+    recoverable: usize,
     told: BTreeSet<Channel>,
 }
 
@@ -72,14 +76,21 @@ impl Alarms {
         for album in node::albums::Inventory::of(node).albums() {
             let id = album.id().hex();
             let mut alarm = before.remove(&id).unwrap_or_default();
-            let (lost_names, without_place) = lost_in(node, album);
+            let (missing, without_place) = missing_in(node, album);
+            let found = Recoverable::find(node, missing.iter().map(|view| view.image.hash));
+            let (recoverable, lost): (Vec<ImageView>, Vec<ImageView>) =
+                missing.into_iter().partition(|view| Recoverable::with(&found, &view.image.hash.hex()).is_some());
 
             // A photo is called lost only while all members answer. It is not told again each time that they do.
             alarm.count = alarm.count.min(without_place);
-            if lost_names.len() > alarm.count {
+            alarm.recoverable = alarm.recoverable.min(alarm.count);
+
+            let count = lost.len() + recoverable.len();
+            if count > alarm.count || lost.len() > alarm.count - alarm.recoverable {
                 alarm = Alarm {
-                    text: loss_text(album, &lost_names),
-                    count: lost_names.len(),
+                    text: loss_text(album, &lost, &recoverable, &found),
+                    count,
+                    recoverable: recoverable.len(),
                     told: BTreeSet::new(),
                 };
             }
@@ -90,11 +101,11 @@ impl Alarms {
     }
 }
 
-/// The names of the lost photos that this home has to tell of, and the number of photos without a place.
-fn lost_in(node: &Snapshot, album: &Album) -> (Vec<String>, usize) {
+/// The photos that no member has and that this home has to tell of, and the number of photos without a place.
+fn missing_in(node: &Snapshot, album: &Album) -> (Vec<ImageView>, usize) {
     let custody = Custody::of(node, album);
     let losses = Losses::new(&node.engine, &node.known_devices, album);
-    let mut names = Vec::new();
+    let mut missing = Vec::new();
     let mut without_place = 0;
 
     for entry in album.entry_refs() {
@@ -109,17 +120,36 @@ fn lost_in(node: &Snapshot, album: &Album) -> (Vec<String>, usize) {
             && !custody.was_lost_by_vault(&file)
             && !is_housemate(node, &view.added_by)
         {
-            names.push(view.name);
+            missing.push(view);
         }
     }
-    (names, without_place)
+    (missing, without_place)
 }
 
-fn loss_text(album: &Album, names: &[String]) -> String {
-    let photos = human::count(names.len() as u64, "photo", "photos");
+fn loss_text(album: &Album, lost: &[ImageView], recoverable: &[ImageView], found: &[Recoverable]) -> String {
     let album = shorten(album.name(), IMAGE_NAME_COLUMNS);
+    let count = |views: &[ImageView]| human::count(views.len() as u64, "photo", "photos");
+    let names = |views: &[ImageView]| {
+        let names: Vec<String> = views.iter().map(|view| view.name.clone()).collect();
+        human::list_names(&names, LOST_NAMED)
+    };
 
-    format!("{album} has lost {photos}: {}", human::list_names(names, LOST_NAMED))
+    let mut sentences = Vec::new();
+    if !lost.is_empty() {
+        sentences.push(format!("{album} has lost {}: {}", count(lost), names(lost)));
+    }
+    if !recoverable.is_empty() {
+        let place = match found {
+            [only] => only.place.has_text(recoverable.len() as u64),
+            _ => "backups or exports have them".to_owned(),
+        };
+        sentences.push(format!(
+            "no computer has {} of {album} ({}), but {place}; `calotype status` names the way back",
+            count(recoverable),
+            names(recoverable)
+        ));
+    }
+    sentences.join("; ")
 }
 
 /// Changes the stored alarms beside the node's loop, and returns them.

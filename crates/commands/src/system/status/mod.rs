@@ -709,7 +709,7 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
 
     let text = match still_lacking {
         None => "all your images have reached other members; you may switch off",
-        Some(StillLacking::LostOriginals) => "nothing, but some originals are lost",
+        Some(StillLacking::LostOriginals) => "nothing, but there are originals that no member has",
         Some(StillLacking::OtherComputer) => {
             "some photos have no copy on another computer, because the other members' homes are on this one too"
         }

@@ -8,6 +8,7 @@ use node::timeline::{self, Timeline};
 
 use super::{TimelineView, is_favourite};
 use crate::outsiders::{OutgoingPhoto, Outside};
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::selection::all_albums::{Meant, Shelf};
 
@@ -156,11 +157,13 @@ impl Tiles {
         let places: Vec<_> = shelved.iter().map(|(at, view)| (*at, view.image.hash)).collect();
         let mut custodies = BTreeMap::new();
         let further = node::custody::further::FurtherCopies::of(shelf.node);
-        let tiles = places.into_iter().zip(shelf.entries(shelved)).filter_map(|((at, file), entry)| {
+        let entries = shelf.entries(shelved);
+        let recoverable = Recoverable::among(shelf.node, &entries);
+        let tiles = places.into_iter().zip(entries).filter_map(|((at, file), entry)| {
             let custody = custodies.entry(at).or_insert_with(|| Custody::of(shelf.node, albums[at]));
             let copies = match further.places(&file, &custody.verdict(&file)) {
                 // The tile of a photo that no member has then says that it is not lost for good.
-                0 if entry.lost => u32::from(further.best_kind_with(&file).is_some()),
+                0 if entry.lost => u32::from(Recoverable::with(&recoverable, &entry.hash).is_some()),
                 places => places,
             };
             let tile = Tile {

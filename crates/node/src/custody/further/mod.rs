@@ -83,10 +83,12 @@ impl<'a> FurtherCopies<'a> {
         self.copies.iter().any(|copy| std::ptr::eq(&copy.record, record) && self.lists(copy, file))
     }
 
-    /// The kind of the best copy in which a file can be expected, even if that copy does not count.
-    pub fn best_kind_with(&self, file: &BlobHash) -> Option<CopyKind> {
-        let has_it = |copy: &&Remembered| copy.record.presence != Presence::Gone && self.lists(copy, file);
-        self.copies.iter().find(has_it).map(|copy| copy.record.kind)
+    /// One of [`Self::records`] as a look at its folder finds it now. Its disk may have come or gone since the last look. Blocks.
+    pub fn look_again(&self, record: &CopyRecord) -> CopyRecord {
+        if record.kind == CopyKind::Vault {
+            return record.clone();
+        }
+        record.after_look(self.node.home.path(), self.now)
     }
 
     /// The kind of copy that makes a file safe which has only one place by its verdict.

@@ -1,20 +1,16 @@
 //! The folder of `export --follow`. It is written like any other, which overwrites nothing. Beyond that, the files that the export
 //! wrote follow their images to other names or into `removed/` (`leftovers.rs`), and give lost originals back (`recovery.rs`).
 
-mod contents;
-mod ledger;
 mod leftovers;
 mod recovery;
 
 use store::Blobs;
 
-pub use self::contents::originals_in;
-pub use self::ledger::LEDGER_NAME;
-use self::ledger::{Entry, Ledger, Origin, Stamp};
 pub use self::leftovers::{Cleared, Leftover, Standing};
 pub use self::recovery::{lost_originals, recover_originals};
 use super::folder::io_failure;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
+use crate::common::export_ledger::{Entry, LEDGER_NAME, Ledger, Origin, Stamp};
 use crate::prelude::*;
 
 pub struct FollowedFolder {

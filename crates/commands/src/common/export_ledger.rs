@@ -87,3 +87,30 @@ impl Ledger {
         store::sync_user_dir(dir)
     }
 }
+
+/// The originals with their paths, as the last export has left them. A ledger that cannot be read lists none.
+pub fn originals_in(dir: &Path) -> Vec<(BlobHash, PathBuf)> {
+    let Ok(Some(ledger)) = Ledger::read(dir) else { return Vec::new() };
+
+    let mut originals = Vec::new();
+    for (name, entry) in &ledger.files {
+        // An entry without a stamp was only announced.
+        if entry.origin != Origin::Foreign
+            && entry.stamp.is_some()
+            && let Some(file) = BlobHash::from_hex(&entry.hash)
+        {
+            originals.push((file, dir.join(name)));
+        }
+    }
+    originals
+}
+
+/// The folders of an exported tree that have a ledger, sorted.
+pub fn album_folders(tree: &Path) -> Vec<PathBuf> {
+    let entries = tree.read_dir().into_iter().flatten().flatten();
+    let mut folders: Vec<PathBuf> =
+        entries.map(|entry| entry.path()).filter(|folder| folder.join(LEDGER_NAME).is_file()).collect();
+
+    folders.sort();
+    folders
+}

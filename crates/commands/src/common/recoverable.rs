@@ -1,0 +1,130 @@
+//! Decides whether an original that no member has is *lost*, or *recoverable* from a backup, an exported tree, or a vault of another
+//! computer of the user's. Whatever calls a photo lost asks here first. The answer permits no deletion.
+
+use std::path::Path;
+
+use node::custody::further::{CopyKind, CopyRecord, FurtherCopies, Presence, blob_in_backup};
+
+use super::export_ledger::{album_folders, originals_in};
+use super::further_copies::FurtherPlace;
+use crate::prelude::*;
+
+/// Most bytes that one report reads in one copy. Of further files it checks only that they are there.
+const READ_BYTES_MAX: u64 = 64 << 20;
+
+/// Originals that no member has, and the place from which they can be brought back.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Recoverable {
+    pub place: FurtherPlace,
+    /// Their hashes.
+    pub files: BTreeSet<String>,
+    /// How to get them back.
+    pub fix: String,
+}
+
+impl Recoverable {
+    /// Looks for originals that no member has. Each is listed with the best place that has it, and those that are not listed are lost.
+    /// It reads other disks, so it belongs in `Handle::read_snapshot`. Without any files it costs nothing.
+    pub(crate) fn find(node: &Snapshot, files: impl IntoIterator<Item = BlobHash>) -> Vec<Self> {
+        let mut wanted: BTreeSet<BlobHash> = files.into_iter().collect();
+        if wanted.is_empty() {
+            return Vec::new();
+        }
+
+        let further = FurtherCopies::of(node);
+        let mut candidates: Vec<(&CopyRecord, CopyRecord)> = further
+            .records()
+            .filter(|record| wanted.iter().any(|file| further.has(record, file)))
+            .map(|record| (record, further.look_again(record)))
+            .collect();
+        candidates.sort_by_key(|(_, current)| current.presence);
+
+        let mut found = Vec::new();
+        for (remembered, current) in candidates {
+            let mut listed: Vec<BlobHash> =
+                wanted.iter().copied().filter(|file| further.has(remembered, file)).collect();
+
+            if current.presence != Presence::Away && !listed.is_empty() {
+                let (intact, lacking) = check(node, &current, listed);
+                listed = intact;
+
+                // A folder that is gone may be on a second disk that takes turns with the connected one.
+                if current.presence == Presence::Connected && !lacking.is_empty() {
+                    further.note_lacking(remembered, &lacking);
+                }
+            }
+            if listed.is_empty() {
+                continue;
+            }
+
+            for file in &listed {
+                wanted.remove(file);
+            }
+            let place = FurtherPlace::of(node, &current);
+            let fix = place.way_back(listed.len() as u64);
+            found.push(Recoverable { place, files: listed.iter().map(BlobHash::hex).collect(), fix });
+        }
+        found
+    }
+
+    /// The same for those entries of a list whose originals no member has.
+    pub(crate) fn among<'a>(node: &Snapshot, images: impl IntoIterator<Item = &'a ImageEntry>) -> Vec<Self> {
+        let without_original = images.into_iter().filter(|image| image.lost);
+        Self::find(node, without_original.filter_map(|image| BlobHash::from_hex(&image.hash)))
+    }
+
+    /// The one of `all` that has the file with this hash.
+    pub(crate) fn with<'a>(all: &'a [Self], hash: &str) -> Option<&'a Self> {
+        all.iter().find(|recoverable| recoverable.files.contains(hash))
+    }
+
+    /// What a list says beside an image whose original no member has.
+    pub(crate) fn remark(all: &[Self], hash: &str) -> String {
+        match Self::with(all, hash) {
+            Some(found) => format!("no member has the original, but {}", found.place.has_text(1)),
+            None => "lost: no member has the original".to_owned(),
+        }
+    }
+
+    /// The lines below such a list, which say how to get the originals back.
+    pub(crate) fn notes(all: &[Self]) -> String {
+        all.iter().map(|found| shorten(&found.fix, 4 * REASON_COLUMNS) + "\n").collect()
+    }
+
+    /// The hint of a failure about originals that no member has. `None` if all of them are lost.
+    pub(crate) fn hint_for(node: &Snapshot, files: Vec<BlobHash>) -> Option<String> {
+        let file_count = files.len();
+
+        match &Self::find(node, files)[..] {
+            [] => None,
+            [found] if found.files.len() == file_count => {
+                Some(format!("{}: {}", found.place.has_text(file_count as u64), found.fix))
+            }
+            _ => Some("/status says which of them a backup or an export has, and how to get them back".to_owned()),
+        }
+    }
+}
+
+/// Divides files into those that are intact in a folder, and the others.
+fn check(node: &Snapshot, record: &CopyRecord, files: Vec<BlobHash>) -> (Vec<BlobHash>, Vec<BlobHash>) {
+    let folder = Path::new(&record.place);
+    let mut in_tree = BTreeMap::new();
+    if record.kind == CopyKind::Tree {
+        in_tree.extend(album_folders(folder).iter().flat_map(|album| originals_in(album)));
+    }
+    let mut bytes_left = READ_BYTES_MAX;
+
+    let is_intact = |file: &BlobHash| {
+        let path = match record.kind {
+            CopyKind::Backup => blob_in_backup(folder, file),
+            _ => in_tree.get(file).cloned(),
+        };
+        let Some(path) = path else { return false };
+        let Some(about) = path.metadata().ok().filter(std::fs::Metadata::is_file) else { return false };
+
+        let Some(rest) = bytes_left.checked_sub(about.len()) else { return true };
+        bytes_left = rest;
+        node.handle.blobs.read_copy_in_pieces(&path, &file.0, &mut |_| Ok(())).is_ok()
+    };
+    files.into_iter().partition(is_intact)
+}
