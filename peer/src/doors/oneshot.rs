@@ -49,8 +49,18 @@ pub fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Result<u8> {
         Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_local_answer(&local))),
         Ok(DoorTask::ChangeSetting(change)) => block_on(async {
             let is_calotype_running = Control::attach(&invocation.settings.home.value).await.is_some();
+            let album = change.typed_album();
             let answer = LocalAnswer::ChangedSetting(change.write(is_calotype_running)?);
-            Ok(super::exit_code_of_output(ui.print_local_answer(&answer)))
+            let code = super::exit_code_of_output(ui.print_local_answer(&answer));
+
+            // The setting is stored also if the home cannot be opened now.
+            if let Some(album) = album
+                && let Ok(host) = Box::pin(Host::open(&invocation.settings)).await
+            {
+                super::perform::warn_of_unknown_album(album, &host.control, &ui).await;
+                host.close().await;
+            }
+            Ok(code)
         }),
         Ok(task) => block_on(run_with_node(invocation, task, &ui)),
         Err(NoPassword::Failure(failure)) => Err(failure),

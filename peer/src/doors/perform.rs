@@ -203,10 +203,15 @@ async fn run_door_task(
         }
         DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
         DoorTask::ChangeSetting(change) => {
+            let album = change.typed_album();
             let is_calotype_running = true;
             ui.print_local_answer(&commands::LocalAnswer::ChangedSetting(
                 change.write(is_calotype_running)?,
             ))?;
+
+            if let Some(album) = album {
+                Box::pin(warn_of_unknown_album(album, control, ui)).await;
+            }
         }
         DoorTask::Local(local) => ui.print_local_answer(&local)?,
         DoorTask::NeedsPassword { .. } => {
@@ -219,6 +224,20 @@ async fn run_door_task(
         }
     }
     Ok(())
+}
+
+/// Says so if the album that was named for the watched folder is not here. The setting stays, since the album may still come.
+pub(super) async fn warn_of_unknown_album(album: String, control: &Control, ui: &Ui) {
+    let mut request = commands::api::GetImages { album: Some(album), ..Default::default() };
+    request.select.limit = Some(0);
+
+    if let Err(failure) = control.ask_at_once(request.into()).await
+        && matches!(failure.code, Code::NotFound | Code::Ambiguous)
+    {
+        let (message, hint) = (terminal::clean(&failure.message), terminal::clean(&failure.hint));
+        ui.print_message(&format!("warning: nothing is added from the folder for now: {message}\n"));
+        ui.print_message(&ui.spell_offers(&format!("{hint}\n")));
+    }
 }
 
 /// The usual case: sends a request, and prints the reply.

@@ -320,3 +320,22 @@ fn config_set_and_doctor_name_a_missing_folder() {
     let doctor = alice.run(&["doctor"], "");
     assert!(doctor.out.contains("no vault, link, phone, folder"), "{doctor:?}");
 }
+
+#[test]
+fn config_set_says_at_once_that_the_named_album_is_not_here() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    let set_for = |album: &str| alice.run(&["config", "set", "watch_folder", "phone", "--album", album], "");
+    let check = || {
+        let mistyped = set_for("camra");
+        assert_eq!(mistyped.code, 0, "{mistyped:?}");
+        assert!(mistyped.err.contains("nothing is added") && mistyped.err.contains("camera"), "{mistyped:?}");
+
+        let correct = set_for("camera");
+        assert!(correct.code == 0 && !correct.err.contains("nothing is added"), "{correct:?}");
+    };
+
+    check();
+    let _up = alice.up(&[]);
+    check();
+}

@@ -34,6 +34,8 @@ pub struct SettingChange {
     overridden_by: Option<String>,
     /// For `watch_folder` and `export_folder`: the home and the album for which it was typed.
     folder_binding: Option<FolderBinding>,
+    /// For `watch_folder`: the album that was named with `--album`.
+    typed_album: Option<String>,
 }
 
 /// The reply to a change.
@@ -74,13 +76,21 @@ impl SettingChange {
             folder_binding = FolderBinding::typed(setting.key, folder, context);
         }
 
+        let feeds_album = setting.key == "watch_folder" && folder_binding.is_some();
         Ok(Self {
             value,
+            typed_album: context.album_flag().filter(|_| feeds_album),
             folder_binding,
             overridden_by: is_overridden.then(|| setting.origin.clone()),
             key: setting.key,
             file,
         })
+    }
+
+    /// The album that was named for the watched folder. Only a node can tell whether there is one of that name.
+    #[doc(hidden)]
+    pub fn typed_album(&self) -> Option<String> {
+        self.typed_album.clone()
     }
 
     /// Changes the file. `is_calotype_running` says whether a process goes on that has read the settings before.
