@@ -100,7 +100,9 @@ impl Recoverable {
             [found] if found.files.len() == file_count => {
                 Some(format!("{}: {}", found.place.has_text(file_count as u64), found.fix))
             }
-            _ => Some("/status says which of them a backup or an export has, and how to get them back".to_owned()),
+            _ => Some(
+                "/status says which of them a backup or an export has, and how to get them back".to_owned(),
+            ),
         }
     }
 }

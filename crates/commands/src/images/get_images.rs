@@ -176,7 +176,8 @@ impl Images {
         let next = next.or_else(|| hides_files.then(|| "/getImages --no-stacks lists every file".to_owned()));
 
         let images = self.images.iter().map(|image| (image, None));
-        let remarks_of = |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
+        let remarks_of =
+            |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
         Page {
             out: table_with_remarks(None, images, &remarks_of, is_stacked, paint, columns),
             notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable),

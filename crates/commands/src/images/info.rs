@@ -9,10 +9,10 @@ use node::stacks::Part;
 
 use crate::changes::carried::CarriedBy;
 use crate::changes::overruled::OverruledWork;
+use crate::common::recoverable::Recoverable;
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
 use crate::notes::source::CameFrom;
-use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::selection::camera_facts::{self, Place, PlaceAndCamera};
 use crate::selection::entries::{rating_text, remarks_with, word_lines};
@@ -109,7 +109,8 @@ impl Command for Info {
                 Some(Fact::Image(added)) => added,
                 _ => view.image,
             };
-            let keys = InfoKeys { overruled, carried, recoverable: Recoverable::among(node, [&details.image]) };
+            let keys =
+                InfoKeys { overruled, carried, recoverable: Recoverable::among(node, [&details.image]) };
             Ok::<_, Failure>((album.id(), details, added, taken_from, place_from, keys))
         };
         let (album, details, added, taken_from, place_from, keys) =
@@ -234,7 +235,13 @@ impl ImageInfo {
             ("camera", self.camera.iter().cloned().collect()),
             ("lens", self.lens.iter().cloned().collect()),
             ("exposure", vec![self.exposure.text()]),
-            ("file", vec![file.join(", "), remarks_with(image, || Recoverable::remark(&keys.recoverable, &image.hash))]),
+            (
+                "file",
+                vec![
+                    file.join(", "),
+                    remarks_with(image, || Recoverable::remark(&keys.recoverable, &image.hash)),
+                ],
+            ),
             (
                 "added",
                 vec![format!("{} by {}{as_name}", terminal::time::date_and_time(&image.added), image.author)],

@@ -172,7 +172,8 @@ impl Command for Holders {
                 let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
                 let is_safe = further.is_safe(&blob, &verdict);
                 let found = Recoverable::with(&recoverable, &blob.hex());
-                let further_copy = further.second_place(&blob, &verdict).or(found.map(|found| found.place.kind));
+                let further_copy =
+                    further.second_place(&blob, &verdict).or(found.map(|found| found.place.kind));
                 let safe_in_other_album = !is_safe
                     && others
                         .iter()

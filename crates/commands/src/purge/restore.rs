@@ -264,7 +264,11 @@ impl Show for RestoredImages {
             lines.push(format!("restored {} in {album}", human::list_names(&names, 5)));
         }
         lines.extend(without_copy.map(|images| format!("listed in {album} again, but {}", images.text())));
-        let next = if self.restored.iter().any(|image| image.lost) { WITHOUT_ORIGINAL_HINT } else { "/getImages, /undo" };
+        let next = if self.restored.iter().any(|image| image.lost) {
+            WITHOUT_ORIGINAL_HINT
+        } else {
+            "/getImages, /undo"
+        };
         let mut page =
             Page { out: lines.join("\n") + "\n", notes: String::new(), next: Some(next.to_owned()) };
         let not_downloaded = with_copy.filter(|image| !image.local && !image.preview_only);

@@ -212,7 +212,8 @@ fn loss_in(node: &Snapshot, album: AlbumId) -> Option<Failure> {
     let mut files = Vec::new();
     for entry in album.entry_refs() {
         let crdt::Outline { file, media, .. } = entry.outline();
-        if media.is_some() && custody.places(&file).next().is_none()
+        if media.is_some()
+            && custody.places(&file).next().is_none()
             && let Some(view) = entry.view().filter(|view| losses.is_lost(view))
         {
             names.push(view.name);

@@ -206,8 +206,9 @@ impl Vault {
         let others: Vec<_> = others.filter_map(|other| Some((other.id, folder_of(&other)?))).collect();
         let compare = move || {
             let own_disk = platform::disk::disk_number(&own_folder);
-            let same =
-                others.into_iter().filter(|(_, folder)| own_disk.is_some() && platform::disk::disk_number(folder) == own_disk);
+            let same = others
+                .into_iter()
+                .filter(|(_, folder)| own_disk.is_some() && platform::disk::disk_number(folder) == own_disk);
             same.map(|(id, _)| id).collect::<BTreeSet<_>>()
         };
 

@@ -69,7 +69,9 @@ fn lasting_part(choices: Choices) -> Choices {
 
 /// Brings the copy up to date. `removed_library` is one that the user has just removed.
 pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
-    let Ok((home, db)) = handle.with(|node| (node.home.clone(), node.db().clone())).await else { return };
+    let Ok((home, db)) = handle.with(|node| (node.home.clone(), node.db().clone())).await else {
+        return;
+    };
     let storing = lock(&handle.vaults.0).storing.clone();
     let _turn = storing.lock().await;
 

@@ -6,7 +6,11 @@ use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 
 /// Groups the files by the place in which they were `found`. The lost ones come first.
-pub(super) fn missing_in(album: &Album, files: &BTreeSet<BlobHash>, found: &[Recoverable]) -> Vec<MissingImages> {
+pub(super) fn missing_in(
+    album: &Album,
+    files: &BTreeSet<BlobHash>,
+    found: &[Recoverable],
+) -> Vec<MissingImages> {
     let mut groups: BTreeMap<Option<usize>, Vec<String>> = BTreeMap::new();
     for file in files {
         let hash = file.hex();

@@ -78,8 +78,9 @@ impl Alarms {
             let mut alarm = before.remove(&id).unwrap_or_default();
             let (missing, without_place) = missing_in(node, album);
             let found = Recoverable::find(node, missing.iter().map(|view| view.image.hash));
-            let (recoverable, lost): (Vec<ImageView>, Vec<ImageView>) =
-                missing.into_iter().partition(|view| Recoverable::with(&found, &view.image.hash.hex()).is_some());
+            let (recoverable, lost): (Vec<ImageView>, Vec<ImageView>) = missing
+                .into_iter()
+                .partition(|view| Recoverable::with(&found, &view.image.hash.hex()).is_some());
 
             // A photo is called lost only while all members answer. It is not told again each time that they do.
             alarm.count = alarm.count.min(without_place);

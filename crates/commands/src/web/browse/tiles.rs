@@ -7,8 +7,8 @@ use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
 
 use super::{TimelineView, is_favourite};
-use crate::outsiders::{OutgoingPhoto, Outside};
 use crate::common::recoverable::Recoverable;
+use crate::outsiders::{OutgoingPhoto, Outside};
 use crate::prelude::*;
 use crate::selection::all_albums::{Meant, Shelf};
 

@@ -13,10 +13,10 @@ use platform::disk::move_without_replacing;
 use store::{BlobError, Blobs};
 
 use super::FollowedFolder;
+use crate::common::export_ledger::{Entry, Origin, Stamp};
 use crate::images::writing::ImageToWrite;
 use crate::images::writing::folder::read_sidecar;
 use crate::images::writing::sidecars::is_of_earlier_export;
-use crate::common::export_ledger::{Entry, Origin, Stamp};
 use crate::prelude::*;
 
 /// Leaves room for digits and an ending within the 255 bytes of a name.
