@@ -127,7 +127,7 @@ fn check_way_back(write: &[&str], offered: &str) {
     assert!(status.contains(offered) && !status.to_lowercase().contains("lost"), "{status}");
     assert_eq!(alice.json(&["status"])["further_copies"]["missing"][0]["names"], json!(["lake.bmp"]));
 
-    let lists = [&["get-images"][..], &["info", "lake.bmp"], &["holders"], &["save", "lake.bmp", "out.bmp"]];
+    let lists = [&["get-images"][..], &["info", "lake.bmp"], &["holders"]];
     let check_lists = |expected: &[&str]| {
         for command in lists {
             let run = alice.run(command, "");
@@ -137,6 +137,8 @@ fn check_way_back(write: &[&str], offered: &str) {
         }
     };
     check_lists(&["stick/copy has it", offered]);
+    let refusal = alice.run(&["save", "lake.bmp", "out.bmp"], "").err;
+    assert!(refusal.contains(offered) && !refusal.contains("lost"), "{refusal}");
 
     // The lists come first, so that they are the ones to notice that the disk is away.
     stick.pull_out();

@@ -135,7 +135,7 @@ impl FurtherPlace {
     }
 
     /// `the backup in /media/stick/calotype`
-    fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let name = shorten(&self.name, REASON_COLUMNS);
 
         match self.kind {

@@ -172,7 +172,7 @@ pub(crate) fn holders_hint(node: &Snapshot, blob: &BlobHash) -> String {
             "a vault has it; /vaults shows whether that is within reach".to_owned()
         }
         [] if is_lost(node, blob) => {
-            if let Some(hint) = Recoverable::hint_for(node, vec![*blob]) {
+            if let Some(hint) = Recoverable::hint_from_memory(node, blob) {
                 return format!("no member has it, but {hint}");
             }
 

@@ -91,6 +91,16 @@ impl Recoverable {
         all.iter().map(|found| shorten(&found.fix, 4 * REASON_COLUMNS) + "\n").collect()
     }
 
+    /// The hint of a failure about one original that no member has. It looks at no disk, so the node's loop may ask. `None` if no
+    /// place is remembered that had the file.
+    pub(crate) fn hint_from_memory(node: &Snapshot, file: &BlobHash) -> Option<String> {
+        let further = FurtherCopies::of(node);
+        let record = further.records().find(|record| further.has(record, file))?;
+        let place = FurtherPlace::of(node, record);
+
+        Some(format!("{} had it: {}", place.title(), place.way_back(1)))
+    }
+
     /// The hint of a failure about originals that no member has. `None` if all of them are lost.
     pub(crate) fn hint_for(node: &Snapshot, files: Vec<BlobHash>) -> Option<String> {
         let file_count = files.len();
@@ -110,7 +120,7 @@ impl Recoverable {
 /// Divides files into those that are intact in a folder, and the others.
 fn check(node: &Snapshot, record: &CopyRecord, files: Vec<BlobHash>) -> (Vec<BlobHash>, Vec<BlobHash>) {
     let folder = Path::new(&record.place);
-    let mut in_tree = BTreeMap::new();
+    let mut in_tree: BTreeMap<BlobHash, PathBuf> = BTreeMap::new();
     if record.kind == CopyKind::Tree {
         in_tree.extend(album_folders(folder).iter().flat_map(|album| originals_in(album)));
     }
