@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::json;
 
-use super::health::{other_disk, verdict, wait_for_verdict};
+use super::health::{listen_for_notices, other_disk, verdict, wait_for_verdict};
 use super::vaults::{begin, files_in};
 use crate::world::terminal::Person;
 use crate::world::{Home, World, bitmap, wait_for};
@@ -311,4 +311,29 @@ fn a_restored_home_counts_the_backup_that_it_came_from_without_its_damaged_files
 
     second.ok(&["add-image", "a.bmp"]);
     assert_eq!(verdict(&second), "1 photo of holidays exists only here");
+}
+
+#[test]
+fn a_notice_names_the_backup_of_a_missing_photo_and_a_second_one_tells_when_that_has_lost_it() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let notices = listen_for_notices(&world, 0);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "stick/copy"]);
+    lose(&world, &photo);
+
+    let _up = alice.up_with(&[], &[("CALOTYPE_TEST_NOTICE_MS", "10")]);
+    let next_notice = || {
+        alice.ok(&["status"]);
+        wait_for("a notice", || notices.try_recv().ok())
+    };
+    let notice = next_notice();
+    assert!(notice.contains("stick/copy has it") && !notice.contains("lost"), "{notice}");
+
+    let copy = stick.copy_of(&photo);
+    fs::remove_file(&copy).unwrap();
+    fs::write(&copy, vec![0; photo.len()]).unwrap();
+    let notice = next_notice();
+    assert!(notice.contains("holidays has lost 1 photo: lake.bmp"), "{notice}");
 }
