@@ -43,21 +43,32 @@ impl Chosen {
 }
 
 /// The folders in a folder; for an empty path, the drives and the user's own folder.
-pub async fn list_folders(body: Body) -> Answer {
+pub async fn list_folders(State(gallery): GalleryState, body: Body) -> Answer {
+    let home = gallery.node.settings().home.value.clone();
     let answer = async {
         let chosen: Chosen = read_json(body).await?;
-        run_blocking(move || folder_list(&chosen)).await?
+        run_blocking(move || folder_list(&chosen, &home)).await?
     };
     as_json(answer.await)
 }
 
-fn folder_list(chosen: &Chosen) -> Result<Value> {
-    let folders = match chosen.folder.as_os_str().is_empty() {
-        true => other_drives().into_iter().chain(UserFolders::OWN.home()).collect(),
-        false => folders_in(&chosen.path()?)?,
-    };
-    let folders: Vec<&str> = folders.iter().filter_map(|path| path.to_str()).take(FOLDERS_MAX).collect();
-    Ok(json!({"folders": folders}))
+/// `drives` are those of the `folders` that are drives. `on_own_disk` tells whether a copy in the chosen folder would be lost
+/// together with the home.
+fn folder_list(chosen: &Chosen, home: &Path) -> Result<Value> {
+    if chosen.folder.as_os_str().is_empty() {
+        let drives = other_drives();
+        let folders: Vec<PathBuf> = drives.iter().cloned().chain(UserFolders::OWN.home()).collect();
+        return Ok(json!({"folders": texts_of(&folders), "drives": texts_of(&drives)}));
+    }
+
+    let folder = chosen.path()?;
+    let folders = folders_in(&folder)?;
+    let is_on_own_disk = !node::custody::further::is_on_other_disk(&folder, home);
+    Ok(json!({"folders": texts_of(&folders), "on_own_disk": is_on_own_disk}))
+}
+
+fn texts_of(folders: &[PathBuf]) -> Vec<&str> {
+    folders.iter().filter_map(|path| path.to_str()).take(FOLDERS_MAX).collect()
 }
 
 fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {

@@ -25,7 +25,7 @@ use crdt::id::{BlobHash, PublicKey};
 pub(crate) use folders::remember_restored_backup;
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
 use memory::{Memory, Remembered};
-pub use record::{CopyKind, CopyRecord, Presence};
+pub use record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
 
 use super::Verdict;
 use crate::run::{Handle, Snapshot, clock_ms};

@@ -96,7 +96,8 @@ impl CopyRecord {
     }
 }
 
-pub(super) fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
+/// Whether a copy in an existing folder would outlast the home's disk. Blocks.
+pub fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
     !shares_disk_with_home(home, |own| may_share_disk(folder, own))
 }
 
