@@ -21,6 +21,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod clip;
+mod colour_space;
 mod compare;
 mod decode;
 mod eight_bit;
@@ -32,6 +33,7 @@ mod frames;
 mod heic;
 mod instruction_sets;
 mod jpeg;
+mod large_size;
 mod location;
 mod media;
 mod moment;
@@ -54,6 +56,8 @@ use jpeg::{baseline_decoder, baseline_encoder, jpeg_markers, jpeg_metadata, jpeg
 use png_file::{png_late_metadata, png_rows, quick_png};
 
 pub use clip::{Clip, ClipError, ClipFrame, ClipLimits, ClipWriter};
+#[doc(hidden)]
+pub use colour_space::{has_colour_space_mark, profile_of_undecoded};
 pub use compare::{CompareError, Comparison, SSIM_WINDOW, compare, shown};
 pub use decode::{
     DECODERS, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, PictureRows, Probe,
@@ -61,6 +65,8 @@ pub use decode::{
     open_rows, pixel_engine, pixel_engines, probe, probe_for_preview, without_hdr_mark,
 };
 pub use decode::{for_earlier_decoder, for_earlier_releases, has_hdr_mark};
+#[doc(hidden)]
+pub use decode::{forget_found_colour_space, png_without_colour_codes};
 pub use encode::{
     ENCODER_JPEG, ENCODER_PNG, ENCODER_WEBP, ENCODERS, EncodeError, Encoded, encode_as, encode_file,
     encode_filtered, encode_version, encode_version_by,
@@ -68,6 +74,7 @@ pub use encode::{
 pub use error::CodecError;
 pub use exif::Camera;
 pub use heic::THREADS_MAX as HEIC_THREADS_MAX;
+pub use large_size::long_side_for;
 pub use location::{Stripped, strip_location, without_location};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;

@@ -41,7 +41,8 @@ pub fn preview_with_profile(
     let shrunk = if is_too_large { Some(shrink(raster, side_max)?) } else { None };
     let small = shrunk.as_ref().unwrap_or(raster);
     let (size, colors) = ((small.width, small.height), small.channels.colors());
-    let icc = icc.filter(|_| colors == 3).and_then(profile::shortened);
+    let icc =
+        icc.and_then(|icc| if colors == 3 { profile::shortened(icc) } else { profile::shortened_gray(icc) });
     // The pixels are upright already.
     let metadata = Metadata { icc, ..Metadata::default() };
     Ok(encode::write_jpeg(&eight_bit::opaque_samples(small), size, colors, QUALITY, &metadata)?.bytes)

@@ -32,17 +32,37 @@ pub fn shortened(icc: &[u8]) -> Option<Vec<u8>> {
     }
     let primary = |name| trim_primary(value_of_tag(icc, name)?);
     let curve = |name| trim_curve(value_of_tag(icc, name)?);
-    Some(write_profile(&[
+    let primaries = [primary(b"rXYZ")?, primary(b"gXYZ")?, primary(b"bXYZ")?];
+    Some(of_colours(primaries, [curve(b"rTRC")?, curve(b"gTRC")?, curve(b"bTRC")?]))
+}
+
+/// The short form of a profile for gray, which has only a curve.
+pub(crate) fn shortened_gray(icc: &[u8]) -> Option<Vec<u8>> {
+    if icc.get(16..24)? != b"GRAYXYZ " {
+        return None;
+    }
+    Some(of_gray(trim_curve(value_of_tag(icc, b"kTRC")?)?))
+}
+
+/// A profile with these values for red, green and blue. Versions contain such profiles, so its bytes must never change.
+pub(crate) fn of_colours(primaries: [&[u8]; 3], curves: [&[u8]; 3]) -> Vec<u8> {
+    let values: [(&[u8; 4], &[u8]); 9] = [
         (b"desc", TEXT),
         (b"cprt", TEXT),
         (b"wtpt", WHITE),
-        (b"rXYZ", primary(b"rXYZ")?),
-        (b"gXYZ", primary(b"gXYZ")?),
-        (b"bXYZ", primary(b"bXYZ")?),
-        (b"rTRC", curve(b"rTRC")?),
-        (b"gTRC", curve(b"gTRC")?),
-        (b"bTRC", curve(b"bTRC")?),
-    ]))
+        (b"rXYZ", primaries[0]),
+        (b"gXYZ", primaries[1]),
+        (b"bXYZ", primaries[2]),
+        (b"rTRC", curves[0]),
+        (b"gTRC", curves[1]),
+        (b"bTRC", curves[2]),
+    ];
+    write_profile(b"RGB ", &values)
+}
+
+/// The same for gray.
+pub(crate) fn of_gray(curve: &[u8]) -> Vec<u8> {
+    write_profile(b"GRAY", &[(b"desc", TEXT), (b"cprt", TEXT), (b"wtpt", WHITE), (b"kTRC", curve)])
 }
 
 fn value_of_tag<'a>(icc: &'a [u8], name: &[u8; 4]) -> Option<&'a [u8]> {
@@ -73,8 +93,8 @@ fn trim_curve(value: &[u8]) -> Option<&[u8]> {
     value.get(..len).filter(|_| len <= CURVE_BYTES_MAX)
 }
 
-/// A whole profile with these tags, each given by its name and its value.
-fn write_profile(values: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
+/// A whole profile for these colours with these tags, each given by its name and its value.
+fn write_profile(colours: &[u8; 4], values: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
     let values_start = TAGS_START + values.len() * TAG_LEN;
     let (mut tags, mut data) = (Vec::<u8>::new(), Vec::<u8>::new());
     let (mut last_value, mut position): (&[u8], usize) = (&[], 0);
@@ -90,11 +110,12 @@ fn write_profile(values: &[(&[u8; 4], &[u8])]) -> Vec<u8> {
         tags.extend((value.len() as u32).to_be_bytes());
     }
     let size = ((values_start + data.len()) as u32).to_be_bytes();
-    // Bytes 4 to 39 of the header: version 4.2, for a display, from RGB to XYZ, with a date, which it must have. The rest of the
+    // Bytes 4 to 39 of the header: version 4.2, for a display, from these colours to XYZ, with a date, which it must have. The rest of the
     // header is zeros, but for the white at byte 68.
-    let head = b"\0\0\0\0\x04\x20\0\0mntrRGB XYZ \x07\xe8\0\x01\0\x01\0\0\0\0\0\0acsp";
+    let head =
+        [&b"\0\0\0\0\x04\x20\0\0mntr"[..], colours, b"XYZ \x07\xe8\0\x01\0\x01\0\0\0\0\0\0acsp"].concat();
     let tag_count = (values.len() as u32).to_be_bytes();
-    [&size[..], head, &[0; 28], &WHITE[8..], &[0; 48], &tag_count, &tags, &data].concat()
+    [&size[..], &head, &[0; 28], &WHITE[8..], &[0; 48], &tag_count, &tags, &data].concat()
 }
 
 #[cfg(test)]

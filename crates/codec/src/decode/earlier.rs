@@ -3,9 +3,11 @@
 //! These releases squeezed the light of HDR in another way, and took the largest JPEG of a RAW for the photo whatever it showed.
 //! A decoder process gets nothing but a file. So the wish for the earlier reading is a mark in a copy of the file.
 
+use super::Decoded;
 use super::hdr::heic_curve_positions;
 use super::ids::{
     EARLIER_HDR_HEIC_DECODER, EARLIER_HDR_PNG_DECODER, MORE_RAW_DECODER, RAW_DECODER, RAW_PREVIEW_DECODER,
+    without_colour_suffix,
 };
 use crate::media::Media;
 
@@ -57,6 +59,15 @@ pub fn for_earlier_decoder(file: &[u8], pixel_engine: &str) -> Option<Vec<u8>> {
         | MORE_RAW_DECODER
         | RAW_PREVIEW_DECODER => for_earlier_releases(file),
         _ => None,
+    }
+}
+
+/// Takes from a picture the colour space that earlier releases did not find, and gives it the decoder id that they named. Its
+/// pixels are the same either way.
+pub fn forget_found_colour_space(picture: &mut Decoded) {
+    if let Some(earlier_id) = without_colour_suffix(picture.probe.decoder) {
+        picture.probe.decoder = earlier_id;
+        picture.metadata.icc = None;
     }
 }
 

@@ -236,11 +236,17 @@ fn png_colour_chunk(png: &[u8]) -> Option<usize> {
     Some(chunk.start as usize)
 }
 
+/// A copy of a PNG without its chunk `cICP`. `None` if the file has no such chunk.
+pub fn png_without_colour_codes(file: &[u8]) -> Option<Vec<u8>> {
+    let start = png_colour_chunk(file)?;
+    Some([&file[..start], file.get(start + 16..).unwrap_or_default()].concat())
+}
+
 /// A copy of an HDR file that does not say that it is HDR. It is decoded to the pixels that earlier releases of calotype got from
 /// the file itself, so their versions can be checked.
 pub fn without_hdr_mark(file: &[u8]) -> Vec<u8> {
-    if let Some(start) = png_colour_chunk(file) {
-        return [&file[..start], file.get(start + 16..).unwrap_or_default()].concat();
+    if let Some(png) = png_without_colour_codes(file) {
+        return png;
     }
     let mut copy = file.to_vec();
     // 2 means that the curve is not specified.

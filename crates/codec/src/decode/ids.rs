@@ -38,6 +38,29 @@ pub const DECODERS: &[&str] = &[
     HDR_HEIC_DECODER,
     OTHER_RAW_JPEG_DECODER,
     OTHER_RAW_PREVIEW_DECODER,
+    COLOUR_IDS[0].1,
+    COLOUR_IDS[1].1,
+    COLOUR_IDS[2].1,
+    COLOUR_IDS[3].1,
+    COLOUR_IDS[4].1,
+    COLOUR_IDS[5].1,
+    COLOUR_IDS[6].1,
+    COLOUR_IDS[7].1,
+    #[cfg(feature = "heic")]
+    COLOUR_IDS[8].1,
+];
+/// Decoders, each with its id for a file whose colour space is not that of an embedded profile. The pixels are the same, but a
+/// version of such a file contains a profile that earlier releases would not write.
+const COLOUR_IDS: [(&str, &str); 9] = [
+    (decoder_id(Media::Jpeg), "zune-jpeg-0.5.15+colour"),
+    (decoder_id(Media::Png), "png-0.18.1+colour"),
+    (decoder_id(Media::Webp), "image-webp-0.2.4+colour"),
+    (decoder_id(Media::Tiff), "tiff-0.11.3+colour"),
+    (LATE_METADATA_DECODER, "png-0.18.1+late+colour"),
+    (RAW_DECODER, "zune-jpeg-0.5.15+raw+colour"),
+    (MORE_RAW_DECODER, "zune-jpeg-0.5.15+more-raw+colour"),
+    (OTHER_RAW_JPEG_DECODER, "zune-jpeg-0.5.15+raw-2+colour"),
+    (decoder_id(Media::Heic), "heic-decoder-0.1.1+colour"),
 ];
 /// HDR pictures, converted to sRGB.
 pub(super) const HDR_PNG_DECODER: &str = "png-0.18.1+hdr-2";
@@ -77,7 +100,24 @@ pub(crate) const fn decoder_id(media: Media) -> &'static str {
     }
 }
 
+/// The id of this decoder for a file whose colour space is not that of an embedded profile. `None` for decoders that convert
+/// colours, and for those whose files state none.
+pub(super) fn with_colour_suffix(decoder: &str) -> Option<&'static str> {
+    COLOUR_IDS.iter().find(|(plain, _)| *plain == decoder).map(|(_, with_suffix)| *with_suffix)
+}
+
+/// The reverse of [`with_colour_suffix`].
+pub(super) fn without_colour_suffix(decoder: &str) -> Option<&'static str> {
+    COLOUR_IDS.iter().find(|(_, with_suffix)| *with_suffix == decoder).map(|(plain, _)| *plain)
+}
+
 impl Probe {
+    /// Whether the file's colour space is another one than earlier releases took it for.
+    #[doc(hidden)]
+    pub fn has_found_colour_space(&self) -> bool {
+        without_colour_suffix(self.decoder).is_some()
+    }
+
     /// Whether the file is HDR, so that its pixels are converted.
     pub fn is_hdr(&self) -> bool {
         [HDR_PNG_DECODER, HDR_HEIC_DECODER, EARLIER_HDR_PNG_DECODER, EARLIER_HDR_HEIC_DECODER]

@@ -11,12 +11,13 @@ use image::ImageDecoder;
 use super::earlier::Reading;
 use super::ids::{
     EARLIER_HDR_PNG_DECODER, OTHER_RAW_JPEG_DECODER, OTHER_RAW_PREVIEW_DECODER, RAW_PREVIEW_DECODER,
-    SCANNED_TIFF_DECODER, decoder_id,
+    SCANNED_TIFF_DECODER, decoder_id, with_colour_suffix,
 };
 use super::image_crate::read_samples;
 use super::{
     Dates, Decoded, Description, Hdr, Limits, Metadata, PREVIEW_PIXELS_FACTOR, Probe, REDUCED_SIDE_MIN,
 };
+use crate::colour_space::{ColourSources, find_profile};
 use crate::exif::Exif;
 use crate::media::Media;
 use crate::moment::Moment;
@@ -68,13 +69,50 @@ impl<'a> Opened<'a> {
         bytes: &'a [u8],
         limits: &Limits,
     ) -> Result<Opened<'a>, CodecError> {
-        match media {
+        let mut opened = match media {
             Media::Jpeg => Opened::jpeg(purpose, bytes, limits),
             #[cfg(feature = "heic")]
             Media::Heic => Opened::heic(purpose, bytes, limits),
             raw if raw.is_raw() => Opened::raw(purpose, raw, bytes, limits),
             Media::Png => Opened::png(bytes, limits),
             other => Opened::by_crate_image(other, bytes, limits),
+        }?;
+        opened.find_colour_space(bytes);
+        Ok(opened)
+    }
+
+    /// Puts the profile of the file's colour space in place of the embedded one, if these differ.
+    fn find_colour_space(&mut self, file: &[u8]) {
+        let Some(colour_id) = with_colour_suffix(self.probe.decoder) else { return };
+        let media = self.probe.media;
+        let is_converted = self.notes.iter().any(|note| note == CMYK_NOTE);
+        // The versions of a clip name a decoder of their own, which stands for the embedded profile alone.
+        let is_clip = media == Media::Webp && self.probe.frames_ignored;
+        if is_converted || is_clip {
+            return;
+        }
+
+        let profile = find_profile(ColourSources {
+            container: if matches!(media, Media::Png | Media::Heic) { file } else { &[] },
+            embedded: self.metadata.icc.as_deref(),
+            codes: None,
+            // EXIF has the structure of a TIFF, so a TIFF has its fields itself.
+            exif: if media == Media::Tiff { Some(file) } else { self.metadata.exif.as_deref() },
+            is_gray: self.channels().colors() == 1,
+        });
+        if profile != self.metadata.icc {
+            self.metadata.icc = profile;
+            self.probe.decoder = colour_id;
+        }
+    }
+
+    fn channels(&self) -> Channels {
+        match &self.reader {
+            Reader::Jpeg(_, headers) => headers.channels,
+            #[cfg(feature = "heic")]
+            Reader::Heic(_, channels, _) => *channels,
+            Reader::ScannedTiff(_, scanned, _) => scanned.channels,
+            Reader::Image(_, channels, _) | Reader::RawPreview(_, channels, _) => *channels,
         }
     }
 
@@ -261,14 +299,8 @@ impl<'a> Opened<'a> {
 
     /// What [`Opened::decode`] would give, but for the pixels.
     pub fn describe(self) -> Description {
-        let Opened { probe, metadata, reader, .. } = self;
-        let channels = match reader {
-            Reader::Jpeg(_, headers) => headers.channels,
-            #[cfg(feature = "heic")]
-            Reader::Heic(_, channels, _) => channels,
-            Reader::ScannedTiff(_, scanned, _) => scanned.channels,
-            Reader::Image(_, channels, _) | Reader::RawPreview(_, channels, _) => channels,
-        };
+        let channels = self.channels();
+        let Opened { probe, metadata, .. } = self;
         let samples = u64::from(probe.width) * u64::from(probe.height) * channels.count() as u64;
         let bits = if probe.decoded_bytes > samples { 16 } else { 8 };
         Description { probe, channels, bits, metadata }

@@ -57,7 +57,7 @@ pub struct Probe {
 pub struct Metadata {
     /// The EXIF block: a TIFF structure, without the prefix `Exif\0\0`.
     pub exif: Option<Vec<u8>>,
-    /// The colour profile. `None` also if the pixels were converted, so that it no longer applies.
+    /// The profile of the colour space, however the file states it. `None` for sRGB, and if the pixels were converted, so that it no longer applies.
     pub icc: Option<Vec<u8>>,
     /// The XMP packet (titles, keywords and more, in XML), if it fits one segment of a JPEG: 64 KiB.
     pub xmp: Option<Vec<u8>>,

@@ -50,6 +50,11 @@ impl<'a> Heif<'a> {
         Some(Heif { file, meta, meta_start, primary_item })
     }
 
+    /// The number of the item that is the main picture.
+    pub fn primary_item(&self) -> u32 {
+        self.primary_item
+    }
+
     /// Where the EXIF blocks are in the file, from the beginning of their TIFF structures. The first one counts as the picture's,
     /// whatever the box `iref` says that it belongs to.
     pub fn exif(&self) -> Vec<Range<usize>> {

@@ -13,6 +13,9 @@
 use super::{Heif, NumberReader};
 use crate::boxes::{IsoBox, boxes, find_box, read_number};
 
+/// The types of the property `colr` that contain an ICC profile.
+const ICC_TYPES: &[&[u8; 4]] = &[b"prof", b"rICC"];
+
 impl<'a> Heif<'a> {
     /// Width and height of the picture as it is shown, except that a crop (the property `clap`) is ignored. This is for AVIF; the
     /// size of a HEIC comes from its decoder.
@@ -39,9 +42,26 @@ impl<'a> Heif<'a> {
 
     /// The colour profile, if it is an ICC profile.
     pub fn icc(&self) -> Option<&'a [u8]> {
-        let is_icc = |body: &&[u8]| matches!(body.get(..4), Some(b"prof" | b"rICC"));
-        let colors = self.properties().into_iter().filter(|property| property.kind == *b"colr");
-        colors.map(|property| property.body).find(is_icc)?.get(4..)
+        self.colour_property(self.primary_item, ICC_TYPES)
+    }
+
+    /// The same for the first of its tiles. In the photos of iOS 11 and 12 only the tiles name the profile.
+    pub fn icc_of_tiles(&self) -> Option<&'a [u8]> {
+        self.colour_property(*self.tiles().first()?, ICC_TYPES)
+    }
+
+    /// The codes of ITU-T H.273 for the primaries and the curve of the picture, or else for those of its first tile.
+    pub fn colour_codes(&self) -> Option<(u16, u16)> {
+        let codes_of = |item| self.colour_property(item, &[b"nclx"]);
+        let codes = codes_of(self.primary_item).or_else(|| codes_of(*self.tiles().first()?))?;
+        Some((read_number(codes, 0, 2)? as u16, read_number(codes, 2, 2)? as u16))
+    }
+
+    /// The content of an item's first property `colr` that has one of these types, without the type.
+    fn colour_property(&self, item: u32, types: &[&[u8; 4]]) -> Option<&'a [u8]> {
+        let has_type = |body: &&[u8]| types.iter().any(|wanted| body.starts_with(&wanted[..]));
+        let colours = self.properties_of(item).into_iter().filter(|property| property.kind == *b"colr");
+        colours.map(|property| property.body).find(has_type)?.get(4..)
     }
 
     /// Some files name the property 0, which the crate heic-decoder refuses. Returns the bytes to change in a copy for it: the
@@ -66,17 +86,21 @@ impl<'a> Heif<'a> {
 
     /// The properties of the picture, in their order.
     fn properties(&self) -> Vec<IsoBox<'a>> {
-        let Some((all_properties, numbers)) = self.property_numbers() else { return Vec::new() };
+        self.properties_of(self.primary_item)
+    }
+
+    fn properties_of(&self, item: u32) -> Vec<IsoBox<'a>> {
+        let Some((all_properties, numbers)) = self.property_numbers(item) else { return Vec::new() };
         // The number 0 stands for no property.
         numbers.into_iter().filter_map(|number| all_properties.get(number.checked_sub(1)?).copied()).collect()
     }
 
-    /// All properties of the file, and the numbers of those that the picture has. They count from 1.
-    fn property_numbers(&self) -> Option<(Vec<IsoBox<'a>>, Vec<usize>)> {
+    /// All properties of the file, and the numbers of those that an item has. They count from 1.
+    fn property_numbers(&self, wanted_item: u32) -> Option<(Vec<IsoBox<'a>>, Vec<usize>)> {
         let all_properties = boxes(find_box(find_box(self.meta, b"iprp")?, b"ipco")?).collect();
         let mut numbers_of_picture = None;
         self.for_each_item_with_properties(|item, _, numbers| {
-            if item == self.primary_item && numbers_of_picture.is_none() {
+            if item == wanted_item && numbers_of_picture.is_none() {
                 numbers_of_picture = Some(numbers.to_vec());
             }
         });

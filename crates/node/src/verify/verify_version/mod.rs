@@ -173,9 +173,32 @@ pub fn check_version(
     investigation.explain_other_file(picture, report_progress)
 }
 
-/// Decodes a source in the way that the version's pixel engine names. The earliest releases took the samples of an HDR picture as
-/// they are, and name the plain decoder for that.
+/// Decodes a source in the way that the version's pixel engine names. Earlier releases knew no colour space but that of an embedded
+/// profile, and their versions contain no other.
 pub(crate) fn decode_as_author(
+    version: &Version,
+    source: &[u8],
+    decode: &Decode<'_>,
+) -> Result<Picture, VersionError> {
+    let mut picture = decode_pixels_as_author(version, source, decode)?;
+    let probe = &picture.decoded.probe;
+    if !probe.has_found_colour_space() || probe.pixel_engine() == version.pixel_engine {
+        return Ok(picture);
+    }
+
+    // The codes in a PNG may have taken the place of an embedded profile.
+    if probe.media == codec::Media::Png
+        && let Some(without_codes) = codec::png_without_colour_codes(source)
+    {
+        drop(picture);
+        picture = decode(&without_codes)?;
+    }
+    codec::forget_found_colour_space(&mut picture.decoded);
+    Ok(picture)
+}
+
+/// The earliest releases took the samples of an HDR picture as they are, and name the plain decoder for that.
+fn decode_pixels_as_author(
     version: &Version,
     source: &[u8],
     decode: &Decode<'_>,
