@@ -20,6 +20,7 @@ const TEMPORAL_DELIMITER: &[u8] = &[0x12, 0];
 /// The tiles of an AVIF, in a temporary file.
 pub struct AvifGrid {
     stream: NamedTempFile,
+    has_tiles: bool,
     tile_count: u32,
     /// Width and height before it is turned. The last tiles may reach beyond them.
     size: (u32, u32),
@@ -32,9 +33,19 @@ impl AvifGrid {
 
     /// `None` if the file is no grid. If its tiles cannot all be read, [`AvifGrid::filter`] gives nothing.
     pub fn read(path: &Path) -> Option<AvifGrid> {
+        AvifGrid::read_any(path).filter(|grid| grid.has_tiles)
+    }
+
+    /// The same, but a picture without tiles counts as a grid of one tile.
+    pub fn read_any(path: &Path) -> Option<AvifGrid> {
         let file = decoder::explain::read_file(path, BYTES_MAX).ok()?;
         let heif = Heif::new(&file)?;
-        let tiles = Some(heif.tiles()).filter(|tiles| !tiles.is_empty())?;
+        let mut tiles = heif.tiles();
+        let has_tiles = !tiles.is_empty();
+        if !has_tiles {
+            tiles.push(heif.primary_item());
+        }
+
         let (mut stream, mut room) = (NamedTempFile::new().ok()?, BYTES_MAX);
         let write = |item: &u32| {
             let tile = file.get(heif.item_range(*item)?)?;
@@ -46,7 +57,18 @@ impl AvifGrid {
         let (orientations, (width, height)) = (Vec::from_iter(heif.orientations()), heif.size()?);
         let is_on_its_side = orientations.iter().any(|orientation| matches!(orientation, 6 | 8));
         let size = if is_on_its_side { (height, width) } else { (width, height) };
-        Some(AvifGrid { stream, tile_count, size, orientations })
+        Some(AvifGrid { stream, has_tiles, tile_count, size, orientations })
+    }
+
+    /// Whether [`AvifGrid::filter`] has anything to do.
+    pub fn is_joined_or_turned(&self) -> bool {
+        let is_turned = self.orientations.iter().any(|orientation| *orientation != 1);
+        self.has_tiles || (is_turned && self.tile_count == 1)
+    }
+
+    /// Width and height before it is turned.
+    pub fn size(&self) -> (u32, u32) {
+        self.size
     }
 
     pub fn stream(&self) -> &Path {

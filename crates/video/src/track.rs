@@ -57,15 +57,26 @@ impl Track {
     }
 
     fn hdr(&self) -> Option<Hdr> {
-        // ffprobe names the codes of ITU-T H.273.
+        let (primaries, curve) = self.colour_codes();
+        Hdr::from_codes(primaries, curve)
+    }
+
+    /// The codes of ITU-T H.273 for the primaries and the curve, which ffprobe gives by name. 2 stands for "not specified".
+    pub fn colour_codes(&self) -> (u16, u16) {
         let code = |key| match self.value(key) {
             Some("bt709") => 1,
+            Some("bt470m") => 4,
+            Some("bt470bg") => 5,
+            Some("linear") => 8,
+            Some("bt2020") => 9,
+            Some("smpte431") => 11,
             Some("smpte432") => 12,
+            Some("iec61966-2-1") => 13,
             Some("smpte2084") => 16,
             Some("arib-std-b67") => 18,
             _ => 2,
         };
-        Hdr::from_codes(code("color_primaries"), code("color_transfer"))
+        (code("color_primaries"), code("color_transfer"))
     }
 
     /// The filters, for frames whose sides have at most `side_max` pixels. `timing` is a filter that chooses frames.

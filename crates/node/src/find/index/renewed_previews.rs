@@ -14,8 +14,10 @@ use super::{forget_if_purged, write_failure};
 use crate::common::blocking;
 use crate::run::Handle;
 
-/// The value in the table for an original that has got a new preview. The others have 0.
+/// The value in the table for an original that has got a new preview.
 const RENEWED: u8 = 1;
+/// The value for one whose preview is right. Earlier releases wrote 0, but did not look at colour spaces, so that does not count.
+const UP_TO_DATE: u8 = 2;
 
 /// All calls block.
 pub(crate) struct RenewedPreviews {
@@ -44,7 +46,7 @@ impl RenewedPreviews {
         let mut files = HashSet::new();
         self.examined.for_each(|hash, value| {
             let file = BlobHash(*hash);
-            if value != [RENEWED] || self.path(&file).is_file() {
+            if value == [UP_TO_DATE] || (value == [RENEWED] && self.path(&file).is_file()) {
                 files.insert(file);
             }
         });
@@ -53,7 +55,7 @@ impl RenewedPreviews {
 
     fn put(&self, file: &BlobHash, preview: Option<&[u8]>, blobs: &Blobs) -> io::Result<()> {
         platform::private::folder().recursive(true).create(&self.folder)?;
-        let value = if preview.is_some() { RENEWED } else { 0 };
+        let value = if preview.is_some() { RENEWED } else { UP_TO_DATE };
         self.examined.put(&[(file.0, vec![value])], blobs)?;
 
         let Some(preview) = preview else { return Ok(()) };

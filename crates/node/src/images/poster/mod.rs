@@ -1,10 +1,12 @@
 //! Makes previews of films, AVIF and JPEG XL with the program `ffmpeg`, if that is installed: calotype decodes none of them.
 //! `late` makes those that an album lacks, `renewing` those that are outdated, and `clip` the clips of films for the stage.
+//! `still` decodes AVIF and JPEG XL, also for their large pictures.
 
 mod clip;
 pub mod late;
 pub(crate) mod renewing;
 mod running;
+mod still;
 
 use std::path::Path;
 
@@ -12,13 +14,13 @@ use codec::{JpegXlPreview, UndecodedMedia};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
-use video::{AvifGrid, RawPreview, Track};
+use video::{RawPreview, Track};
 
-use crate::common::blocking;
 use crate::run::Handle;
 
 pub use self::clip::make_clip;
 pub use self::running::Turn;
+pub use self::still::decode_still;
 
 /// Processor time that ffmpeg may take for a preview, in seconds.
 const CPU_SECONDS_MAX: &str = "60";
@@ -32,7 +34,7 @@ pub struct Poster {
     pub preview: Option<Vec<u8>>,
     /// Why there is none.
     pub failure: Option<Failure>,
-    /// Width and height of its pictures.
+    /// Width and height of the pictures of a film.
     pub size: Option<(u32, u32)>,
 }
 
@@ -42,22 +44,21 @@ pub(crate) async fn run(handle: Handle) {
 }
 
 pub async fn make_poster(decoder: &Decoder, path: &Path, kind: UndecodedMedia) -> Poster {
-    let (turn, file) = (Turn::wait().await, path.to_owned());
-    let grid =
-        if kind == UndecodedMedia::Avif { blocking(move || AvifGrid::read(&file)).await } else { None };
-    let (path, format) =
-        grid.as_ref().map_or((path, video::format_name(kind)), |grid| (grid.stream(), AvifGrid::FORMAT));
+    if !kind.is_film() {
+        return match Box::pin(still::preview_of_still(decoder, path, kind)).await {
+            Ok(preview) => Poster { preview: Some(preview), failure: None, size: None },
+            Err(failure) => Poster { preview: None, failure: Some(failure), size: None },
+        };
+    }
+
+    let turn = Turn::wait().await;
+    let format = video::format_name(kind);
     let track = turn.probe(path, format).await;
-    let frame = match grid.as_ref().map(|grid| grid.filter(&track)) {
-        Some(None) if video::is_installed() => {
-            Err(Failure::new(Code::Damaged, "ffmpeg cannot join its tiles", ""))
-        }
-        filter => frame_of(&turn, path, format, &track, filter.flatten().as_deref().unwrap_or("null")).await,
-    };
+    let frame = frame_of(&turn, path, format, &track, "null").await;
     drop(turn);
     let preview = async { preview_of_frame(decoder, &frame?).await }.await;
     let (preview, failure) = preview.map_or_else(|failure| (None, Some(failure)), |preview| (preview, None));
-    Poster { preview, failure, size: track.size().filter(|_| grid.is_none()) }
+    Poster { preview, failure, size: track.size() }
 }
 
 /// Makes the preview of a RAW whose picture is in JPEG XL.

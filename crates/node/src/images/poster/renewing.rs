@@ -1,5 +1,6 @@
 //! Makes anew, in spare time, the previews that earlier releases got wrong: those of HDR films and photos, whose skies are burnt
-//! out, and those of DNGs that show a mask, a thumbnail or nothing.
+//! out, those that lack the colour space of their photo, those of AVIF and JPEG XL, and those of DNGs that show a mask, a thumbnail
+//! or nothing.
 //!
 //! A preview in an album is never replaced, so that nobody can put another picture in front of a member's photo. So each machine
 //! makes its own, of the originals that it has, and shows them in place of the album's. They lie in the index
@@ -17,6 +18,7 @@ use crdt::id::BlobHash;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 
+use super::still::preview_of_still;
 use super::{Turn, make_poster, preview_of_raw};
 use crate::common::blocking;
 use crate::find::index;
@@ -25,15 +27,19 @@ use crate::run::{Handle, Node, Snapshot};
 /// A segment of a JPEG: the marker of a comment, the length, and the text. A preview that has it is not outdated, so the film
 /// need not be looked at.
 const CURRENT_MARK: &[u8] = b"\xff\xfe\x00\x0ccalotype 2";
+/// The same for AVIF and JPEG XL, whose previews may have the first mark and still lack their colour space or their turn.
+const CURRENT_STILL_MARK: &[u8] = b"\xff\xfe\x00\x0ccalotype 3";
+/// How the segment of a JPEG with its colour profile begins.
+const PROFILE_MARK: &[u8] = b"ICC_PROFILE\0";
 /// So much of a preview is searched for the mark, and of a photo for its colours.
 const START_BYTES: u64 = 64 << 10;
 
-/// The preview with [`CURRENT_MARK`] behind its first segment, which must stay the first.
+/// The preview with [`CURRENT_MARK`] and [`CURRENT_STILL_MARK`] behind its first segment, which must stay the first.
 pub(crate) fn marked_as_current(preview: Vec<u8>) -> Vec<u8> {
     let [_, _, _, _, high, low, ..] = preview[..] else { return preview };
     let first_segment_end = 4 + usize::from(u16::from_be_bytes([high, low]));
     match preview.split_at_checked(first_segment_end) {
-        Some((start, rest)) => [start, CURRENT_MARK, rest].concat(),
+        Some((start, rest)) => [start, CURRENT_MARK, CURRENT_STILL_MARK, rest].concat(),
         None => preview,
     }
 }
@@ -42,7 +48,7 @@ pub(crate) fn marked_as_current(preview: Vec<u8>) -> Vec<u8> {
 #[derive(Clone, Copy)]
 enum Kind {
     Undecoded(UndecodedMedia),
-    /// A HEIC or a PNG.
+    /// Any other file that may be HDR or state a colour space.
     Photo,
     Dng,
 }
@@ -63,33 +69,49 @@ impl Job {
             Some(Media::Dng) => Kind::Dng,
             // A small photo needs no preview, and `late` makes the one that a film lacks.
             _ if preview.is_none() => return None,
-            Some(Media::Heic | Media::Png) => Kind::Photo,
-            _ => Kind::Undecoded(UndecodedMedia::from_mime(media)?),
+            Some(Media::Gif | Media::Bmp) => return None,
+            Some(_) => Kind::Photo,
+            None => Kind::Undecoded(UndecodedMedia::from_mime(media)?),
         };
 
         let is_here = preview.iter().chain([&image.hash]).all(|blob| node.engine.is_here(blob));
-        (is_here && image.version.is_none()).then_some(Job { file: image.hash, preview, kind })
+        // A version is never HDR, but one that is a JPEG has the EXIF of its original, which may name Adobe RGB.
+        let may_be_outdated = image.version.is_none() || Media::from_mime(media) == Some(Media::Jpeg);
+        (is_here && may_be_outdated).then_some(Job { file: image.hash, preview, kind })
     }
 
     /// The new preview. `None` if the album's is right.
     async fn renew(self, handle: &Handle) -> Result<Option<Vec<u8>>, Failure> {
-        if let Some(preview) = self.preview {
-            let start = read_start(handle, preview).await?;
-            if start.windows(CURRENT_MARK.len()).any(|bytes| bytes == CURRENT_MARK) {
-                return Ok(None);
-            }
+        let old_preview = match self.preview {
+            Some(preview) => read_start(handle, preview).await?,
+            None => Vec::new(),
+        };
+        let is_still = matches!(self.kind, Kind::Undecoded(kind) if !kind.is_film());
+        if has_mark(&old_preview, if is_still { CURRENT_STILL_MARK } else { CURRENT_MARK }) {
+            return Ok(None);
         }
 
         match self.kind {
             Kind::Undecoded(kind) => {
                 let path = handle.blobs.path(&self.file.0).ok_or_else(not_readable)?;
+                if is_still {
+                    return Box::pin(preview_of_still(&handle.decoder, &path, kind)).await.map(Some);
+                }
                 preview_if_hdr(handle, &path, kind).await
             }
             Kind::Photo => {
-                if !codec::has_hdr_mark(&read_start(handle, self.file).await?) {
+                let start = read_start(handle, self.file).await?;
+                let lacks_profile = !has_mark(&old_preview, PROFILE_MARK);
+                let examine = move || {
+                    (codec::has_hdr_mark(&start), lacks_profile && codec::has_colour_space_mark(&start))
+                };
+                let (is_hdr, may_need_profile) = blocking(examine).await;
+                if !is_hdr && !may_need_profile {
                     return Ok(None);
                 }
-                preview_by_decoder(handle, &read_whole(handle, self.file).await?).await
+
+                let preview = preview_by_decoder(handle, &read_whole(handle, self.file).await?).await?;
+                Ok(preview.filter(|preview| is_hdr || has_mark(preview, PROFILE_MARK)))
             }
             Kind::Dng => {
                 let raw = read_whole(handle, self.file).await?;
@@ -102,6 +124,10 @@ impl Job {
             }
         }
     }
+}
+
+fn has_mark(preview: &[u8], mark: &[u8]) -> bool {
+    preview.windows(mark.len()).any(|bytes| bytes == mark)
 }
 
 async fn preview_if_hdr(

@@ -42,6 +42,15 @@ impl Turn {
 
     /// What a program writes; `None` if it reports a failure. Dropping the future ends it.
     pub(super) async fn output_of(&self, command: &mut Command) -> Result<Option<Vec<u8>>, Failure> {
+        self.output_within(command, OUTPUT_BYTES_MAX).await
+    }
+
+    /// The same for a program that may write `bytes_max` bytes, if that is more than usual.
+    pub(super) async fn output_within(
+        &self,
+        command: &mut Command,
+        bytes_max: u64,
+    ) -> Result<Option<Vec<u8>>, Failure> {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
         let read = async {
             let mut child = platform::process::start_tied_async(command)?;
@@ -49,7 +58,7 @@ impl Turn {
             let mut output = Vec::new();
             // If it wants to write more than is taken, the closed pipe ends it.
             if let Some(pipe) = child.stdout.take() {
-                pipe.take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await?;
+                pipe.take(bytes_max.max(OUTPUT_BYTES_MAX)).read_to_end(&mut output).await?;
             }
             io::Result::Ok(child.wait().await?.success().then_some(output))
         };
