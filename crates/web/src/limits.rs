@@ -59,9 +59,9 @@ pub const PLAYING_COPIES_WAITING_MAX: usize = 16;
 pub const PLAYING_COPY_WAIT: Duration = Duration::from_secs(60);
 /// Clips that are read or filtered at once. Of any further clip only the first frame is shown.
 pub const CLIPS_MAX: usize = 2;
-/// Longest side of a large picture, in pixels. Small pictures, for the tiles, are as large as previews.
+/// Longest side of the large picture of an ordinary photo, in pixels. [`codec::long_side_for`] gives long pictures more.
 pub const PICTURE_SIDE_MAX: u32 = 2048;
-/// Longest side of a picture into which somebody zooms, in pixels.
+/// The same for a picture into which somebody zooms.
 pub const ZOOMED_SIDE_MAX: u32 = 4096;
 /// Size of the cache of pictures, in bytes. The picture that was not used for the longest time is dropped first.
 pub const PICTURES_BYTES_MAX: usize = 64 * 1024 * 1024;

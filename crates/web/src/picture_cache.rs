@@ -40,8 +40,8 @@ impl Cache {
 
     /// Drops the pictures of an image.
     pub fn forget(&mut self, hash: &str) {
-        let keys = [0, 90, 180, 270]
-            .map(|turn| [Size::Small, Size::Large, Size::Zoomed].map(|size| (hash.to_owned(), size, turn)));
+        let sizes = [Size::Small, Size::Large, Size::Zoomed, Size::Television];
+        let keys = [0, 90, 180, 270].map(|turn| sizes.map(|size| (hash.to_owned(), size, turn)));
         for key in keys.as_flattened() {
             if let Some(picture) = self.pictures.remove(key) {
                 self.by_last_use.remove(&picture.last_use);

@@ -22,6 +22,9 @@ use super::responses::{Answer, json_response, or_failure, refuse_query, response
 use super::{Gallery, GalleryState};
 use commands::api::{Code, Failure, Result, StageRows, StageStrip, StoredFile};
 
+/// Is part of each ETag. Raise it when the same image gives a better picture than before, so that browsers do not keep the old one.
+const PICTURES_EDITION: u32 = 2;
+
 /// The query of `filtered/…`: a recipe as the command `preview` takes it.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -156,7 +159,9 @@ async fn send_jpeg(
     make: impl Future<Output = Result<Jpeg>>,
 ) -> Result<Answer> {
     let renewed = if image.is_preview_renewed { " renewed" } else { "" };
-    let name = blake3::hash(format!("{} {} {making}{renewed}", image.hash, image.turn).as_bytes());
+    let name = blake3::hash(
+        format!("{PICTURES_EDITION} {} {} {making}{renewed}", image.hash, image.turn).as_bytes(),
+    );
     // Weak, as the same picture may be made of the preview or of the original.
     let tag = format!("W/\"{}\"", name.to_hex());
     let known_tags = headers.get(header::IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());

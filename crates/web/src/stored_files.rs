@@ -36,6 +36,11 @@ pub fn film_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
     codec::UndecodedMedia::from_mime(file.media.as_deref()?).filter(|kind| kind.is_film())
 }
 
+/// The same for AVIF and JPEG XL, the still pictures that only ffmpeg decodes.
+pub fn still_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
+    codec::UndecodedMedia::from_mime(file.media.as_deref()?).filter(|kind| !kind.is_film())
+}
+
 /// Reads a range of a file, piece by piece.
 pub struct RangeReader<'a> {
     node: &'a NodeConnection,

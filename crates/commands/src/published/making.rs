@@ -216,15 +216,26 @@ impl Maker {
         let (raster, icc) = self.decode_shrunk(path, pixels > MANY_PIXELS).await?;
         blocking(move || {
             let raster = turned(&raster, turn)?;
-            let encode = |side: &u32| codec::preview_with_profile(&raster, *side, icc.as_deref());
+            let encode = |usual_side: &u32| {
+                let side = codec::long_side_for((raster.width, raster.height), *usual_side);
+                codec::preview_with_profile(&raster, side, icc.as_deref())
+            };
             sides.iter().map(|side| encode(side).map_err(|error| error.failure())).collect()
         })
         .await
     }
 
-    /// A picture with no side above [`LARGE_SIDE`], and its colour profile.
+    /// A picture that is no larger than a large picture, and its colour profile.
     async fn decode_shrunk(&self, path: PathBuf, is_large: bool) -> Result<(Raster, Option<Vec<u8>>)> {
         let _alone = if is_large { Some(LARGE_DECODING.lock().await) } else { None };
+        let file = path.clone();
+        let head = blocking(move || explain::read_head(&file).unwrap_or_default()).await;
+        if let Some(kind) = codec::UndecodedMedia::sniff(&head).filter(|kind| !kind.is_film()) {
+            let picture =
+                Box::pin(node::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await?;
+            return Ok((picture.decoded.raster, picture.decoded.metadata.icc));
+        }
+
         let bytes_max = self.node.decoder.limits().codec.file_bytes_max;
         let bytes = blocking(move || explain::read_picture_file(&path, bytes_max)).await?;
         let mut whole = None;
@@ -285,7 +296,8 @@ fn mask_of(path: &Path, is_edit: bool, with_names: bool) -> std::io::Result<Name
 }
 
 fn shrinking(shape: Shape) -> Option<Recipe> {
-    format!("resize:{LARGE_SIDE}").parse().ok().filter(|_| shape.width.max(shape.height) > LARGE_SIDE)
+    let side = codec::long_side_for((shape.width, shape.height), LARGE_SIDE);
+    format!("resize:{side}").parse().ok().filter(|_| shape.width.max(shape.height) > side)
 }
 
 /// `None` if the picture has to be decoded whole.

@@ -15,7 +15,7 @@ use super::view_link::WithheldPhoto;
 use crate::entrances::announcements::has_permit;
 use crate::entrances::shared_album::shared_album;
 use crate::images::finished::Finishing;
-use crate::outsiders::left_out::{LeftOut, undecoded_kind};
+use crate::outsiders::left_out::{LeftOut, has_large_picture, undecoded_kind};
 use crate::outsiders::{Grant, OutgoingPhoto, Outside, Withheld};
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
@@ -195,7 +195,7 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
     let turn = photo.turn;
     let pixels = u64::from(about.width) * u64::from(about.height);
 
-    let is_decoded = undecoded_kind(&photo.view).is_none();
+    let is_decoded = has_large_picture(&photo.view);
     let is_renewed = !is_decoded && node::find::index::renewed_preview(node, &image.hash).is_some();
     let film = photo.film.as_ref().and_then(|film| Some((film.image.hash, undecoded_kind(film)?)));
 

@@ -1,7 +1,8 @@
 //! Makes the JPEGs that the gallery's page shows, on request.
 //!
-//! The browser never gets the bytes of a member's file, which may be hostile. The node (the running peer) says where the file is, a
-//! separate decoder process decodes it within limits, and this process encodes the pixels as a new JPEG.
+//! These are never the bytes of a member's file, which may be hostile. The node (the running peer) says where the file is, a
+//! separate decoder process decodes it within limits, and this process encodes the pixels as a new JPEG. AVIF and JPEG XL go
+//! through ffmpeg first.
 //!
 //! An image may have two files here: the original, and a small preview that its author has made. Either may be missing or unusable,
 //! and then the other one stands in for it.
@@ -26,7 +27,7 @@ use super::limits::{
 };
 use super::node_connection::NodeConnection;
 use super::picture_cache::Cache;
-use super::stored_files::{self, film_kind};
+use super::stored_files::{self, film_kind, still_kind};
 use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage, StoredFile};
 use commands::host::run_blocking;
 use commands::turned;
@@ -37,16 +38,39 @@ use shrunk::ShrunkPhoto;
 
 /// An original of at most so many bytes is decoded as quickly as a preview.
 const QUICK_BYTES_MAX: u64 = 256 << 10;
+/// If one side of a picture is more than so many times the other, its preview is too narrow to fill a tile.
+const PREVIEW_RATIO_MAX: u32 = 3;
 
 /// How large a picture is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Size {
-    /// For a tile: as large as a preview, and made from the image's preview if that is here.
+    /// For a tile. It is made from the image's preview if that is here, unless the picture is very long.
     Small,
     /// Fills the window.
     Large,
     /// For somebody who zooms in.
     Zoomed,
+    /// As `Large`, but a long picture gets no longer side either. A television cannot zoom, and may refuse such a picture.
+    Television,
+}
+
+impl Size {
+    /// The long side of an ordinary photo, in pixels.
+    fn usual_side(self) -> u32 {
+        match self {
+            Size::Small => codec::PREVIEW_SIDE_MAX,
+            Size::Large | Size::Television => PICTURE_SIDE_MAX,
+            Size::Zoomed => ZOOMED_SIDE_MAX,
+        }
+    }
+
+    /// The most pixels for the long side of this picture.
+    fn long_side(self, raster: &Raster) -> u32 {
+        match self {
+            Size::Television => self.usual_side(),
+            _ => codec::long_side_for((raster.width, raster.height), self.usual_side()),
+        }
+    }
 }
 
 pub struct Jpeg {
@@ -111,20 +135,25 @@ impl Pictures {
             return Ok(Jpeg { bytes, is_stand_in: false });
         }
         let is_film = require_picture(image)?;
-        let wants_original = size != Size::Small && !is_film;
+        // No original is downloaded just for a tile.
+        let needs_sharper_tile = is_too_long_for_preview(image) && image.path.is_some();
+        let wants_original = (size != Size::Small || needs_sharper_tile) && !is_film;
         let file = find_file(node, album, image, wants_original).await?;
+        let mut is_stand_in = wants_original && file.preview;
         let result = match self.make_jpeg(album, image, &file, size).await {
             // Previews come from the image's author and may be damaged while the image itself is good. And the image may have
             // more pixels than the decoder accepts here.
             Err(failure) if !is_film => match find_file(node, album, image, file.preview).await {
                 Ok(other) if other.preview != file.preview => {
+                    // ffmpeg may be installed later, so nobody should keep the preview in place of its picture.
+                    is_stand_in |= other.preview && still_kind(image).is_some();
                     self.make_jpeg(album, image, &other, size).await
                 }
                 _ => Err(failure),
             },
             result => result,
         };
-        let (bytes, is_stand_in) = (Bytes::from(result?), wants_original && file.preview);
+        let bytes = Bytes::from(result?);
         if !is_stand_in {
             self.cache().put(key, bytes.clone(), PICTURES_BYTES_MAX);
         }
@@ -140,20 +169,21 @@ impl Pictures {
         file: &PictureFile,
         size: Size,
     ) -> Result<Vec<u8>> {
-        let is_tile = size == Size::Small && (file.preview || image.size <= QUICK_BYTES_MAX);
+        let kind_for_ffmpeg = still_kind(image).filter(|_| !file.preview);
+        let is_quick = image.size <= QUICK_BYTES_MAX && !is_too_long_for_preview(image);
+        let is_tile = size == Size::Small && kind_for_ffmpeg.is_none() && (file.preview || is_quick);
         let permits = if is_tile { &self.tile_permits } else { &self.decode_permits };
         let permit = permits.clone().acquire_owned().await;
-        let picture = if is_tile {
+        let picture = if let Some(kind) = kind_for_ffmpeg {
+            let path = Path::new(&file.path);
+            Box::pin(node::poster::decode_still(&self.decoder, path, kind, size.usual_side())).await?
+        } else if is_tile {
             let series = self.tile_series.get(album, || self.tile_decoder.series());
             series.decode(&self.read(file).await?).await.map_err(|error| error.failure())?
         } else {
             self.decode(file).await?
         };
-        let side_max = match size {
-            Size::Small => codec::PREVIEW_SIDE_MAX,
-            Size::Large => PICTURE_SIDE_MAX,
-            Size::Zoomed => ZOOMED_SIDE_MAX,
-        };
+        let side_max = size.long_side(&picture.decoded.raster);
         let turn = image.turn;
         run_blocking(move || {
             let (_permit, picture) = (permit, picture);
@@ -276,6 +306,11 @@ fn require_picture(image: &StoredFile) -> Result<bool> {
         }
         kind => Ok(kind.is_some()),
     }
+}
+
+fn is_too_long_for_preview(image: &StoredFile) -> bool {
+    let (width, height) = image.sides.unwrap_or_default();
+    width.max(height) > width.min(height).saturating_mul(PREVIEW_RATIO_MAX)
 }
 
 fn encode(raster: &Raster, turn: u16, side_max: u32, icc: Option<&[u8]>) -> Result<Vec<u8>> {

@@ -10,7 +10,7 @@ use filters::{Crop, Progress, Raster, Recipe, RecipeError, Shape, Step};
 use commands::api::Result;
 use decoder::explain::ExplainedError as _;
 
-/// Longest side of the largest copy, in pixels. A photo of 12 megapixels is kept as it is.
+/// Longest side of the largest copy of an ordinary photo, in pixels. A photo of 12 megapixels is kept as it is.
 const COPY_SIDE_MAX: u32 = 4096;
 /// Number of smaller copies that are kept.
 const COPIES_MAX: usize = 4;
@@ -35,8 +35,9 @@ impl ShrunkPhoto {
         let (width, height) =
             size.filter(|size| size.0 > 0 && size.1 > 0).unwrap_or((raster.width, raster.height));
         let shape = Shape { width, height, ..raster.shape() };
-        let is_small = long_side(raster.shape()) <= COPY_SIDE_MAX;
-        let largest = if is_small { raster } else { shrink(&raster, COPY_SIDE_MAX)? };
+        let side_max = codec::long_side_for((raster.width, raster.height), COPY_SIDE_MAX);
+        let is_small = long_side(raster.shape()) <= side_max;
+        let largest = if is_small { raster } else { shrink(&raster, side_max)? };
         Ok(ShrunkPhoto { shape, icc, largest: Arc::new(largest), copies: Mutex::default() })
     }
 
@@ -54,7 +55,7 @@ impl ShrunkPhoto {
         let copy = self.copy(match recipe.steps().first() {
             Some(Step::Resize(_)) => long_side(shapes[1]),
             _ if recipe.shows_small() => needed,
-            _ if side > SCALED_SIDE_MAX => COPY_SIDE_MAX,
+            _ if side > SCALED_SIDE_MAX => long_side(self.largest.shape()),
             // A style has no radius, and takes by far the longest.
             _ if recipe.to_string().contains("style:") => needed,
             _ => needed.saturating_mul(2),

@@ -172,7 +172,7 @@ async fn send_small_picture(State(gallery): GalleryState, tv: Admitted, headers:
 }
 
 async fn send_large_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Answer {
-    or_failure(send_still_picture(&gallery, &tv.album, &tv.hash, Size::Large, &headers).await)
+    or_failure(send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, &headers).await)
 }
 
 async fn send_film(gallery: GalleryState, tv: Admitted, request: Parts) -> Answer {

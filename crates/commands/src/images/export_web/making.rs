@@ -13,11 +13,12 @@ use super::entry::Entry;
 use super::folder::WebFolder;
 use crate::common::transfers;
 use crate::images::turning::turned;
-use crate::outsiders::left_out::{LeftOut, undecoded_kind};
+use crate::outsiders::left_out::{LeftOut, has_large_picture, kind_for_ffmpeg, undecoded_kind};
 use crate::prelude::*;
 use crate::progress::report_progress;
 
-/// Longest side of the picture in the timeline, and of that in the viewer, in pixels.
+/// Longest side of the picture in the timeline, and of that in the viewer, in pixels. [`codec::long_side_for`] gives long pictures
+/// more.
 pub(crate) const SMALL_SIDE: u32 = 512;
 pub(crate) const LARGE_SIDE: u32 = 2048;
 /// What FAT32, which most sticks have, takes as one file.
@@ -76,9 +77,9 @@ impl Maker {
         Maker { node, decoders, folder, progress_sender, fetcher }
     }
 
-    /// Of a film or an AVIF there is only the preview, which gives no large picture.
+    /// Of a film there is only the preview, which gives no large picture.
     pub fn lacks_pictures(&self, entry: &Entry) -> bool {
-        let lacks_large = undecoded_kind(&entry.view).is_none() && !self.folder.has(&entry.large_file());
+        let lacks_large = has_large_picture(&entry.view) && !self.folder.has(&entry.large_file());
         lacks_large || !self.folder.has(&entry.small_file())
     }
 
@@ -87,17 +88,20 @@ impl Maker {
         let (view, image) = (&entry.view, &entry.view.image);
         let missing = || Outcome::Missing(view.name.clone(), image.hash);
         // What is told if the preview stands in, and if there is not even that.
-        let (with_preview, without) = match undecoded_kind(view) {
+        let (with_preview, without) = match undecoded_kind(view).filter(|_| !has_large_picture(view)) {
             Some(_) if entry.is_film() => (Outcome::Done, Outcome::Done),
             Some(_) if image.preview.is_some() => (Outcome::Done, missing()),
             Some(_) => {
                 (Outcome::Done, left_out(view, "calotype does not decode this type of file".to_owned()))
             }
-            None => match self.decode(image.hash, &view.name).await? {
+            None => match self.decode_original(view).await? {
                 Some(Ok(picture)) => return self.write_pictures(entry, picture, true).await,
                 // As in the gallery, the preview is all that is shown of a picture with too many pixels.
-                // So it is of a RAW whose picture only ffmpeg reads.
-                Some(Err(failure)) if matches!(failure.code, Code::TooLarge | Code::NotAnImage) => {
+                // So it is of a RAW whose picture only ffmpeg reads, and of a file that this ffmpeg cannot decode.
+                Some(Err(failure))
+                    if matches!(failure.code, Code::TooLarge | Code::NotAnImage)
+                        || undecoded_kind(view).is_some() =>
+                {
                     (Outcome::Done, left_out(view, failure.message))
                 }
                 Some(Err(failure)) => {
@@ -167,6 +171,17 @@ impl Maker {
         })
     }
 
+    /// As [`Maker::decode`], also for the files that only ffmpeg decodes.
+    async fn decode_original(&self, view: &ImageView) -> Result<Option<Result<Picture>>> {
+        let file = view.image.hash;
+        let Some(kind) = kind_for_ffmpeg(view) else { return self.decode(file, &view.name).await };
+        let Some(path) = self.fetcher.fetch(file, &view.name).await? else { return Ok(None) };
+
+        let picture = Box::pin(node::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await;
+        transfers::end_use(&self.node, vec![file]);
+        Ok(Some(picture))
+    }
+
     /// `None` if the file cannot be had now. The inner failure is the file's own.
     async fn decode(&self, blob: BlobHash, name: &str) -> Result<Option<Result<Picture>>> {
         let Some(path) = self.fetcher.fetch(blob, name).await? else { return Ok(None) };
@@ -194,7 +209,8 @@ impl Maker {
             // The whole of it moves here, with the memory that is reserved for it.
             let picture = picture;
             let raster = turned(&picture.decoded.raster, turn)?;
-            for (file, side) in files {
+            for (file, usual_side) in files {
+                let side = codec::long_side_for((raster.width, raster.height), usual_side);
                 let jpeg =
                     codec::preview_with_profile(&raster, side, picture.decoded.metadata.icc.as_deref());
                 folder.write(file, &jpeg.map_err(|error| error.failure())?)?;
