@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
-use super::formats::{hdr, pixel, raws, shown};
+use super::formats::{colour_spaces, hdr, pixel, raws, shown};
 use crate::readers::are_installed;
 use crate::world::output::Capture as _;
 use crate::world::{self, PATIENCE, World, wait_for};
@@ -392,4 +392,91 @@ fn outdated_previews_are_made_anew_in_spare_time_and_go_with_a_purge() {
 
     home.ok(&["purge", "hlg.mov", "--yes"]);
     wait_for("the purge", || (examined_count() == 7 && renewed_count() == 4).then_some(()));
+}
+
+#[test]
+fn versions_that_a_release_made_without_the_colour_space_are_verified_and_recreated() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let cases = colour_spaces::cases(&world);
+    let home = world.home("alice");
+    home.ok(&["register", "alice", "--password-file", "pw"]);
+    home.ok(&["create-album", "trip"]);
+
+    for case in &cases {
+        std::fs::write(world.path(case.name), &case.file).unwrap();
+        home.ok(&["add-image", case.name]);
+
+        let source = codec::decode(&case.file, &codec::Limits::default()).unwrap();
+        assert_ne!(source.metadata.icc, case.released_profile, "{}", case.name);
+        let metadata = codec::Metadata { icc: case.released_profile.clone(), ..source.metadata };
+        let (version, _) = made(&case.file, "invert+invert");
+        let file = codec::encode_version(&source.raster, source.probe.media, &metadata).unwrap().bytes;
+        // Only the entry is stored, and not the file.
+        Still::open(&world, "alice").publish(entry(&format!("old-{}", case.name), version, &file));
+    }
+
+    let _peer = home.up(&[]);
+    for case in &cases {
+        let name = format!("old-{}", case.name);
+        let is_local = |image: &Value| image["local"] == true;
+        let recreated = wait_for(&name, || image(&world, "alice", &name).filter(is_local));
+        assert_eq!(recreated["verified"], true, "{name}");
+        home.ok(&["verify", &name]);
+    }
+}
+
+#[test]
+fn previews_without_the_colour_space_are_made_anew_although_a_release_has_examined_them() {
+    if !are_installed(&["avifenc", "cjxl", "convert", "ffmpeg", "ffprobe"]) {
+        return;
+    }
+    let world = World::new();
+    let mut files = Vec::new();
+    for case in colour_spaces::cases(&world) {
+        let media = codec::Media::sniff(&case.file).unwrap().mime();
+        files.push((case.name, case.file, media, case.colour));
+    }
+    for (name, colour) in colour_spaces::write_undecoded_files(&world) {
+        let file = std::fs::read(world.path(name)).unwrap();
+        let media = codec::UndecodedMedia::sniff(&file).unwrap().mime();
+        files.push((name, file, media, colour));
+    }
+    let home = world.home("alice");
+    home.ok(&["register", "alice", "--password-file", "pw"]);
+    home.ok(&["create-album", "trip"]);
+
+    // A black square stands for the previews that a release has made.
+    let black =
+        filters::Raster::new(8, 8, filters::Channels::Gray, filters::Samples::U8(vec![0; 64])).unwrap();
+    let folder = world.path("alice").join("index/previews");
+    std::fs::create_dir_all(&folder).unwrap();
+    for (name, bytes, media, _) in &files {
+        let still = Still::open(&world, "alice");
+        let blobs = store::Blobs::open(&still.home);
+        let file = blobs.import(bytes).unwrap();
+        let preview = blobs.import(&codec::preview(&black).unwrap()).unwrap();
+        store::CacheTable::at(folder.join("examined"), 1).put(&[(file.hash, vec![0])], &blobs).unwrap();
+        still.publish(Image {
+            name: (*name).to_owned(),
+            hash: BlobHash(file.hash),
+            size: file.size,
+            at: 1_770_000_000_000,
+            shape: Some(crdt::fact::Shape { media: (*media).to_owned(), width: 520, height: 264 }),
+            taken: None,
+            damaged: false,
+            preview: Some(crdt::fact::Preview { hash: BlobHash(preview.hash), size: preview.size }),
+            version: None,
+        });
+    }
+
+    let _peer = home.up_with(&[], &[("CALOTYPE_TEST_INDEX_MS", "50")]);
+    wait_for("the new previews", || {
+        (std::fs::read_dir(&folder).unwrap().count() > files.len()).then_some(())
+    });
+    for (name, _, _, colour) in files {
+        colour_spaces::assert_has_colour(&world, name, &colour_spaces::preview_file(&home, name), colour);
+    }
 }

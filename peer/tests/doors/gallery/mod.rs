@@ -19,6 +19,7 @@ mod films;
 mod guest_names;
 mod guests;
 mod household;
+mod large_pictures;
 mod moving;
 mod older_programs;
 mod page_commands;
