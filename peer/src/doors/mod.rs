@@ -65,6 +65,7 @@ mod script;
 mod second_reading;
 mod serve;
 mod service;
+mod uncovering;
 mod up;
 
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.

@@ -110,6 +110,13 @@ async fn run_door_task(
         stop.cancel();
         return Ok(());
     }
+    if let DoorTask::Ask(request) = &task
+        && !Box::pin(super::uncovering::may_go_on(request, control, ui)).await?
+    {
+        ui.print_message("nothing was changed\n");
+        stop.cancel();
+        return Ok(());
+    }
 
     match task {
         DoorTask::Join(newcomer) => join::join_with_new_account(newcomer, control, ui, stop).await?,

@@ -5,6 +5,7 @@ use crdt::limits::WORDS_BYTES_MAX;
 use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
 
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 
 /// One file on its way from one album to another.
@@ -51,7 +52,11 @@ impl Words<'_> {
                     && field != Field::Top
                     && present != value.as_deref()
                     && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
-                let is_written = is_outdated || self.replaces(value.as_deref(), present);
+                // A new choice would also settle a conflict there, against a crop that nobody here has seen.
+                let settles_conflict =
+                    field == Field::Top && Edits::of(self.to).lost_cut(&self.file).is_some();
+                let is_written =
+                    is_outdated || (self.replaces(value.as_deref(), present) && !settles_conflict);
                 is_written.then(|| Note::of_file(self.file, field, value, self.now))
             },
         )

@@ -99,7 +99,7 @@ impl BackgroundWish {
         crate::common::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
         let _ = progress_sender.try_send(Progress::new("generating a background", 0, 1, "nothing"));
 
-        let lab = Lab::open(node, lab_url, Order::Algorithm(self.call.clone())).await?;
+        let lab = Lab::open(node, id, lab_url, Order::Algorithm(self.call.clone())).await?;
         let picture = Box::pin(lab.make(node, photo, progress_sender)).await;
         lab.leave().await;
         let mut picture = picture?.ok_or_else(|| FilterError::Cancelled.failure())?;

@@ -20,6 +20,7 @@ use node::together::load_background;
 use tokio::sync::OnceCell;
 
 use crate::editing::lab_hints;
+use crate::editing::versions::upright::{Wording, upright};
 use crate::editing::versions::{
     apply_recipe, read_image_bytes, read_recipe, store_version, store_version_as, version_of_algorithm,
 };
@@ -44,6 +45,14 @@ impl Order {
                 let recipe = read_recipe(node, album, text).await;
                 recipe.map(Order::Filters).map_err(|failure| lab_hints::ask_for_text(failure, text))
             }
+        }
+    }
+
+    /// The order for one picture, which may be turned.
+    pub(crate) fn upright(&self, album: &Album, picture: &BlobHash, wording: Wording) -> Result<Order> {
+        match self {
+            Order::Filters(recipe) => upright(album, picture, recipe, wording).map(Order::Filters),
+            Order::Algorithm(_) => Ok(self.clone()),
         }
     }
 
@@ -73,6 +82,7 @@ pub fn names_algorithm(text: &str) -> bool {
 
 /// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.
 pub struct Lab {
+    album: AlbumId,
     session: Session,
     workload_id: String,
     order: Order,
@@ -87,6 +97,7 @@ pub struct Lab {
 impl Clone for Lab {
     fn clone(&self) -> Lab {
         Lab {
+            album: self.album,
             session: self.session.clone(),
             workload_id: self.workload_id.clone(),
             order: self.order.clone(),
@@ -99,7 +110,7 @@ impl Clone for Lab {
 
 impl Lab {
     /// Creates a workload at the service, which gets the images one by one.
-    pub async fn open(node: &Handle, url: &str, order: Order) -> Result<Lab> {
+    pub async fn open(node: &Handle, album: AlbumId, url: &str, order: Order) -> Result<Lab> {
         // Without a path, the user's own file with the login is read.
         let login_file = None;
         let session = Session::open(url, login_file).await?;
@@ -119,6 +130,7 @@ impl Lab {
 
         let (workload_id, cleanup) = session.create_workload(&content_type, &form).await?;
         Ok(Lab {
+            album,
             session,
             workload_id,
             order,
@@ -138,6 +150,9 @@ impl Lab {
         let bytes = read_image_bytes(node, source.hash).await?;
         let on_wait = wait_reporter(progress_sender);
         let Order::Filters(recipe) = &self.order else {
+            let upright = Box::pin(self.upright_file(node, source.hash, bytes, progress_sender)).await?;
+            let Some(bytes) = upright else { return Ok(None) };
+
             let version = tokio::select! {
                 version = self.request_from_algorithm(node, source, &bytes, &on_wait) => version?,
                 () = progress_sender.closed() => return Ok(None),
@@ -177,6 +192,27 @@ impl Lab {
             return Ok(None);
         }
         store_version(node, source, recipe, version).await.map(Some)
+    }
+
+    /// The photo's file as the album shows it, since an algorithm knows nothing of a turn. `None` if the work was stopped.
+    async fn upright_file(
+        &self,
+        node: &Handle,
+        photo: BlobHash,
+        file: Vec<u8>,
+        progress_sender: &ProgressSender,
+    ) -> Result<Option<Vec<u8>>> {
+        let id = self.album;
+        let turn =
+            node.read_snapshot(move |node| album_here(node, id).map(|album| album.turn(&photo))).await??;
+        if turn == 0 {
+            return Ok(Some(file));
+        }
+
+        let rotation: Recipe =
+            format!("rotate:{turn}").parse().map_err(|error: RecipeError| error.failure())?;
+        let rotated = apply_recipe(node, &file, &rotation, progress_sender).await?;
+        Ok(rotated.map(|version| version.bytes))
     }
 
     /// Sends an image to the service, and waits until the work on it has ended.

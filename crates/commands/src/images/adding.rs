@@ -212,9 +212,13 @@ fn turns_of_sources(album: &Album, images: &[(String, Image)]) -> Vec<Fact> {
 }
 
 /// For a version, the note by which it is seen turned as its source is. A version that was here before may have a turn of its own.
+/// An algorithm is given the photo upright, so its result needs no turn.
 fn turn_of_source(album: &Album, image: &Image) -> Option<Fact> {
     use crdt::note::{Field, Note};
-    let turn = album.noted(&image.version.as_ref()?.source, Field::Turn);
+    let version = image.version.as_ref()?;
+    let turn = album
+        .noted(&version.source, Field::Turn)
+        .filter(|_| !lab_client::AlgorithmCall::is_in(&version.recipe));
     let note = || Note::of_file(image.hash, Field::Turn, turn.map(str::to_owned), image.at).into();
     (turn != album.noted(&image.hash, Field::Turn)).then(note)
 }

@@ -15,7 +15,8 @@ use crate::selection::select::{RatingFlag, SelectFlags};
 /// All members and guests then see it in the gallery. No file changes, and stars, comments and the caption stay with the
 /// photo. If the version is removed, members see the original; guests and links only once it is chosen.
 ///
-/// A pattern or flags skip and name the photos whose edit crops or hides something that the chosen picture would show.
+/// If the named picture shows something that the present edit crops or hides, you are asked first. With --yes, --json or
+/// without a terminal, the reply says so instead. A pattern or flags skip such photos, and name them.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype set-top --filter enhance
@@ -133,6 +134,22 @@ impl Command for SetTop {
 
         let keys = keys.await.unwrap_or_default();
         Ok(reply.with_keys(&keys))
+    }
+}
+
+impl SetTop {
+    /// The pictures that will be shown even if they undo a cut.
+    pub(crate) fn picked_pictures(&self, node: &Snapshot, album: &Album) -> Result<BTreeSet<BlobHash>> {
+        let which = ImageChoice { names: self.names.clone(), select: self.select.clone() };
+        let picked = picked_files(album, &which);
+        let stacks = stacks::current(node, album);
+
+        let mut pictures = BTreeSet::new();
+        for view in which.find(node, album)?.iter().filter(|view| picked.contains(&view.image.hash)) {
+            top_for(album, &stacks, view)?;
+            pictures.insert(view.image.hash);
+        }
+        Ok(pictures)
     }
 }
 

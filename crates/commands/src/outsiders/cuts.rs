@@ -68,7 +68,7 @@ impl Lineage {
 
 /// The edits of an album.
 pub(crate) struct Edits<'a> {
-    album: &'a Album,
+    pub(super) album: &'a Album,
     /// How the files in the trash were made. That takes a pass over the history, and is seldom needed.
     removed: OnceLock<BTreeMap<BlobHash, Option<Box<Version>>>>,
 }
@@ -148,13 +148,18 @@ impl<'a> Edits<'a> {
 
     /// A choice for this photo that leaves out something which `picture` may show.
     pub fn undone_by(&self, stacks: &Stacks, photo: BlobHash, picture: Option<&Lineage>) -> Option<BlobHash> {
+        self.choices_with_raw(stacks, photo).into_iter().find(|choice| self.shows_more(picture, *choice))
+    }
+
+    /// The choices whose cuts count for a photo.
+    pub(super) fn choices_with_raw(&self, stacks: &Stacks, photo: BlobHash) -> Vec<BlobHash> {
         let mut choices = self.choices(&photo);
         if self.album.noted(&photo, Field::Top).is_none() {
             // A RAW may have been cropped before its photo came.
             choices
                 .extend(stacks.others([photo], Reach::PairBeneath).iter().flat_map(|raw| self.choices(raw)));
         }
-        choices.into_iter().find(|choice| self.shows_more(picture, *choice))
+        choices
     }
 
     /// Whether `picture` may show something that `edit` leaves out.

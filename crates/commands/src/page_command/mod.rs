@@ -21,6 +21,7 @@ use crate::albums::list::List;
 use crate::api::*;
 use crate::common::codes;
 use crate::editing::filter::EditKind;
+use crate::editing::versions::upright::Wording;
 use crate::people::invites::Invites;
 use crate::prelude::*;
 use crate::system::health::{Health, HealthKeys};
@@ -169,6 +170,13 @@ fn request_for(command: &str) -> Option<Rule> {
         "set-top" => {
             at_home(|page| Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }))
         }
+        // The field `of` names a command, which gets the other fields and the images, and is not carried out.
+        "uncovers" => anywhere(|page| {
+            let command: String = page.required("of")?;
+            let rule =
+                request_for(&command).ok_or_else(|| input::refusal("there is no such command".into()))?;
+            Ok(Uncovers { request: Box::new(rule.make_request(page)?) })
+        }),
         "copy-image" => anywhere(|page| {
             Ok(CopyImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? })
         }),
@@ -729,6 +737,9 @@ impl PageCommand {
         let work = async {
             match request {
                 Request::Storage(storage) => Box::pin(storage.run_for_this_home(node)).await,
+                Request::Stage(stage) if matches!(stage.act, StageAct::Propose { .. }) => {
+                    Box::pin(stage.run_as(Wording::Editor, node, progress_sender)).await
+                }
                 request => request.carry_out_boxed(node.clone(), progress_sender.clone()).await,
             }
         };

@@ -2,7 +2,7 @@
 //! explains the envelope.
 //!
 //! Three things in it belong to no single command. Every request that selects images takes `--rating`, the reply to any edit may
-//! warn of published links and of an heir, and any reply may warn of a misleading file extension. All else is
+//! warn of an uncovered photo, of published links and of an heir, and any reply may warn of a misleading file extension. All else is
 //! passed to the command.
 
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
@@ -10,6 +10,7 @@ pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 use super::typed_extension::ExtensionKeys;
 use crate::albums::heir_warning::HeirWarning;
 use crate::extension::{AddedFlags, ParsedLine};
+use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::published::still_shown::StillShownKeys;
 use crate::selection::select::RatingFlag;
@@ -79,6 +80,9 @@ impl Command for Extended {
 impl ExtendedReply {
     fn whole_page(&self, paint: Paint, columns: Option<usize>) -> Result<Page> {
         let mut page = self.reply.as_show().page_with_keys(&self.keys, paint, columns)?;
+
+        let uncovered: UncoveredKeys = self.keys.read()?;
+        page.notes += &uncovered.lines("shows");
 
         let links: StillShownKeys = self.keys.read()?;
         page.notes += &links.notes();

@@ -19,6 +19,7 @@ use crate::edits;
 use crate::extension::AddedFlags;
 use crate::published::still_shown::ShownBefore;
 use crate::selection::short_names;
+use crate::system::uncovers::Uncovers;
 
 /// Starts a node that has these commands.
 ///
@@ -81,6 +82,10 @@ impl Request {
         let shown_before =
             if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
         let warnings_before = if self.changes() { Some(WarningsBefore::read(&node).await?) } else { None };
+        let uncovered = match Uncovers::before(&self) {
+            Some(uncovers) => Some(Box::pin(uncovers.find(&node)).await?),
+            None => None,
+        };
 
         let run_with_flags =
             self.flag_receiver().map(|receiver| receiver.start(&flags, &node, &progress_sender));
@@ -89,6 +94,9 @@ impl Request {
             None => self.run(&node, &progress_sender).await,
         };
         let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
+        if let Some(uncovered) = uncovered {
+            reply = reply.with_keys(&uncovered);
+        }
         if let Some(warnings_before) = warnings_before {
             reply = Box::pin(warnings_before.add_to(reply, &node)).await;
         }

@@ -101,7 +101,7 @@ use crate::selection::at_place;
 use crate::succession::{continue_album, follow_albums, hand_over, successions};
 use crate::system::{
     at_prompt, block, central, complete, config, doctor, fsck, health, household, net, notices, offline,
-    online, peers, prompt, send_to_vaults, shutdown, status, sync, unblock, unsent,
+    online, peers, prompt, send_to_vaults, shutdown, status, sync, unblock, uncovers, unsent,
 };
 use crate::ui::json;
 use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
@@ -301,6 +301,7 @@ commands! {
     add_received: changes AddReceived answers Fates(ReceivedFates);
     sent_files: asks ReviewKept asks FindMoved;
     feeders: asks Feeders;
+    uncovers: asks Uncovers;
     album_folder: asks AlbumFolder answers AlbumFolder(FolderEntries);
     borrow: asks Borrow;
     stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);

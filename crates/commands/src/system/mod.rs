@@ -25,5 +25,6 @@ pub(crate) mod shutdown;
 pub(crate) mod status;
 pub(crate) mod sync;
 pub(crate) mod unblock;
+pub(crate) mod uncovers;
 pub(crate) mod unsent;
 pub mod up;

@@ -4,6 +4,7 @@ use crdt::ImageView;
 
 use super::show::{FileChoice, ShownImage, picture_file};
 use crate::editing::versions::read_recipe;
+use crate::editing::versions::upright::{Wording, upright};
 use crate::prelude::*;
 use crate::selection::image_choice::view_of_removed;
 
@@ -24,7 +25,7 @@ impl Command for PictureOf {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let recipe = match &self.recipe {
-            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
+            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?),
             None => None,
         };
         let find_image = move |node: &Snapshot| {
@@ -34,9 +35,11 @@ impl Command for PictureOf {
                 let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
-            Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view))
+            let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Editor));
+            let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
+            Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view, recipe))
         };
-        let (album, turn, view) = node.read_snapshot(find_image).await??;
+        let (album, turn, view, recipe) = node.read_snapshot(find_image).await??;
         let blob = view.image.hash;
         let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
         if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {

@@ -10,6 +10,7 @@ use node::find::index::renewed_preview;
 
 use crate::common::transfers;
 use crate::editing::versions::read_recipe;
+use crate::editing::versions::upright::{Wording, upright};
 use crate::images::files::lend_copy;
 use crate::prelude::*;
 use crate::viewing::browse_album;
@@ -123,7 +124,7 @@ impl Command for Picture {
             FileChoice { whole: file_choice.whole || has_detail, ..file_choice }
         };
         let recipe = match &self.recipe {
-            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?.to_string()),
+            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?),
             None => None,
         };
         let find_images = move |node: &Snapshot| {
@@ -140,9 +141,12 @@ impl Command for Picture {
             };
             let turn_of = |view: &ImageView| album.turn(&view.image.hash);
             let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
-            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns))
+            let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Typed));
+            let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
+            Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))
         };
-        let (album, view, second_image, (turn, second_turn)) = node.read_snapshot(find_images).await??;
+        let (album, view, second_image, (turn, second_turn), recipe) =
+            node.read_snapshot(find_images).await??;
         for view in std::iter::once(&view).chain(&second_image) {
             let preview =
                 view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));

@@ -79,7 +79,13 @@ impl Prompt<'_> {
         );
         let may_name_feeders =
             matches!(&task, DoorTask::Ask(request) if commands::api::Feeders::before(request).is_some());
-        if asks || may_name_feeders || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui)) {
+        let may_uncover =
+            matches!(&task, DoorTask::Ask(request) if commands::api::Uncovers::before(request).is_some());
+        if asks
+            || may_name_feeders
+            || may_uncover
+            || (matches!(&task, DoorTask::Repeat { .. }) && Screen::fits(&ui))
+        {
             self.news.use_terminal(TerminalUse::Exclusive);
         }
         // Ctrl-C is the normal end of these, and needs no remark.

@@ -124,6 +124,7 @@ visitor rename-album {"name":"tour"}
 visitor describe-album
 visitor set-cover
 visitor set-top*
+away    uncovers* {"of":"set-top"}
 away    storage
 away    holders
 away    health

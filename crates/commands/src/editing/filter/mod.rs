@@ -31,6 +31,7 @@ use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
 use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
 use crate::editing::together;
+use crate::editing::versions::upright::{Wording, read_upright};
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::images::adding::{
     IfKnown, KnownEntry, add_and_show, add_images, check_image_name, entries_of, require_right_to_add,
@@ -223,11 +224,23 @@ impl Command for Filter {
     takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_as(Wording::Typed, node, progress_sender).await
+    }
+}
+
+impl Filter {
+    pub(crate) async fn run_as(
+        self,
+        wording: Wording,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
-        let recipe = load_background(node, id, recipe).await?;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let (source_name, source) = find_source(node, id, self.name, progress_sender).await?;
+        let recipe = read_upright(node, id, source.hash, recipe, wording).await?;
+        let recipe = load_background(node, id, recipe).await?;
         let version = match self.together {
             true => {
                 let image_count = 1;
@@ -251,6 +264,17 @@ impl Command for FilterAtLab {
     completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_as(Wording::Typed, node, progress_sender).await
+    }
+}
+
+impl FilterAtLab {
+    pub(crate) async fn run_as(
+        self,
+        wording: Wording,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let FilterAtLab { album, name, recipe, new_name, lab } = self;
         let id = require_right_to_add(node, album.clone()).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
@@ -262,13 +286,16 @@ impl Command for FilterAtLab {
                 (Order::Filters(recipe), (source_name, source))
             }
             None => {
-                let order =
-                    Order::read(node, album.as_deref(), &recipe).await?.with_background(node, id).await?;
+                let order = Order::read(node, album.as_deref(), &recipe).await?;
                 (order, find_source(node, id, name, progress_sender).await?)
             }
         };
 
-        let lab = Lab::open(node, &lab, order).await?;
+        let picture = source.hash;
+        let set_upright = move |node: &Snapshot| order.upright(album_here(node, id)?, &picture, wording);
+        let order = node.read_snapshot(set_upright).await??.with_background(node, id).await?;
+
+        let lab = Lab::open(node, id, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
         let lab_keys = FilterKeys { lab_notes: lab.notes(), ..FilterKeys::default() };
@@ -354,7 +381,8 @@ impl Command for FilterMany {
         }
 
         let show = false;
-        let AddedVersions { report, lab_notes, .. } = self.add_versions(node, progress_sender, show).await?;
+        let AddedVersions { report, lab_notes, .. } =
+            self.add_versions(node, progress_sender, Wording::Typed, show).await?;
         let nobody_found = tokio::select! {
             names = sources_without_person(node, id, &report.made) => names,
             () = progress_sender.closed() => Vec::new(),
@@ -394,6 +422,7 @@ impl FilterMany {
         self,
         node: &Handle,
         progress_sender: &ProgressSender,
+        wording: Wording,
         show: bool,
     ) -> Result<AddedVersions> {
         let id = require_right_to_add(node, self.album.clone()).await?;
@@ -402,40 +431,51 @@ impl FilterMany {
             None => Order::Filters(read_recipe(node, self.album.as_deref(), &self.recipe).await?),
         };
         let order = order.with_background(node, id).await?;
-        let recipe_text = order.to_string();
         let select = self.select;
-        let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, recipe_text);
-        let (mut report, images) = node.read_snapshot(find_images).await??;
-        let maker = match (&self.lab, order) {
-            (Some(url), order) if !images.is_empty() => VersionMaker::Lab(Lab::open(node, url, order).await?),
-            (None, Order::Filters(recipe)) if self.together => {
-                let image_count = images.len() as u64;
-                VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
-            }
-            (_, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
-            // There is no image for it.
-            (_, Order::Algorithm(_)) => {
-                return Ok(AddedVersions { report, command: None, lab_notes: Vec::new() });
-            }
-        };
-        let made = filter_images(node, images, progress_sender, &maker).await;
-        report.failed.extend(made.failed);
-        report.left = made.left;
+        let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &order, wording);
+        let (mut report, batches) = node.read_snapshot(find_images).await??;
+
+        let mut versions = Vec::new();
         let mut lab_notes = Vec::new();
-        match maker {
-            VersionMaker::Lab(lab) => {
-                lab_notes = lab.notes();
-                lab.leave().await;
+        for (order, images) in batches {
+            if progress_sender.is_closed() {
+                report.left += images.len() as u64;
+                continue;
             }
-            VersionMaker::Together(shared_work) => report.shares = together::list_shares(&shared_work),
-            VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => {}
+
+            let maker = match (&self.lab, order.with_background(node, id).await?) {
+                (Some(url), order) => VersionMaker::Lab(Lab::open(node, id, url, order).await?),
+                (None, Order::Filters(recipe)) if self.together => {
+                    let image_count = images.len() as u64;
+                    VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
+                }
+                (None, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
+                // Only a recipe for a lab is read as an algorithm.
+                (None, Order::Algorithm(_)) => continue,
+            };
+            let made = filter_images(node, images, progress_sender, &maker).await;
+            versions.extend(made.versions);
+            report.failed.extend(made.failed);
+            report.left += made.left;
+
+            match maker {
+                VersionMaker::Lab(lab) => {
+                    lab_notes.extend(lab.notes());
+                    lab.leave().await;
+                }
+                VersionMaker::Together(shared_work) => {
+                    add_shares(&mut report.shares, together::list_shares(&shared_work));
+                }
+                VersionMaker::ThisMachine(_) | VersionMaker::Edits(_) => {}
+            }
         }
+
         let outcome = match show {
             true => {
                 let known = report.already.iter().filter_map(|version| BlobHash::from_hex(&version.hash));
-                add_and_show(node, id, made.versions, known.collect()).await?
+                add_and_show(node, id, versions, known.collect()).await?
             }
-            false => add_images(node, id, made.versions, IfKnown::LeaveOut).await?,
+            false => add_images(node, id, versions, IfKnown::LeaveOut).await?,
         };
         let known_versions = outcome.known.into_iter();
         report.already.extend(known_versions.map(|KnownEntry { source, name, hash }| KnownVersion {
@@ -448,5 +488,15 @@ impl FilterMany {
             Ok::<_, Failure>(AddedVersions { report, command: outcome.command, lab_notes })
         };
         node.with(read_entries).await?
+    }
+}
+
+/// Each helper is listed once, also if it has worked on several batches.
+fn add_shares(shares: &mut Vec<Share>, more: Vec<Share>) {
+    for share in more {
+        match shares.iter_mut().find(|earlier| earlier.helper == share.helper) {
+            Some(earlier) => earlier.pixels += share.pixels,
+            None => shares.push(share),
+        }
     }
 }

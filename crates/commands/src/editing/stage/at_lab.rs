@@ -51,7 +51,7 @@ pub(super) async fn read_recipes(
 
         // The lab refuses a workload for an algorithm that no worker offers. So nobody votes on a mistyped name.
         if matches!(order, Order::Algorithm(_)) {
-            Lab::open(node, lab_url, order).await.map_err(explain)?.leave().await;
+            Lab::open(node, id, lab_url, order).await.map_err(explain)?.leave().await;
         }
     }
     if wishes.is_empty() {
@@ -67,7 +67,7 @@ pub(super) async fn read_recipes(
     for (_, wish) in &wishes {
         if Box::pin(wish.known_recipe(node, id, photo.hash)).await?.is_none() {
             let order = Order::Algorithm(wish.call().clone());
-            Box::pin(Lab::open(node, lab_url, order)).await?.leave().await;
+            Box::pin(Lab::open(node, id, lab_url, order)).await?.leave().await;
         }
     }
 

@@ -7,9 +7,9 @@
 use node::stage::{self, Refusal};
 
 use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
-use crate::command::run_boxed;
 use crate::editing::filter::{Filter, FilterAtLab, FilterKeys, FilteredImage, add_version};
 use crate::editing::stage_made::store_shared_result;
+use crate::editing::versions::upright::Wording;
 use crate::images::adding::{check_image_name, require_right_to_add};
 use crate::prelude::*;
 
@@ -38,13 +38,13 @@ pub(super) async fn keep_result(
     };
     let reply = if let Some(lab) = lab {
         let filter = FilterAtLab { album: album_label, name, recipe, new_name, lab };
-        run_boxed(filter, node, progress_sender).await?
+        Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
     } else if let Some(version) = store_shared_result(node, id, &recipe, progress_sender).await? {
         add_version(node, id, name, version, new_name).await?
     } else {
         // Nobody shares work, so this machine makes the version.
         let filter = Filter { album: album_label, name, recipe, new_name, together: false };
-        run_boxed(filter, node, progress_sender).await?
+        Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
     };
     let keys: FilterKeys = reply.keys()?;
     let entry = FilteredImage::try_from(reply)?.image;

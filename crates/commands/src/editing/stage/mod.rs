@@ -15,13 +15,14 @@ use node::stage::{self, Refusal};
 use tokio::time::{Instant, sleep};
 
 use self::keep::keep_result;
-use self::state::read_state;
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
+use self::state::{read_keys, read_state};
 use crate::arguments::when::parse_duration;
 use crate::editing::filter::FilterKeys;
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
+use crate::editing::versions::upright::{Wording, upright};
 use crate::prelude::*;
 
 /// How long `propose` waits for the right to propose, after it has asked for it.
@@ -35,6 +36,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
 /// the one that was proposed first wins. The album changes only when somebody keeps the result, opens a video, or
 /// proposes a generated background.
+///
+/// The stage starts from the picture that the album shows: for an edited photo that is the edit, so what was cropped or
+/// hidden stays so. The name of a version means that version.
 ///
 /// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
@@ -186,6 +190,17 @@ impl Command for Stage {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_as(Wording::Typed, node, progress_sender).await
+    }
+}
+
+impl Stage {
+    pub(crate) async fn run_as(
+        self,
+        wording: Wording,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let Self { album: album_label, act } = self;
 
         // Alone, this device would coordinate a stage of its own, which could later replace what the others have decided.
@@ -207,6 +222,7 @@ impl Command for Stage {
                 for text in typed_recipes {
                     recipes.push(read_recipe(node, album_label.as_deref(), &text).await?.to_string());
                 }
+                let recipes = upright_proposals(node, id, recipes, wording).await?;
                 take_turn(node, id).await?;
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
             }
@@ -215,6 +231,7 @@ impl Command for Stage {
                 let recipes =
                     at_lab::read_recipes(node, id, &typed_recipes, vote_ms, &lab, progress_sender).await?;
                 let explain = |failure| at_lab::mention_backgrounds(failure, &typed_recipes);
+                let recipes = upright_proposals(node, id, recipes, wording).await.map_err(explain)?;
                 take_turn(node, id).await.map_err(explain)?;
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes: recipes.clone(), vote_ms })
                     .await
@@ -239,11 +256,39 @@ impl Command for Stage {
             }
             StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
         }
-        node.with(move |node| Ok(Reply::Stage(Box::new(read_state(node, id)?)).with_keys(&keys))).await?
+
+        let state = node.with(move |node| read_state(node, id)).await??;
+        let stage_keys = read_keys(node, id, &state).await?;
+        Ok(Reply::Stage(Box::new(state)).with_keys(&keys).with_keys(&stage_keys))
     }
 }
 
-/// Puts an image on the stage. Of a video, a clip is added to the album first, and that comes onto the stage.
+/// The proposals for the picture on the stage, which may be turned. That of an algorithm stays as it is.
+async fn upright_proposals(
+    node: &Handle,
+    id: AlbumId,
+    proposals: Vec<String>,
+    wording: Wording,
+) -> Result<Vec<String>> {
+    let set_upright = move |node: &mut Node| {
+        let show = node.stages.of(&id).and_then(|stage| stage.show());
+        let picture = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?.image;
+        let album = album_here(node, id)?;
+
+        let upright_text = |text: String| upright_proposal(album, &picture, text, wording);
+        proposals.into_iter().map(upright_text).collect::<Result<Vec<String>>>()
+    };
+    node.with(set_upright).await?
+}
+
+fn upright_proposal(album: &Album, picture: &BlobHash, text: String, wording: Wording) -> Result<String> {
+    match text.parse::<filters::Recipe>() {
+        Ok(recipe) => Ok(upright(album, picture, &recipe, wording)?.to_string()),
+        Err(_) => Ok(text),
+    }
+}
+
+/// Puts the picture that the album shows for an image on the stage. Of a video, a clip is added to the album first, and that comes onto the stage.
 async fn open_image(
     node: &Handle,
     id: AlbumId,
@@ -253,7 +298,10 @@ async fn open_image(
     let find_image = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Viewer)?;
-        Ok::<_, Failure>(image_named(album, &name)?.image)
+
+        let named = image_named(album, &name)?;
+        let edit = node::stacks::current(node, album).shown(album, &named.image.hash);
+        Ok::<_, Failure>(edit.unwrap_or(named).image)
     };
     let image = node.read_snapshot(find_image).await??;
     let is_occupied = move |node: &mut Node| node.stages.of(&id).is_some_and(|stage| stage.show().is_some());
@@ -343,12 +391,14 @@ fn parse_vote(node: &mut Node, id: AlbumId, typed: &str, own_words: &str) -> Res
     let recipe = match index.and_then(|index| round.proposed.get(index)) {
         Some(numbered_recipe) => numbered_recipe.clone(),
         None => {
-            // An algorithm may be typed without `algorithm:` in front.
+            // An algorithm may be typed without `algorithm:` in front, and a recipe without the rotations that set it upright.
             let algorithm = AlgorithmCall::parse(typed).ok().map(|call| call.to_string());
+            let album = album_here(node, id)?;
+            let turned = upright_proposal(album, &show.image, typed.to_owned(), Wording::Typed).ok();
             let is_meant = |call: &String| {
                 round.proposed.contains(call) && !round.proposed.iter().any(|other| other == typed)
             };
-            algorithm.filter(is_meant).unwrap_or_else(|| typed.to_owned())
+            algorithm.into_iter().chain(turned).find(is_meant).unwrap_or_else(|| typed.to_owned())
         }
     };
     // If the vote is over, that is what the user learns instead.

@@ -145,6 +145,35 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
     })
 }
 
+/// The added keys of `stage`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct StageKeys {
+    /// The photo whose edit is on the stage, if the album shows that edit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    edit_of: Option<String>,
+}
+
+impl ReplyKeys for StageKeys {}
+
+pub(super) async fn read_keys(node: &Handle, id: AlbumId, state: &StageState) -> Result<StageKeys> {
+    let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
+        return Ok(StageKeys::default());
+    };
+
+    let find_photo = move |node: &Snapshot| {
+        let album = album_here(node, id).ok()?;
+        // Finding the stacks may take a pass over the album, and an original needs none.
+        album.images_of_blob(&picture).pop().filter(|view| view.image.version.is_some())?;
+
+        let stacks = node::stacks::current(node, album);
+        let photo = stacks.top_above(&picture)?;
+        stacks.shown(album, &photo).filter(|edit| edit.image.hash == picture)?;
+        album.images_of_blob(&photo).pop().map(|view| view.name)
+    };
+    Ok(StageKeys { edit_of: node.read_snapshot(find_photo).await? })
+}
+
 impl Show for StageState {
     fn warning(&self) -> Option<String> {
         self.round.as_ref()?.proposed.iter().find_map(|recipe| warn_of_filter_in_text(recipe))
@@ -169,9 +198,15 @@ impl Show for StageState {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let StageKeys { edit_of } = keys.read()?;
         let keys: FilterKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
+        if let Some(photo) = edit_of {
+            let photo = shorten(&photo, IMAGE_NAME_COLUMNS);
+            page.notes
+                .insert_str(0, &format!("the stage starts from the edit that the album shows of {photo}\n"));
+        }
         page.notes.extend(keys.warnings().iter().map(|warning| format!("{warning}\n")));
         Ok(page)
     }

@@ -9,6 +9,7 @@ mod like;
 mod of_algorithm;
 mod recipe;
 mod storing;
+pub(crate) mod upright;
 
 use std::ops::ControlFlow;
 

@@ -9,6 +9,7 @@ use filters::{Draft, FilterError, Recipe, RecipeError};
 
 use super::read_image_bytes;
 use crate::editing::apply::{explain_missing_background, explain_missing_style};
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 
 /// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
@@ -18,7 +19,8 @@ pub async fn read_recipe(node: &Handle, album_label: Option<&str>, text: &str) -
     let mut draft: Draft = text.parse().map_err(|error: RecipeError| error.failure())?;
     if let Some(name) = draft.background_name() {
         let explain = |failure| explain_missing_background(failure, name);
-        let (hash, picture) = decode_image(node, album_label, name, explain).await?;
+        let covered = covered_background(node, album_label, name).await?;
+        let (hash, picture) = decode_image(node, album_label, &covered, explain).await?;
         let background = Some(picture.decoded.raster);
         let set_background = move || {
             draft.set_background(hash.0, background);
@@ -38,6 +40,20 @@ pub async fn read_recipe(node: &Handle, album_label: Option<&str>, text: &str) -
     // `complete` asks for them in the same order, so there is always a next one.
     let next_step = |_, _: &str| steps_from_images.next().ok_or(RecipeError::Empty);
     draft.complete(next_step).map_err(|error| error.failure())
+}
+
+/// The name of the picture that comes behind the person. It becomes part of another photo, so it must not show what was cropped or
+/// hidden in its own.
+async fn covered_background(node: &Handle, album_label: Option<&str>, name: &str) -> Result<String> {
+    let (album_label, name) = (album_label.map(str::to_owned), name.to_owned());
+    let find_picture = move |node: &Snapshot| {
+        let album = node.album(album_label.as_deref())?;
+        let Ok(named) = image_named(album, &name) else { return Ok(name) };
+
+        let stacks = node::stacks::current(node, album);
+        Ok::<_, Failure>(Edits::of(album).covered_picture(&stacks, named)?.name)
+    };
+    node.read_snapshot(find_picture).await?
 }
 
 /// Decodes the image of this name, and returns it with the hash of its file. `explain_missing` words the failure if there is none.

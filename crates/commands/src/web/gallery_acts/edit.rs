@@ -3,6 +3,7 @@
 use super::{ChangeReport, Section};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{Attention, EditPhotos};
+use crate::editing::versions::upright::Wording;
 use crate::prelude::*;
 use crate::selection::page_image::PageImage;
 
@@ -27,7 +28,7 @@ impl Command for GalleryEdit {
         let mut report = ChangeReport::default();
         let which = report.find_images(node, id, images, Section::Album).await?;
         let request = EditPhotos { album: Some(id.hex()), which, recipe, new_name: None, kind };
-        let edited = Box::pin(request.edit(node, attention, progress_sender)).await?;
+        let edited = Box::pin(request.edit(node, attention, Wording::Editor, progress_sender)).await?;
 
         let reply = report.finish(node, id, edited.report.into_result(), edited.command).await?;
         Ok(reply.with_keys(&edited.keys))

@@ -26,6 +26,7 @@ pub use self::standing::{MyStanding, Standing};
 use crate::changes::effects::{Effect, effects_text};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::FilterMany;
+use crate::editing::versions::upright::Wording;
 use crate::entrances::announcements::HideWarning;
 use crate::entrances::announcements::Publication;
 use crate::history::undo::UndoKeys;
@@ -171,7 +172,7 @@ impl Command for GalleryAct {
 
                 let select = report.find_images(node, id, images, Section::Album).await?.select;
                 let filter = FilterMany { album, recipe, select, lab: None, together: false };
-                let added = filter.add_versions(node, progress_sender, show).await?;
+                let added = filter.add_versions(node, progress_sender, Wording::Editor, show).await?;
                 let (filtered, command) = (added.report, added.command);
                 if show && command.is_some() && has_hide(&filtered.recipe) {
                     let find_links = move |node: &Snapshot| {

@@ -21,6 +21,7 @@ use super::{FailedVersion, FilteredImage, FilteredImages};
 use crate::editing::nobody::NobodyFound;
 use crate::editing::nobody::sources_without_person;
 use crate::editing::versions::read_recipe;
+use crate::editing::versions::upright::Wording;
 use crate::images::adding::{check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image};
@@ -57,6 +58,7 @@ impl EditPhotos {
         self,
         node: &Handle,
         attention: Attention,
+        wording: Wording,
         progress_sender: &ProgressSender,
     ) -> Result<EditedPhotos> {
         let EditPhotos { album, which, recipe, new_name, kind } = self;
@@ -71,7 +73,7 @@ impl EditPhotos {
             } else {
                 images_to_filter(node, album, &which)?
             };
-            Ok::<_, Failure>(Planner::new(node, album, steps, kind, attention).plan(views))
+            Ok::<_, Failure>(Planner::new(node, album, steps, kind, attention, wording).plan(views))
         };
         let (mut report, jobs) = node.read_snapshot(make_plan).await??;
 
@@ -106,7 +108,8 @@ impl Command for EditPhotos {
         };
         let attention = if single_name.is_some() { Attention::One } else { Attention::Many };
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
-        let EditedPhotos { report, keys, .. } = Box::pin(self.edit(node, attention, progress_sender)).await?;
+        let EditedPhotos { report, keys, .. } =
+            Box::pin(self.edit(node, attention, Wording::Typed, progress_sender)).await?;
 
         let nobody_found = tokio::select! {
             names = sources_without_person(node, id, if looks_for_person { &report.made[..] } else { &[] }) => names,

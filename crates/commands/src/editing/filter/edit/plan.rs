@@ -14,6 +14,7 @@ use crate::arguments::offered_line::offered_line;
 use crate::common::transfers::{is_within_reach, not_here};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::editing::versions::upright::{Wording, upright};
 use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, is_of_look};
 use crate::outsiders::left_out::undecoded_kind;
 use crate::outsiders::{Grant, Outside, Withheld};
@@ -28,6 +29,7 @@ pub(super) struct Planner<'a> {
     steps: Recipe,
     kind: EditKind,
     attention: Attention,
+    wording: Wording,
 }
 
 impl<'a> Planner<'a> {
@@ -37,6 +39,7 @@ impl<'a> Planner<'a> {
         steps: Recipe,
         kind: EditKind,
         attention: Attention,
+        wording: Wording,
     ) -> Self {
         Planner {
             node,
@@ -46,6 +49,7 @@ impl<'a> Planner<'a> {
             steps,
             kind,
             attention,
+            wording,
         }
     }
 
@@ -114,28 +118,32 @@ impl<'a> Planner<'a> {
 
     /// Whether the steps are the last ones of this picture, or of its look.
     fn ends_with_steps(&self, base: &ImageView) -> bool {
-        let added: Vec<String> = self.steps.to_string().split('+').map(str::to_owned).collect();
+        let texts =
+            |recipe: &Recipe| -> Vec<String> { recipe.steps().iter().map(ToString::to_string).collect() };
+        let mut added = texts(&self.steps);
         let mut present =
             self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
 
         if added.iter().all(|step| is_of_look(step)) {
             present.retain(|step| is_of_look(step));
+        } else if let Ok(steps) = upright(self.album, &base.image.hash, &self.steps, self.wording) {
+            added = texts(&steps);
         }
         present.ends_with(&added)
     }
 
     fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
         let base_file = base.image.hash;
-        let lineage =
-            self.edits.lineage(base_file).map(|lineage| lineage.followed_by(&self.steps.to_string()));
+        let steps = upright(self.album, &base_file, &self.steps, self.wording)?;
+        let lineage = self.edits.lineage(base_file).map(|lineage| lineage.followed_by(&steps.to_string()));
         let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
 
         let (source, recipe) = match (self.kind, undone) {
             (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
-            (EditKind::Show, None) => self.one_recipe(base.image),
+            (EditKind::Show, None) => self.one_recipe(base.image, steps),
             (EditKind::Separate, _) => {
                 self.check_separate(photo, undone)?;
-                (base.image, self.steps.clone())
+                (base.image, steps)
             }
         };
 
@@ -181,9 +189,9 @@ impl<'a> Planner<'a> {
 
     /// The earliest file from which one recipe leads to `base` and on through the new steps. That is the original, unless the recipe
     /// would be too long, or has a step that cannot be run here.
-    fn one_recipe(&self, base: Image) -> (Image, Recipe) {
+    fn one_recipe(&self, base: Image, steps: Recipe) -> (Image, Recipe) {
         let mut source = base;
-        let mut recipe = self.steps.clone();
+        let mut recipe = steps;
 
         for _ in 0..GENERATIONS_MAX {
             let Some(version) = &source.version else { break };

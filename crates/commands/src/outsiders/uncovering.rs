@@ -1,0 +1,111 @@
+//! The one rule for whatever takes the place of the picture that an album shows: may it show what a cut has left out?
+//!
+//! A command that works on many photos, or adds steps to an edit, never uncovers anything (`Edits::undone_by`). Somebody who picks
+//! one picture may mean to, and is asked first. `system/uncovers.rs` lists the requests that can do that.
+
+use crdt::ImageView;
+use node::stacks::Stacks;
+
+use super::cuts::{Edits, Lineage};
+use super::places::Places;
+use crate::prelude::*;
+
+/// Most photos that a question or a warning names.
+const NAMED_MAX: usize = 5;
+
+/// A photo of which more would be seen than its edit shows.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct UncoveredPhoto {
+    pub photo: String,
+    /// The name of the edit; `null` if it has left the album.
+    pub edit: Option<String>,
+    /// Whether a box of `hide` is lost, and not only a crop or a background.
+    pub hides: bool,
+}
+
+/// The added key of each command that can uncover something.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct UncoveredKeys {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub uncovered: Vec<UncoveredPhoto>,
+}
+
+impl ReplyKeys for UncoveredKeys {}
+
+impl UncoveredKeys {
+    /// One line for each photo. `verb` is "shows" or "would show".
+    pub fn lines(&self, verb: &str) -> String {
+        let mut lines = String::new();
+
+        for UncoveredPhoto { photo, edit, hides } in self.uncovered.iter().take(NAMED_MAX) {
+            let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
+            let photo = shorten(photo, IMAGE_NAME_COLUMNS);
+            let cut = if *hides { "hides in" } else { "leaves out of" };
+            lines += &format!("this {verb} what {edit} {cut} {photo}\n");
+        }
+
+        if self.uncovered.len() > NAMED_MAX {
+            let others = human::count((self.uncovered.len() - NAMED_MAX) as u64, "more photo", "more photos");
+            lines += &format!("the same goes for {others}\n");
+        }
+        lines
+    }
+}
+
+impl Edits<'_> {
+    /// What would be uncovered if `picture` were seen in the place of this photo. A picture of unknown lineage may show anything.
+    pub fn uncovered_by(
+        &self,
+        stacks: &Stacks,
+        photo: BlobHash,
+        picture: Option<&Lineage>,
+    ) -> Option<UncoveredPhoto> {
+        let name_of = |file: &BlobHash| self.album.images_of_blob(file).pop().map(|view| view.name);
+
+        let mut choices = self.choices_with_raw(stacks, photo).into_iter();
+        choices.find_map(|edit| {
+            if !self.shows_more(picture, edit) {
+                return None;
+            }
+
+            let hides = match self.places_of_both(picture, edit) {
+                Some((new, old)) if new.keeps_boxes_of(&old) && new.stays_within(&old) => return None,
+                Some((new, old)) => !new.keeps_boxes_of(&old),
+                None => self.hides(edit),
+            };
+            Some(UncoveredPhoto { photo: name_of(&photo)?, edit: name_of(&edit), hides })
+        })
+    }
+
+    /// As [`Edits::uncovered_by`], for a file of the album.
+    pub fn uncovered_by_file(&self, stacks: &Stacks, file: BlobHash) -> Option<UncoveredPhoto> {
+        let photo = stacks.top_above(&file).unwrap_or(file);
+        self.uncovered_by(stacks, photo, self.lineage(file).as_ref())
+    }
+
+    /// The picture to use where a photo becomes part of another one: its edit, if that leaves something out. The name of a version
+    /// means that version. Fails if the album shows no picture that has the photo's cuts.
+    pub fn covered_picture(&self, stacks: &Stacks, named: ImageView) -> Result<ImageView> {
+        let photo = named.image.hash;
+        if stacks.is_beneath(&photo) || self.uncovered_by_file(stacks, photo).is_none() {
+            return Ok(named);
+        }
+
+        let shown = stacks.shown(self.album, &photo).unwrap_or_else(|| named.clone());
+        match self.undone_by(stacks, photo, self.lineage(shown.image.hash).as_ref()) {
+            Some(edit) => Err(self.refusal(&named.name, edit)),
+            None => Ok(shown),
+        }
+    }
+
+    /// `None` unless both pictures can be followed back to the same original.
+    fn places_of_both(&self, picture: Option<&Lineage>, edit: BlobHash) -> Option<(Places, Places)> {
+        let picture = picture?;
+        let edit = self.lineage(edit).filter(|edit| edit.original == picture.original)?;
+        let shape = self.album.images_of_blob(&edit.original).pop()?.image.shape?;
+
+        let places = |lineage: &Lineage| Places::of(shape.width, shape.height, &lineage.steps);
+        places(picture).zip(places(&edit))
+    }
+}
