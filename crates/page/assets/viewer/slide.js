@@ -9,10 +9,12 @@ import { originText } from "./holders.js";
 import { pictureUrl } from "./image.js";
 import { playerControls, togglePlay } from "./player.js";
 
-/** Long side of a preview, of a large picture, and of the one for zooming, in pixels. */
+/** Long side of a preview, of a large picture, and of the one for zooming, in pixels. The node gives long pictures more. */
 const PREVIEW_SIDE = 512;
 const LARGE_SIDE = 2048;
 const ZOOM_SIDE = 4096;
+/** The types that the node can show larger than their previews only if its ffmpeg decodes them. Many browsers decode them too. */
+const TYPES_FOR_FFMPEG = ["image/avif", "image/jxl"];
 /** Milliseconds after which a picture that is not here is asked for again. No news tells of a preview's arrival. */
 const RETRY_MS = 4000;
 
@@ -27,6 +29,7 @@ export class Slide {
   #hasSmall;
   /** @type {Promise<boolean> | null} */
   #hasLarge = null;
+  /** Infinite if the original is in sight. */
   #sideShown = 0;
   #attempts = 0;
   /** Whether the words say that the file cannot be shown. They stay while it is tried again. */
@@ -184,6 +187,43 @@ export class Slide {
   }
 
   /**
+   * Whether the photo is an AVIF or a JPEG XL of which the node has sent no more than a preview.
+   * @param {boolean} hasLarge
+   * @param {AbortSignal} signal
+   */
+  async #lacksFfmpeg(hasLarge, signal) {
+    const { kind, local, width, height } = this.tile;
+    const shownSide = hasLarge ? Math.max(this.#picture.naturalWidth, this.#picture.naturalHeight) : 0;
+    const isReduced = shownSide <= PREVIEW_SIDE && shownSide < Math.max(width ?? 0, height ?? 0);
+    if (kind !== "photo" || !local || !isReduced || this.#me.published || this.#sideShown === Infinity) return false;
+
+    const { hash } = this.tile.shows ?? this.tile;
+    const details = await this.#api.get(`api/image/${hash}`, {}, signal).catch(() => null);
+    return TYPES_FOR_FFMPEG.includes(details?.image.media ?? "");
+  }
+
+  /** Lets a member's browser decode the file itself. A guest never gets it this way, since it may tell a place. */
+  async #loadOriginal() {
+    if (this.#me.guest) return false;
+
+    const { hash, turn } = this.tile.shows ?? this.tile;
+    const picture = h("img", { class: "viewer-picture", alt: this.#picture.alt });
+    picture.classList.toggle("sideways", turn % 180 !== 0);
+    picture.style.rotate = `${turn}deg`;
+
+    this.#loading.add(picture);
+    await sources.show(picture, this.#api.url(`original/${hash}`));
+    const isGood = await isDecoded(picture);
+    this.#loading.delete(picture);
+
+    if (isGood) {
+      this.#picture.replaceWith(picture);
+      [this.#picture, this.#sideShown] = [picture, Infinity];
+    }
+    return isGood;
+  }
+
+  /**
    * A clip lies over its small picture, so that it plays while its later frames are still being made.
    * @param {AbortSignal} signal
    */
@@ -203,7 +243,11 @@ export class Slide {
   async #showPicture(signal) {
     const hasLarge = this.tile.kind === "clip" ? this.#loadClip(signal) : (this.#hasLarge ??= this.#loadLarge(LARGE_SIDE));
     if (!this.tile.local) await this.#sayNotHere(await this.#hasSmall, signal);
-    const isLoaded = await hasLarge;
+    let isLoaded = (await hasLarge) || this.#sideShown === Infinity;
+    if (await this.#lacksFfmpeg(isLoaded, signal)) {
+      if (await this.#loadOriginal()) isLoaded = true;
+      else if (isLoaded && !signal.aborted) this.#say([t("A preview: this type of file cannot be shown any larger here.")], true);
+    }
     // Asking for the large picture fetches the original, and a guest's page gets no news of that.
     if (isLoaded && !signal.aborted && Math.max(this.#picture.naturalWidth, this.#picture.naturalHeight) > PREVIEW_SIDE) this.#say([]);
     if (signal.aborted) return;
