@@ -11,13 +11,14 @@
 //!   meta, udta    metadata, which may have the local time
 //! ```
 
-use containers::boxes::{boxes, find_box, find_box_by_path, read_number};
+use containers::boxes::{XMP_UUID, boxes, find_box, find_box_by_path, read_number};
 use containers::quicktime::{keyed_value, named_text};
 
 use super::stream_dates::exif_date_within;
 use super::{UndecodedFile, UndecodedHeader, UndecodedMedia, cut_off_message};
 use crate::location::find;
 use crate::moment::Moment;
+use crate::xmp;
 
 /// Reads the index of a film (`moov`): the size of its first track of pictures, and the date.
 pub(super) fn probe_film(kind: UndecodedMedia, bytes: &[u8]) -> Result<UndecodedHeader, &'static str> {
@@ -26,9 +27,12 @@ pub(super) fn probe_film(kind: UndecodedMedia, bytes: &[u8]) -> Result<Undecoded
     let mut tracks = boxes(index).filter(|found| found.kind == *b"trak");
     let size = tracks.find_map(|track| track_size(track.body));
     let (width, height) = size.ok_or("it has no picture, only sound")?;
-    let local = local_time(bytes, index);
+
+    let utc = stated_times(index).find_map(Moment::read).or_else(|| head_time(index, 0));
+    let local = local_time(bytes, index).or_else(|| time_in_xmp(bytes, index, utc.as_ref()));
     let is_utc = local.is_none();
-    let taken = local.or_else(|| stated_times(index).find_map(Moment::read)).or_else(|| head_time(index, 0));
+    let taken = local.or(utc);
+
     let file = UndecodedFile { kind, width, height, taken, damaged: cut_off_message(bytes) };
     Ok(UndecodedHeader { file, is_utc, stated_bytes: None })
 }
@@ -72,6 +76,19 @@ fn local_time(film: &[u8], index: &[u8]) -> Option<Moment> {
     let stated = stated_times(index).filter(is_local).find_map(Moment::read);
     // Canon, Nikon, Panasonic, Olympus and others put EXIF or the like into the user data.
     stated.or_else(by_sony).or_else(by_samsung).or_else(by_gopro).or_else(|| exif_date_within(user_data))
+}
+
+/// The date that a photo program has written as XMP. An MP4 has that in a box of its own, and a MOV in its user data.
+fn time_in_xmp(film: &[u8], index: &[u8], utc: Option<&Moment>) -> Option<Moment> {
+    let mut own_boxes = boxes(film).filter(|found| found.kind == *b"uuid");
+    let in_own_box = own_boxes.find_map(|found| found.body.strip_prefix(&XMP_UUID[..]));
+    let packet = in_own_box.or_else(|| find_box_by_path(index, &[b"udta", b"XMP_"]))?;
+
+    match utc {
+        // Editors note the day of their export as the file's date, and some programs only repeat the time in UTC.
+        Some(utc) => xmp::date(packet, xmp::TAKEN).filter(|taken| taken.second != utc.second),
+        None => xmp::capture_time(packet),
+    }
 }
 
 /// The dates in words: that of Apple's phones, then that of QuickTime, iTunes and ffmpeg. They mostly end with the time zone, and

@@ -61,6 +61,27 @@ fn only_the_names_of_known_programs_tell_a_date() {
         ("20230102_150405", time),
         ("img20230102150405", time),
         ("PXL_20230102_140405123.MP", time),
+        ("Imagem do WhatsApp de 2023-01-02 à(s) 15.04.05_a1b2c3d4", time),
+        ("WhatsApp Görsel 2023-01-02 saat 15.04.05_c201a54b", time),
+        ("Immagine WhatsApp 2023-01-02 ore 15.04.05_8215d074", time),
+        ("00000163-PHOTO-2023-01-02-15-04-05", time),
+        ("微信图片_20230102150405", time),
+        ("QQ图片20230102150405", time),
+        ("photo_12@02-01-2023_15-04-05", time),
+        ("photo_3_2023-01-02_15-04-05", time),
+        ("изображение_viber_2023-01-02_15-04-05-151", time),
+        ("KakaoTalk_Photo_2023-01-02-15-04-05 001", time),
+        ("messageImage_1672668245000", time),
+        ("00000IMG_00000_BURST20230102150405123_COVER", time),
+        ("Zrzut ekranu 2023-01-02 150405", time),
+        ("Näyttökuva 2023-1-2 kello 15.04.05", time),
+        ("Captura de pantalla 2023-01-02 a la(s) 3.04.05 p.\u{a0}m.", time),
+        ("截屏2023-01-02 下午3.04.05", time),
+        ("스크린샷 2023-01-02 오후 3.04.05", time),
+        ("스크린샷 2023-01-02 오전 12.04.05", Some("2023-01-02T00:04:05")),
+        ("2023-01-02 Paris 150405", None),
+        ("IMG_20230102_copy_150405", None),
+        ("12345678_20230102150405_n", None),
         ("IMG_20230102", None),
         ("IMG_20231302_150405", None),
         ("invoice 20230102_150405", None),
@@ -138,6 +159,36 @@ fn a_converted_film_has_the_date_of_its_content() {
 
     let reply = json_with(&album(&world), &["add-image", "films"], ZONE);
     for (name, _, taken) in films {
+        assert_eq!(added(&reply, name)["taken"], taken, "{name}");
+    }
+}
+
+#[test]
+fn a_film_has_the_date_in_its_xmp() {
+    if !are_installed(&["ffmpeg"]) {
+        return;
+    }
+    let world = World::new();
+    let converted = "-metadata creation_time=2022-12-30T10:00:00Z";
+    ffmpeg(
+        &world,
+        &format!("-f lavfi -i testsrc=size=32x32:duration=0.1 bare.mp4 {converted} converted.mp4"),
+    );
+
+    let films = [
+        ("only.mp4", "bare.mp4", "exif:DateTimeOriginal='2011-08-06T15:20:00'", "2011-08-06T15:20:00"),
+        ("both.mp4", "converted.mp4", "exif:DateTimeOriginal='2011-08-06T15:20:00'", "2011-08-06T15:20:00"),
+        ("utc.mp4", "converted.mp4", "exif:DateTimeOriginal='2022-12-30T10:00:00Z'", "2022-12-30T11:00:00"),
+        ("exported.mp4", "converted.mp4", "xmp:CreateDate='2024-01-01T10:00:00'", "2022-12-30T11:00:00"),
+    ];
+    let xmp_uuid = 0xbe7a_cfcb_97a9_42e8_9c71_9994_91e3_afac_u128.to_be_bytes();
+    for (name, source, property, _) in films {
+        let content = [&xmp_uuid[..], format!("<x><D {property}/></x>").as_bytes()].concat();
+        put(&world, &format!("films/{name}"), &[read(&world, source), iso_box(b"uuid", &content)].concat());
+    }
+
+    let reply = json_with(&album(&world), &["add-image", "films"], ZONE);
+    for (name, .., taken) in films {
         assert_eq!(added(&reply, name)["taken"], taken, "{name}");
     }
 }

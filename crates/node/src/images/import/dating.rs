@@ -5,21 +5,35 @@ use std::path::Path;
 
 use codec::Moment;
 
-/// How the names begin that go on with a day and a time, in lower case. The empty one is for `20230102_030405` of Samsung's cameras
-/// and `2023-01-02 03.04.05` of Dropbox.
-const PREFIXES: [&str; 39] = [
-    "", "img", "vid", "pano", "mvimg", "pxl", "dji", "wp", "win", "photo", "video", "signal", "screenshot",
-    "screenshot from", "screen shot", "screen recording", "screen_recording", "screenrecorder",
-    "bildschirmfoto", "bildschirmfoto vom", "bildschirmaufnahme", "capture d’écran", "capture d'écran",
-    "captura de pantalla", "captura de tela", "schermata", "schermafbeelding", "スクリーンショット",
-    "снимок экрана", "whatsapp image", "whatsapp video", "whatsapp bild", "imagen de whatsapp",
-    "immagine whatsapp", "gif", "sticker", "kakaotalk", "viber_image", "threema",
+/// How the names begin that go on with a day and a time, in lower case.
+const PREFIXES: [&str; 26] = [
+    "img", "vid", "pano", "mvimg", "pxl", "dji", "wp", "win", "p", "v", "save", "svid", "record", "photo",
+    "video", "image", "gif", "sticker", "file", "signal", "qq", "wx", "photo on", "videocapture", "snipaste",
+    "portrait",
 ];
-/// How the names begin that go on with milliseconds since 1970: those of Facebook and WeChat.
-const MILLISECOND_PREFIXES: [&str; 4] = ["fb_img", "fb_vid", "mmexport", "wx_camera"];
-/// Words between the day and the time.
-const JOINERS: [&str; 9] = ["at ", "um ", "à ", "a las ", "a la(s) ", "às ", "alle ", "om ", "в "];
-const SEPARATORS: [char; 5] = [' ', '_', '-', '.', '\u{202f}'];
+/// Messengers translate the rest of their names, but not these words. The last is in the names of a Pixel's series.
+const PROGRAM_WORDS: [&str; 13] = [
+    "whatsapp", "viber", "kakaotalk", "telegram", "threema", "skype", "wechat", "weixin", "微信", "qq图片",
+    "qq截图", "qq视频", "_burst",
+];
+/// How the names of screenshots and screen recordings begin, in the languages of macOS, Windows, GNOME and Android.
+const SCREEN_WORDS: [&str; 43] = [
+    "screenshot", "screen shot", "screen recording", "screen_recording", "screenrecord", "bildschirm",
+    "capture d", "enregistrement de l", "captura d", "grabación de pantalla", "gravação d", "schermata",
+    "istantanea", "registrazione schermo", "scherm", "skärm", "skærm", "skjerm", "näyttökuva",
+    "zrzut ekranu", "nagranie z ekranu", "snímek obrazovky", "snímka obrazovky", "képernyő",
+    "captură de ecran", "ekran ", "στιγμιότυπο", "снимок экрана", "запись экрана", "знімок екрана",
+    "צילום מסך", "スクリーンショット", "画面収録", "스크린샷", "화면 ", "截屏", "截圖", "屏幕", "螢幕",
+    "ảnh màn hình", "ảnh chụp màn hình", "jepretan layar", "cuplikan layar",
+];
+/// How the names begin that go on with milliseconds since 1970: those of Facebook, WeChat and LINE.
+const MILLISECOND_PREFIXES: [&str; 5] = ["fb_img", "fb_vid", "mmexport", "wx_camera", "messageimage"];
+/// The longest words between the day and the time, in characters, such as `at`, `à(s)`, `saat` or `a la(s)`.
+const JOINER_CHARS_MAX: usize = 12;
+/// The halves of the day, without points and spaces. They stand before or behind the time.
+const MORNING_WORDS: [&str; 8] = ["am", "오전", "上午", "凌晨", "清晨", "午前", "öö", "πμ"];
+const AFTERNOON_WORDS: [&str; 8] = ["pm", "오후", "下午", "中午", "晚上", "午後", "ös", "μμ"];
+const SEPARATORS: [char; 6] = [' ', '_', '-', '.', '\u{a0}', '\u{202f}'];
 
 /// What the clock of this machine showed at a time in UTC.
 pub(crate) fn local_time(utc: Moment) -> Moment {
@@ -35,50 +49,106 @@ pub(crate) fn by_name(path: &Path) -> Option<Moment> {
 
 fn date_in_name(name: &str) -> Option<Moment> {
     use unicode_normalization::UnicodeNormalization as _;
-    let name = name.nfc().collect::<String>().to_lowercase();
-    let name = without_message_number(&name);
-    let (prefix, mut rest) = name.split_at(name.find(|c: char| c.is_ascii_digit())?);
-    let prefix = prefix.trim_end_matches(SEPARATORS);
-    if MILLISECOND_PREFIXES.contains(&prefix) {
-        let ms: i64 = rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()?;
-        // From 2001 until now. Any other number is an id.
-        let is_time = (1_000_000_000_000..=crate::run::clock_ms() as i64).contains(&ms);
-        return Moment::from_unix(ms / 1000).filter(|_| is_time).map(local_time);
-    }
-    if !PREFIXES.contains(&prefix) {
-        return None;
-    }
-    let (year, month, day) =
-        (take_number(&mut rest, 4, 4)?, take_number(&mut rest, 2, 2)?, take_number(&mut rest, 2, 2)?);
-    // None of these programs is older.
-    let day = (2000..2100).contains(&year).then(|| format!("{year}-{month}-{day}"))?;
-    // WhatsApp counts the files of a day: `IMG-20240203-WA0001`.
-    if rest.starts_with("wa") {
-        return Moment::read(day.as_bytes());
-    }
-    rest = JOINERS.iter().find_map(|word| rest.strip_prefix(word)).unwrap_or(rest);
-    let (hour, minute, second) =
-        (take_number(&mut rest, 1, 2)?, take_number(&mut rest, 2, 2)?, take_number(&mut rest, 2, 2)?);
-    // The first number is the year, the day, or all up to the seconds or milliseconds.
-    let number = name[prefix.len()..].trim_start_matches(SEPARATORS);
-    if ![4, 8, 14, 17].contains(&number.bytes().take_while(u8::is_ascii_digit).count()) {
-        return None;
-    }
-    let hour = match rest.split(SEPARATORS).next() {
-        Some("am") => hour % 12,
-        Some("pm") => hour % 12 + 12,
-        _ => hour,
-    };
-    let time = Moment::read(format!("{day} {hour}:{minute}:{second}").as_bytes())?;
-    // Google's phones name their files in UTC.
-    Some(if prefix == "pxl" { local_time(time) } else { time })
+
+    // Names in Hebrew have invisible marks for the direction of writing.
+    let is_visible = |sign: &char| !matches!(sign, '\u{200e}' | '\u{200f}');
+    let name = name.nfc().filter(is_visible).collect::<String>().to_lowercase();
+
+    // A counter may come before the date, as in `00000163-photo-2014-06-08-08-05-39`. So each number is tried.
+    let is_digit = |sign: char| sign.is_ascii_digit();
+    let mut splits = name.match_indices(is_digit).map(|(position, _)| name.split_at(position));
+    splits
+        .find_map(|(before, rest)| if before.ends_with(is_digit) { None } else { date_behind(before, rest) })
 }
 
-/// An exported chat of WhatsApp numbers its files: `00000163-photo-2014-06-08-08-05-39`.
-fn without_message_number(name: &str) -> &str {
-    let rest = name.trim_start_matches(|c: char| c.is_ascii_digit()).strip_prefix('-');
-    rest.filter(|rest| ["photo-", "video-", "gif-", "sticker-"].iter().any(|kind| rest.starts_with(kind)))
-        .unwrap_or(name)
+/// The date at the beginning of `rest`, if the text before it names a known program.
+fn date_behind(before: &str, rest: &str) -> Option<Moment> {
+    let prefix =
+        before.trim_matches(|sign: char| sign.is_ascii_digit() || sign == '@' || SEPARATORS.contains(&sign));
+    if MILLISECOND_PREFIXES.contains(&prefix) {
+        return date_of_milliseconds(rest);
+    }
+
+    // Samsung's cameras and Dropbox begin with the date itself.
+    let is_known = before.trim_start_matches(SEPARATORS).is_empty()
+        || PREFIXES.contains(&prefix)
+        || PROGRAM_WORDS.iter().any(|word| prefix.contains(word))
+        || SCREEN_WORDS.iter().any(|word| prefix.starts_with(word));
+    if !is_known {
+        return None;
+    }
+
+    // An exported chat of Telegram has the day first: `photo_12@14-07-2023_18-22-33`.
+    let (day, behind_day) = read_day(rest, before.ends_with('@'))?;
+
+    // WhatsApp counts the files of a day: `IMG-20240203-WA0001`.
+    if behind_day.starts_with("wa") {
+        return Moment::read(day.as_bytes());
+    }
+
+    // Programs put words only behind a day that has separators. In other names a person wrote them, and any number may follow.
+    let (joiner, time) = behind_day.split_at(behind_day.find(|sign: char| sign.is_ascii_digit())?);
+    let may_have_words = (!before.is_empty() && digit_count(rest) == 4) || joiner == "at ";
+    let joiner_chars_max = if may_have_words { JOINER_CHARS_MAX } else { 0 };
+    if joiner.chars().count() > joiner_chars_max {
+        return None;
+    }
+
+    let moment = Moment::read(format!("{day} {}", read_time(joiner, time)?).as_bytes())?;
+    // Google's phones name their files in UTC.
+    Some(if prefix == "pxl" { local_time(moment) } else { moment })
+}
+
+fn date_of_milliseconds(text: &str) -> Option<Moment> {
+    let ms: i64 = text[..digit_count(text)].parse().ok()?;
+    // From 2001 until now. Any other number is an id.
+    let is_time = (1_000_000_000_000..=crate::run::clock_ms() as i64).contains(&ms);
+    Moment::from_unix(ms / 1000).filter(|_| is_time).map(local_time)
+}
+
+/// Returns the day as `2023-7-14`, and the text behind it.
+fn read_day(mut text: &str, is_day_first: bool) -> Option<(String, &str)> {
+    let (year, month, day) = if is_day_first {
+        let (day, month) = (take_number(&mut text, 2, 2)?, take_number(&mut text, 2, 2)?);
+        (take_number(&mut text, 4, 4)?, month, day)
+    } else {
+        // The first number is the year, the day, or all up to the seconds or milliseconds.
+        if ![4, 8, 14, 17].contains(&digit_count(text)) {
+            return None;
+        }
+        (take_number(&mut text, 4, 4)?, take_number(&mut text, 1, 2)?, take_number(&mut text, 1, 2)?)
+    };
+
+    // None of these programs is older.
+    (2000..2100).contains(&year).then(|| (format!("{year}-{month}-{day}"), text))
+}
+
+/// Returns the time as `15:4:5`. `joiner` has the words before it.
+fn read_time(joiner: &str, mut text: &str) -> Option<String> {
+    let hour = take_number(&mut text, 1, 2)?;
+    let minute = take_number(&mut text, 2, 2)?;
+    let second = take_number(&mut text, 2, 2)?;
+
+    // Spanish has `p. m.`, so a single letter is joined with the next word.
+    let mut words = text.split(SEPARATORS).filter(|word| !word.is_empty());
+    let mut word_behind = words.next().unwrap_or_default().to_owned();
+    if word_behind.chars().count() == 1 {
+        word_behind += words.next().unwrap_or_default();
+    }
+
+    let word_before = joiner.trim_end_matches(SEPARATORS).rsplit(SEPARATORS).next().unwrap_or_default();
+    let is_among = |words: &[&str]| words.contains(&word_before) || words.contains(&word_behind.as_str());
+    let hour = match hour {
+        1..=11 if is_among(&AFTERNOON_WORDS) => hour + 12,
+        12 if is_among(&MORNING_WORDS) => 0,
+        _ => hour,
+    };
+    Some(format!("{hour}:{minute}:{second}"))
+}
+
+/// How many digits a text begins with.
+fn digit_count(text: &str) -> usize {
+    text.bytes().take_while(u8::is_ascii_digit).count()
 }
 
 /// Takes a number from the beginning of a text, and the separators behind it.
