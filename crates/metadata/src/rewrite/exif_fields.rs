@@ -1,31 +1,22 @@
-//! Sets fields in the first directory of a file's EXIF, and gives the file EXIF if it has none.
-//!
-//! A maker's notes point into the block by positions, so nothing in it may move. A directory that grows is written anew at the end.
-
-use std::collections::BTreeMap;
+//! Changes the EXIF of a JPEG, PNG or WebP, and gives the file EXIF if it has none.
 
 use containers::blocks::Container;
 use containers::tiff::{self, Tiff};
 use containers::{in_memory, jpeg, png, webp, xmp};
 
+use super::exif_block::{Directory, ExifBlock, Value};
 use super::with_png_chunk;
 use crate::Orientation;
 
 const IMAGE_ID: u16 = 0x800d;
-const RATIONAL: u16 = 5;
-const EMPTY_BLOCK: &[u8] = b"MM\0*\0\0\0\x08\0\0\0\0\0\0";
 const JPEG_PREFIX: &[u8] = b"Exif\0\0";
 const JPEG_APP0: u8 = 0xe0;
 /// Flags in a WebP's chunk `VP8X` (RFC 9649, §2.7).
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_ALPHA: u8 = 0x10;
 
-pub(super) enum Value<'a> {
-    Short(u16),
-    /// A whole number, written as a fraction.
-    Rational(u16),
-    Text(&'a str),
-}
+/// Makes the new block of the old one.
+type Change<'a> = &'a dyn Fn(ExifBlock) -> Option<ExifBlock>;
 
 /// A JPEG that programs show turned clockwise by so many more degrees. `None` if it is no JPEG, or its EXIF has no room.
 pub fn turned_jpeg(file: &[u8], degrees: u16) -> Option<Vec<u8>> {
@@ -54,14 +45,20 @@ pub fn with_image_id(file: &[u8], id: &str) -> Option<Vec<u8>> {
     with_fields(file, &[(IMAGE_ID, Value::Text(id))])
 }
 
+/// The file with these fields in the first directory.
 pub(super) fn with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+    with_exif(file, &|mut block| block.set(Directory::First, fields).map(|()| block))
+}
+
+/// The file with changed EXIF. `None` if it has another format, or no room for the new block.
+pub(super) fn with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
     match Container::of(file)? {
-        Container::Jpeg(0) => jpeg_with_fields(file, fields),
-        Container::Webp => webp_with_fields(file, fields),
+        Container::Jpeg(0) => jpeg_with_exif(file, change),
+        Container::Webp => webp_with_exif(file, change),
         Container::Png => {
             let old = png::chunks(file, png::CHUNKS_START).find(|chunk| chunk.kind == *b"eXIf");
             let old_block = old.and_then(|chunk| file.get(in_memory(&chunk.body)));
-            with_png_chunk(file, b"eXIf", &block_with_fields(old_block, fields)?)
+            with_png_chunk(file, b"eXIf", &change(ExifBlock::new(old_block))?.into_bytes())
         }
         _ => None,
     }
@@ -75,9 +72,9 @@ fn jpeg_segment(file: &[u8], head: &[u8]) -> Option<std::ops::Range<usize>> {
     bodies.find(|body| file[body.clone()].starts_with(head))
 }
 
-fn jpeg_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+fn jpeg_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
     let old = jpeg_segment(file, JPEG_PREFIX);
-    let block = block_with_fields(old.clone().map(|body| &file[body]), fields)?;
+    let block = change(ExifBlock::new(old.clone().map(|body| &file[body])))?.into_bytes();
     let length = u16::try_from(2 + JPEG_PREFIX.len() + block.len()).ok()?;
 
     // JFIF has to stay the first segment.
@@ -91,7 +88,7 @@ fn jpeg_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>>
     )
 }
 
-fn webp_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
+fn webp_with_exif(file: &[u8], change: Change<'_>) -> Option<Vec<u8>> {
     let chunks = || webp::chunks(file, webp::CHUNKS_START);
     let content = |kind: &[u8; 4]| file.get(in_memory(&chunks().find(|chunk| chunk.kind == *kind)?.body));
 
@@ -113,7 +110,7 @@ fn webp_with_fields(file: &[u8], fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>>
     for chunk in chunks().filter(|chunk| !matches!(&chunk.kind, b"VP8X" | b"EXIF" | b"XMP ")) {
         push(&chunk.kind, file.get(in_memory(&chunk.body))?);
     }
-    push(b"EXIF", &block_with_fields(content(b"EXIF"), fields)?);
+    push(b"EXIF", &change(ExifBlock::new(content(b"EXIF")))?.into_bytes());
     if let Some(packet) = content(b"XMP ") {
         push(b"XMP ", packet);
     }
@@ -132,56 +129,4 @@ fn extended_webp_header(lossless: &[u8]) -> Option<Vec<u8>> {
     let flags = if (bits >> 28) & 1 == 1 { WEBP_HAS_ALPHA } else { 0 };
 
     Some([&[flags, 0, 0, 0][..], &width[..3], &height[..3]].concat())
-}
-
-fn block_with_fields(old: Option<&[u8]>, fields: &[(u16, Value<'_>)]) -> Option<Vec<u8>> {
-    let readable = old.and_then(Tiff::new).filter(|exif| exif.bytes().len() >= 8);
-    let exif = readable.or_else(|| Tiff::new(EMPTY_BLOCK))?;
-    let number = |value: usize, width: usize| {
-        let mut bytes = vec![0; width];
-        exif.write(&mut bytes, value as u64);
-        bytes
-    };
-
-    let mut block = exif.bytes().to_vec();
-    let mut new_entries = BTreeMap::new();
-    for (tag, value) in fields {
-        let (kind, count, mut bytes) = match *value {
-            Value::Short(short) => (tiff::SHORT, 1, number(short.into(), 2)),
-            Value::Rational(whole) => (RATIONAL, 1, [number(whole.into(), 4), number(1, 4)].concat()),
-            Value::Text(text) => (tiff::ASCII, text.len() + 1, [text.as_bytes(), &[0]].concat()),
-        };
-        if bytes.len() > 4 {
-            bytes = number(append(&mut block, &bytes), 4);
-        }
-        bytes.resize(4, 0);
-
-        let entry = [number((*tag).into(), 2), number(kind.into(), 2), number(count, 4), bytes].concat();
-        match exif.find_first(*tag) {
-            Some(old) => block[old.value_field - 8..old.value_field + 4].copy_from_slice(&entry),
-            None => _ = new_entries.insert(*tag, entry),
-        }
-    }
-    if new_entries.is_empty() {
-        return Some(block);
-    }
-
-    for old in exif.entries(exif.first_ifd()) {
-        new_entries.insert(old.tag, block[old.value_field - 8..old.value_field + 4].to_vec());
-    }
-    let mut directory = number(new_entries.len(), 2);
-    directory.extend(new_entries.into_values().flatten());
-    directory.extend(number(exif.next_ifd(exif.first_ifd()).unwrap_or(0), 4));
-
-    let position = append(&mut block, &directory);
-    exif.write(&mut block[4..8], position as u64);
-    Some(block)
-}
-
-/// Returns where the bytes begin, which is at an even position.
-fn append(block: &mut Vec<u8>, bytes: &[u8]) -> usize {
-    let position = block.len().next_multiple_of(2);
-    block.resize(position, 0);
-    block.extend(bytes);
-    position
 }

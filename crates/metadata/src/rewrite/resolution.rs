@@ -6,7 +6,8 @@ use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
 use containers::{Budget, Pieces, Source, png};
 
-use super::exif_fields::{Value, with_fields};
+use super::exif_block::Value;
+use super::exif_fields::with_fields;
 use super::with_png_chunk;
 
 const X_RESOLUTION: u16 = 0x011a;
@@ -64,9 +65,10 @@ impl Resolution {
                 with_png_chunk(file, b"pHYs", &[&per_metre[..], &per_metre, &[1]].concat())
             }
             Container::Webp => {
+                let dots = [(u32::from(self.0), 1)];
                 let fields = [
-                    (X_RESOLUTION, Value::Rational(self.0)),
-                    (Y_RESOLUTION, Value::Rational(self.0)),
+                    (X_RESOLUTION, Value::Fractions(&dots)),
+                    (Y_RESOLUTION, Value::Fractions(&dots)),
                     (RESOLUTION_UNIT, Value::Short(EXIF_INCH)),
                 ];
                 with_fields(file, &fields)

@@ -12,7 +12,7 @@ use containers::{Source, jpeg, png, webp, xmp};
 
 use super::png_chunk;
 
-const INTEROPERABILITY_IFD: u16 = 0xa005;
+pub(super) const INTEROPERABILITY_IFD: u16 = 0xa005;
 /// The maker's notes, and the fields that point to pictures: strips, tiles, further directories, a JPEG.
 const PICTURE_TAGS: [u16; 8] = [0x927c, 0x0111, 0x0117, 0x0144, 0x0145, 0x014a, 0x0201, 0x0202];
 /// Texts that are stored as bytes: the user's comment, and the five fields of Windows.
@@ -27,8 +27,14 @@ const JPEG_START: [u8; 3] = [0xff, 0xd8, 0xff];
 
 /// Overwrites the second pictures in the file of an edit.
 pub fn wipe_second_pictures(file: &mut [u8]) {
-    for (start, cover) in covers(&*file) {
-        for (old, new) in file.iter_mut().skip(start as usize).zip(cover) {
+    let covers = covers(&*file);
+    overwrite(file, covers);
+}
+
+/// Writes each of these runs of bytes at its position.
+pub(super) fn overwrite(file: &mut [u8], runs: Vec<(u64, Vec<u8>)>) {
+    for (start, run) in runs {
+        for (old, new) in file.iter_mut().skip(start as usize).zip(run) {
             *old = new;
         }
     }
@@ -36,6 +42,15 @@ pub fn wipe_second_pictures(file: &mut [u8]) {
 
 /// The bytes that take the place of a file's EXIF and XMP, each with their position.
 pub(crate) fn covers(file: &(impl Source + ?Sized)) -> Vec<(u64, Vec<u8>)> {
+    replacements(file, &clean_exif, &clean_xmp)
+}
+
+/// What these two functions make of a file's EXIF and XMP, each with its position. Both must keep the length.
+pub(super) fn replacements(
+    file: &(impl Source + ?Sized),
+    clean_exif: &dyn Fn(&[u8]) -> Vec<u8>,
+    clean_xmp: &dyn Fn(&[u8]) -> Vec<u8>,
+) -> Vec<(u64, Vec<u8>)> {
     match Container::of(file) {
         Some(Container::Jpeg(start)) => {
             let headers = jpeg::segments(file, start).take_while(|segment| segment.marker != jpeg::SCAN);
@@ -134,7 +149,7 @@ fn copy_harmless_entries(exif: Tiff<'_>, directory: usize, clean: &mut [u8]) {
     }
 }
 
-fn is_harmless(entry: &Entry, value: &[u8]) -> bool {
+pub(super) fn is_harmless(entry: &Entry, value: &[u8]) -> bool {
     if PICTURE_TAGS.contains(&entry.tag) {
         return false;
     }
