@@ -11,6 +11,7 @@ use messages::Code;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::error::{self, Result};
+use crate::output_format;
 use crate::serve::PORT;
 
 /// The exit status by which shells know that Ctrl-C ended a program.
@@ -28,7 +29,7 @@ pub struct Equalize {
     /// Picture to read
     #[arg(value_name = "FILE")]
     from: PathBuf,
-    /// File to write (default: FILE's name with -EQUALIZED, in the current folder)
+    /// File to write; its ending chooses the format: .jpg, .png or .webp (default: FILE's name with -EQUALIZED, in the current folder)
     #[arg(short, long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Address of the service
@@ -51,6 +52,10 @@ impl Equalize {
                 "give the path of a picture",
             )
         })?;
+        if let Some(out) = &self.out {
+            output_format::check_name(out, &bytes)?;
+        }
+
         let session = Session::open(&self.service, self.login_file.as_deref()).await?;
 
         let mut interrupt = signal(SignalKind::interrupt())?;
@@ -63,14 +68,10 @@ impl Equalize {
         status.clear();
 
         let Some(outcome) = outcome else { exit_after_ctrl_c(&session, picture_id).await };
-        let (file, mut result) = outcome?;
+        let (file, result) = outcome?;
         let result_name = file.result_name.as_deref().unwrap_or_default();
         let out = self.out.unwrap_or_else(|| default_out(&self.from, result_name));
-        if result_name.ends_with(".jpg")
-            && out.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("png"))
-        {
-            result = convert_to_png(&result).await?;
-        }
+        let result = output_format::convert_for(&out, result).await?;
         std::fs::write(&out, result).map_err(|error| {
             let hint = "the service still has the result; choose another file with -o";
             error::new(Code::Denied, format!("cannot write {}: {error}", out.display()), hint)
@@ -118,13 +119,6 @@ async fn exit_after_ctrl_c(session: &Session, picture_id: Option<String>) -> ! {
         eprintln!("  the service may still have the picture: {}", terminal::clean(&failure.message));
     }
     std::process::exit(INTERRUPTED)
-}
-
-/// The service answers a photo with a JPEG, but a file that the user has named `.png` must be a PNG.
-async fn convert_to_png(jpeg: &[u8]) -> Result<Vec<u8>> {
-    let picture = decoder::Decoder::own().decode(jpeg).await.map_err(|error| error::explained(&error))?;
-    let png = codec::encode_file(codec::Media::Png, &picture.decoded.raster, &picture.decoded.metadata);
-    Ok(png.map_err(|error| error::explained(&error))?.bytes)
 }
 
 /// The file to write if the user has named none. Only the format is taken from the service's name for the result, as the service

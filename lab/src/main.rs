@@ -17,6 +17,7 @@ mod kinds;
 mod listening;
 mod needs;
 mod objects;
+mod output_format;
 mod records;
 mod rpc;
 mod separate;

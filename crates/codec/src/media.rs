@@ -113,7 +113,8 @@ impl Media {
     }
 
     /// Whether it is camera RAW: the data of the sensor, and a JPEG of the photo.
-    pub(crate) const fn is_raw(self) -> bool {
+    #[doc(hidden)]
+    pub const fn is_raw(self) -> bool {
         !matches!(
             self,
             Media::Jpeg | Media::Png | Media::Gif | Media::Webp | Media::Bmp | Media::Tiff | Media::Heic

@@ -10,6 +10,7 @@ mod avif_grid;
 mod bare_copy;
 mod frame_times;
 mod matroska;
+mod origin;
 mod playing_copy;
 mod raw_preview;
 mod reader;
@@ -29,6 +30,8 @@ use platform::process::MemoryWatch;
 
 pub use abilities::{can_encode, h264_encoder, missing_decoder};
 pub use avif_grid::AvifGrid;
+#[doc(hidden)]
+pub use origin::FilmOrigin;
 pub use playing_copy::make_playing_copy;
 pub use raw_preview::RawPreview;
 pub use reader::{VideoReader, first_frame};

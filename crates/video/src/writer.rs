@@ -12,7 +12,7 @@ use platform::process::installed_program;
 
 use super::abilities::{frame_rate_option, h264_encoder};
 use super::sound_track::sound_arguments;
-use super::{FfmpegProcess, Result, file_argument, matroska};
+use super::{FfmpegProcess, FilmOrigin, Result, file_argument, matroska};
 
 /// The last filters before H.264. Many players need an even width and height, so the last row or column may be doubled. They guess
 /// the colours of a video that does not name them, and differently for each size.
@@ -55,6 +55,12 @@ struct Frame {
 impl VideoWriter {
     /// Writes into the file at `path`. The caller has created it as a temporary file, so ffmpeg is told to overwrite it (`-y`).
     pub fn new(path: &Path, sound: Option<SoundSource>) -> Result<VideoWriter> {
+        VideoWriter::with_origin(path, sound, &FilmOrigin::default())
+    }
+
+    /// The same for a film that states when and where it was taken.
+    #[doc(hidden)]
+    pub fn with_origin(path: &Path, sound: Option<SoundSource>, origin: &FilmOrigin) -> Result<VideoWriter> {
         let mut command = installed_program("ffmpeg");
         command.args(["-y", "-v", "error", "-f", "matroska", "-i", "pipe:0"]);
         if let Some(sound) = sound {
@@ -76,6 +82,7 @@ impl VideoWriter {
         ]);
         // The pixel format that all players know, and the index at the beginning of the file.
         command.args(["-pix_fmt", "yuv420p", "-movflags", "+faststart"]);
+        command.args(origin.arguments());
         command.args(["-f", "mp4"]).arg(file_argument(path)).stdin(Stdio::piped()).stdout(Stdio::null());
         // An encoder looks many frames ahead. For the largest frames that needs more memory than a decoder may have.
         let mut ffmpeg = FfmpegProcess::start_unwatched(&mut command)?;

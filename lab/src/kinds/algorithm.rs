@@ -5,6 +5,7 @@ use lab_client::AlgorithmCall;
 use messages::Code;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use versions::finishing::{LastTouches, SourceFacts};
 
 use super::filter::{join_notes, result_file, still_note};
 use super::{
@@ -25,24 +26,34 @@ pub const KIND: Kind<PictureTask, Box<PictureResult>> = Kind {
 struct JobInput {
     hash: String,
     recipe: String,
+    /// Whether the result gets its last touches. An album gives those to its versions when they leave it.
+    #[serde(default)]
+    finishes: bool,
 }
 
 fn plan(task: &PictureTask, stage: i64, outputs: &[Value]) -> Result<NextStage<Box<PictureResult>>> {
     if let [result] = outputs {
         return from_json(result).map(NextStage::Done);
     }
-    let input = JobInput { hash: task.hash.clone(), recipe: task.recipe.clone() };
+    let input =
+        JobInput { hash: task.hash.clone(), recipe: task.recipe.clone(), finishes: !task.is_for_album };
     let job = task.new_job(KIND.name, JobPosition { stage, index: 0 }, task.memory, &input);
     Ok(NextStage::Jobs(vec![job]))
 }
 
 /// The program gets only pixels, never the user's file. What it writes is decoded as carefully as an upload.
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
-    let JobInput { hash, recipe } = from_json(&input)?;
+    let JobInput { hash, recipe, finishes } = from_json(&input)?;
     let call = AlgorithmCall::parse(&recipe)?;
-    let picture =
-        context.decoder.decode(&context.load(&hash).await?).await.map_err(|error| explained(&error))?;
+    let file = context.load(&hash).await?;
+    let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
     let source = &picture.decoded;
+    let touches = match finishes {
+        true => LastTouches::like_source(SourceFacts::of_bytes(&file), &source.probe),
+        false => LastTouches::default(),
+    };
+    drop(file);
+
     let (media, metadata, note) = (source.probe.media, source.metadata.clone(), still_note(source));
     let png = blocking(move || codec::encode_file(Media::Png, &picture.decoded.raster, &Metadata::default()));
     let png = png.await?.map_err(|error| explained(&error))?.bytes;
@@ -64,7 +75,8 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
         let raster = &made.decoded.raster;
         let media = result_media(media, raster);
         let encoded = codec::encode_file(media, raster, &metadata).map_err(|error| explained(&error));
-        encoded.map(|encoded| result_file(encoded.bytes, media, (raster.width, raster.height), note))
+        let size = (raster.width, raster.height);
+        encoded.map(|encoded| result_file(touches.give_to(encoded.bytes), media, size, note))
     });
     let (bytes, result) = encode.await??;
     Ok(to_json(PictureResult { hash: context.store(&bytes).await?, ..result }))

@@ -10,6 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use codec::{Media, Metadata};
 use filters::{Channels, Raster, Samples};
 use serde::{Deserialize, Serialize};
+use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
 use super::{JobContext, PictureResult, from_json, result_media, to_json};
 use crate::error::{Result, explained, internal};
@@ -38,6 +39,20 @@ struct Source {
     metadata: String,
     /// What is wrong with the source, if it is damaged.
     damaged: Option<String>,
+    /// The last three fields are the result's [`LastTouches`]. A worker of an earlier release does not send them.
+    dots_per_inch: Option<u16>,
+    taken: Option<String>,
+    place: Option<(f64, f64)>,
+}
+
+impl Source {
+    fn last_touches(&self) -> LastTouches {
+        LastTouches {
+            resolution: self.dots_per_inch.map(Resolution),
+            origin: Origin { taken: self.taken.clone(), place: self.place },
+            wipes_second_pictures: false,
+        }
+    }
 }
 
 /// The four kinds of [`Metadata`] in base64, in the order of its fields.
@@ -49,6 +64,7 @@ struct StoredMetadata([Option<String>; 4]);
 pub(super) async fn cut_picture(hash: &str, bands_max: u32, context: &JobContext) -> Result<Vec<Band>> {
     let file = context.load(hash).await?;
     let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
+    let touches = LastTouches::like_source(SourceFacts::of_bytes(&file), &picture.decoded.probe);
     drop(file);
     let decoded = &picture.decoded;
     let raster = &decoded.raster;
@@ -59,6 +75,9 @@ pub(super) async fn cut_picture(hash: &str, bands_max: u32, context: &JobContext
         media: decoded.probe.media.mime().into(),
         metadata: context.store(to_json(stored_metadata).to_string().as_bytes()).await?,
         damaged: decoded.damaged.clone(),
+        dots_per_inch: touches.resolution.map(|resolution| resolution.0),
+        taken: touches.origin.taken,
+        place: touches.origin.place,
     };
     let mut bands = Vec::new();
     let row_samples = raster.width as usize * raster.channels.count();
@@ -106,9 +125,10 @@ pub(super) async fn join_bands(bands: Vec<Band>, context: &JobContext) -> Result
     let media = result_media(Media::from_mime(&source.media).unwrap_or(Media::Png), &raster);
     let encoded = blocking(move || codec::encode_file(media, &raster, &metadata)).await?;
     let encoded = encoded.map_err(|error| explained(&error))?;
+    let bytes = source.last_touches().give_to(encoded.bytes);
     Ok(PictureResult {
-        hash: context.store(&encoded.bytes).await?,
-        size: encoded.bytes.len() as i64,
+        hash: context.store(&bytes).await?,
+        size: bytes.len() as i64,
         media: media.mime().into(),
         width,
         height,

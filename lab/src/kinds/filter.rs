@@ -19,6 +19,7 @@ use steadying::SteadyFrames;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 use versions::clip::{BoundedFile, Frames as _, OpenedClip};
+use versions::finishing::{LastTouches, SourceFacts};
 use versions::person_search::finds_nobody;
 
 use super::{
@@ -75,7 +76,12 @@ async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     let file = context.load(&hash).await?;
     let picture = context.decoder.decode(&file).await.map_err(|error| explained(&error))?;
     let (media, has_more_frames) = (picture.decoded.probe.media, picture.decoded.probe.frames_ignored);
-    let make_result = if is_for_album { make_version } else { make_file };
+    let facts = SourceFacts::of_bytes(&file);
+    let make_result = move |source: &Decoded, recipe: &Recipe| match is_for_album {
+        true => make_version(source, recipe),
+        false => make_file(source, facts, recipe),
+    };
+
     let (bytes, result) = if has_more_frames && versions::clip::may_be_clip(&file) {
         drop(picture);
         let stop = CancellationToken::new();
@@ -130,8 +136,8 @@ pub(super) fn join_notes(notes: [Option<String>; 2]) -> Option<String> {
     notes.into_iter().flatten().reduce(|first, second| format!("{first}; {second}"))
 }
 
-/// Applies the recipe and encodes the result.
-fn make_file(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
+/// Applies the recipe and encodes and finishes the result.
+fn make_file(source: &Decoded, facts: SourceFacts, recipe: &Recipe) -> Result<ResultFile> {
     let raster = recipe.apply(&source.raster, &mut |_| ControlFlow::Continue(()));
     let raster = raster.map_err(|error| explained(&error))?;
     let media = result_media(source.probe.media, &raster);
@@ -139,10 +145,11 @@ fn make_file(source: &Decoded, recipe: &Recipe) -> Result<ResultFile> {
     let encoded = codec::encode_file(media, &raster, &metadata).map_err(|error| explained(&error))?;
     let size = (raster.width, raster.height);
     drop(raster);
+    let bytes = LastTouches::after_recipe(facts, &source.probe, recipe).give_to(encoded.bytes);
 
     let nobody_note = finds_nobody(recipe, &source.raster).then(|| NOBODY_NOTE.to_owned());
     let note = join_notes([still_note(source), nobody_note]);
-    Ok(result_file(encoded.bytes, media, size, note))
+    Ok(result_file(bytes, media, size, note))
 }
 
 /// As [`make_file`], for an album, where a filtered picture is called a *version*.

@@ -3,12 +3,11 @@
 
 use std::path::Path;
 
-use codec::Media;
-
 use super::run_blocking;
-use commands::api::{Code, Failure, Result};
+use commands::api::{Failure, Result};
 use decoder::explain::{self, ExplainedError as _};
 use decoder::{Decoder, Picture};
+pub use versions::finishing::media_for;
 
 /// Reads a file and decodes it. `decoder` does that in a child process.
 pub async fn decode_file(decoder: &Decoder, from: &Path) -> Result<Picture> {
@@ -33,19 +32,5 @@ pub async fn read_file(decoder: &Decoder, from: &Path, strip_gps: bool) -> Resul
         Ok((found.bytes.unwrap_or(bytes), [found.unread, found.texts].concat()))
     } else {
         Ok((bytes, Vec::new()))
-    }
-}
-
-/// The image format for the ending of a file's name.
-pub fn media_for(to: &Path) -> Result<Media> {
-    let ending = to.extension().and_then(|ending| ending.to_str());
-    match ending.map(str::to_ascii_lowercase).as_deref() {
-        Some("png") => Ok(Media::Png),
-        Some("jpg" | "jpeg") => Ok(Media::Jpeg),
-        Some("webp") => Ok(Media::Webp),
-        _ => {
-            let message = format!("cannot write {}: unknown file type", to.display());
-            Err(Failure::new(Code::Usage, message, "use a name that ends in .png, .jpg or .webp"))
-        }
     }
 }

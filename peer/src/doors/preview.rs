@@ -21,6 +21,7 @@ use commands::turned;
 use commands::ui::{Meter, Ui, picture};
 use decoder::explain::ExplainedError as _;
 use decoder::{self, Decoder};
+use versions::finishing::{LastTouches, SourceFacts};
 
 /// A report, and a drawing for the terminal if there is one.
 pub type ReportWithDrawing<T> = Result<(T, Option<String>)>;
@@ -93,8 +94,8 @@ fn filter_for_preview(
             metadata = metadata.without_face_boxes();
         }
         let encoded = codec::encode_file(media, &raster, &metadata).map_err(|e| e.failure())?;
-        let stored = std::fs::File::open(&shown.image.path).ok();
-        let bytes = commands::apply::LastTouches::new(stored, &options.recipe).give_to(encoded.bytes);
+        let facts = std::fs::File::open(&shown.image.path).map(SourceFacts::read).unwrap_or_default();
+        let bytes = LastTouches::after_recipe(facts, &source.probe, &options.recipe).give_to(encoded.bytes);
         replace_file(out, &bytes)?;
         report.path = Some(out.display().to_string());
         report.size = Some(bytes.len() as u64);

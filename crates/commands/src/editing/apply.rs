@@ -6,8 +6,6 @@ use filters::{PictureFeature, Recipe};
 
 use crate::arguments::recipe_words::{liked_name, outline};
 use crate::editing::generated_background::BackgroundWish;
-#[doc(hidden)]
-pub use crate::editing::loose_file::LastTouches;
 use crate::editing::nobody::NobodyFound;
 use crate::prelude::*;
 #[doc(hidden)]

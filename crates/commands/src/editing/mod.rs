@@ -6,7 +6,6 @@ pub(crate) mod filters;
 mod generated_background;
 pub(crate) mod lab;
 mod lab_hints;
-mod loose_file;
 pub(crate) mod nobody;
 pub(crate) mod recipe_names;
 pub(crate) mod stage;

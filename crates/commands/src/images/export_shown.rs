@@ -5,7 +5,7 @@ use node::blobs::discard_if_damaged;
 use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
-use super::finished::{FinishedFile, Finishing};
+use super::finished::{FileRecipient, FinishedFile, Finishing};
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
@@ -178,7 +178,7 @@ async fn make(
     transfers::end_use(node, vec![file]);
 
     match stored {
-        Ok(bytes) => finishing.finish(&node.decoder, bytes).await,
+        Ok(bytes) => finishing.finish(&node.decoder, bytes, FileRecipient::Member).await,
         Err(error) => {
             discard_if_damaged(node, file).await;
             Err(write_failure(&error))

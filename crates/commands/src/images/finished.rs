@@ -1,5 +1,6 @@
-//! The *finished file* of a picture, which `export --shown` writes and the gallery's Download gives. It is upright, and an edit has
-//! the resolution of its original and no second picture.
+//! The *finished file* of a picture, which `export --shown` writes and the gallery's Download gives. It is upright, and has the date
+//! and the place that the album shows. An edit has the resolution of its original and no second picture. An original that is neither
+//! edited nor turned is not finished: it stays byte for byte.
 //!
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG.
@@ -8,7 +9,8 @@ use codec::Media;
 use crdt::fact::Image;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{Resolution, turned_jpeg, wipe_second_pictures};
+use metadata::rewrite::turned_jpeg;
+use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
 use super::turning::turned;
 use crate::common::transfers;
@@ -25,6 +27,24 @@ pub struct Finishing {
     media: String,
     changes_format: bool,
     dots_per_inch: Option<u16>,
+    /// The date that the album shows.
+    #[serde(default)]
+    taken: Option<String>,
+    /// The place that the album shows. Before [`Finishing::prepare`] it is only one that a member has set.
+    #[serde(default)]
+    place: Option<(f64, f64)>,
+    /// Whether the original may state a place that its edit lacks.
+    #[serde(skip)]
+    loses_place: bool,
+}
+
+/// Who gets a finished file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum FileRecipient {
+    Member,
+    /// A guest or a visitor. They are not told the album's places, so no place is added to their file.
+    Outsider,
 }
 
 #[doc(hidden)]
@@ -48,14 +68,23 @@ fn media_after_turn(stored: Media) -> Option<Media> {
 }
 
 impl Finishing {
-    /// For a picture in the stack of `photo`. `None` if the stored file is finished, or nothing can be done with it, as with a film.
-    pub(crate) fn of(album: &Album, picture: &Image, photo: &Image) -> Option<Self> {
+    /// For a picture in the stack of `photo`. It gets the date and the place of `named`, which is one of the two. `None` if the stored
+    /// file is finished, or nothing can be done with it, as with a film.
+    pub(crate) fn of(album: &Album, picture: &Image, photo: &Image, named: &Image) -> Option<Self> {
         let turn = album.turn(&picture.hash);
+        if turn == 0 && picture.version.is_none() {
+            return None;
+        }
+
+        let taken = named.taken.clone().or_else(|| photo.taken.clone());
+        let place = album.place(&named.hash).or_else(|| album.place(&photo.hash));
+
+        // A clip cannot be turned, so it can only gain these two.
         let is_clip = picture
             .version
             .as_ref()
             .is_some_and(|version| versions::clip::is_clip_engine(&version.pixel_engine));
-        if is_clip || (turn == 0 && picture.version.is_none()) {
+        if is_clip && taken.is_none() && place.is_none() {
             return None;
         }
 
@@ -67,16 +96,20 @@ impl Finishing {
 
         let stored = media_of(picture)?;
         let media = match stored {
-            Media::Webp if media_of(photo) != Some(Media::Webp) => Media::Png,
+            Media::Webp if !is_clip && media_of(photo) != Some(Media::Webp) => Media::Png,
             _ => media_after_turn(stored)?,
         };
         let original = picture.version.as_ref().map(|_| photo.hash.hex());
+        let loses_place = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
         Some(Finishing {
             turn,
             original,
             media: media.mime().to_owned(),
             changes_format: media != stored,
             dots_per_inch: None,
+            taken,
+            place,
+            loses_place,
         })
     }
 
@@ -99,15 +132,16 @@ impl Finishing {
     pub(crate) fn turning(file: &[u8], turn: u16) -> Option<Self> {
         let stored = Media::sniff(file).ok()?;
         let media = media_after_turn(stored)?;
-        let resolution =
-            Resolution::read(std::io::Cursor::new(file)).filter(|resolution| !resolution.is_default());
 
         Some(Finishing {
             turn,
             original: None,
             media: media.mime().to_owned(),
             changes_format: media != stored,
-            dots_per_inch: resolution.map(|resolution| resolution.0),
+            dots_per_inch: dots_per_inch(Resolution::read(std::io::Cursor::new(file))),
+            taken: None,
+            place: None,
+            loses_place: false,
         })
     }
 
@@ -129,7 +163,7 @@ impl Finishing {
         }
     }
 
-    /// Fetches the stored file, and looks up the resolution. Errors: `not_found` if the file does not come.
+    /// Fetches the stored file, and looks up the resolution and the place. Errors: `not_found` if the file does not come.
     pub(crate) async fn prepare(
         &mut self,
         node: &Handle,
@@ -140,29 +174,48 @@ impl Finishing {
         transfers::require(node, file, name, progress_sender).await?;
 
         let original = self.original.as_deref().and_then(BlobHash::from_hex).unwrap_or(file);
-        let resolution = find_resolution(node, file, original, name, progress_sender).await?;
-        self.dots_per_inch = resolution.map(|resolution| resolution.0);
+        let needs_original = self.loses_place && self.place.is_none();
+        let files = SourceFiles { picture: file, original, needs_original };
+        let facts = find_source_facts(node, files, name, progress_sender).await?;
+
+        self.dots_per_inch = dots_per_inch(facts.resolution);
+        self.place = self.place.or(facts.place);
         Ok(())
     }
 
     /// Errors: those of the decoder, if the picture has to be written anew.
-    pub async fn finish(&self, decoder: &Decoder, mut bytes: Vec<u8>) -> Result<FinishedFile> {
+    pub async fn finish(
+        &self,
+        decoder: &Decoder,
+        mut bytes: Vec<u8>,
+        recipient: FileRecipient,
+    ) -> Result<FinishedFile> {
+        let mut lacks_turn = false;
+
         if self.original.is_some() {
-            wipe_second_pictures(&mut bytes);
+            bytes = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(bytes);
         }
 
         if self.turn != 0 || self.changes_format {
             if let Some(jpeg) = turned_jpeg(&bytes, self.turn) {
                 bytes = jpeg;
-            } else if is_clip(decoder, &bytes).await? {
-                return Ok(FinishedFile { bytes, lacks_turn: self.turn != 0 });
-            } else {
+            } else if !is_clip(decoder, &bytes).await? {
                 bytes = self.write_anew(decoder, &bytes).await?;
+            } else if self.original.is_some() {
+                lacks_turn = self.turn != 0;
+            } else {
+                // An original that cannot be turned is untouched.
+                return Ok(FinishedFile { bytes, lacks_turn: self.turn != 0 });
             }
         }
 
-        let with_resolution = self.dots_per_inch.and_then(|dots| Resolution(dots).written_into(&bytes));
-        Ok(FinishedFile { bytes: with_resolution.unwrap_or(bytes), lacks_turn: false })
+        let place = self.place.filter(|_| recipient == FileRecipient::Member);
+        let touches = LastTouches {
+            resolution: self.dots_per_inch.map(Resolution),
+            origin: Origin { taken: self.taken.clone(), place },
+            wipes_second_pictures: false,
+        };
+        Ok(FinishedFile { bytes: touches.give_to(bytes), lacks_turn })
     }
 
     async fn write_anew(&self, decoder: &Decoder, bytes: &[u8]) -> Result<Vec<u8>> {
@@ -185,31 +238,54 @@ async fn is_clip(decoder: &Decoder, bytes: &[u8]) -> Result<bool> {
     Ok(clip.map_err(|error| error.failure())?.is_some())
 }
 
-/// The resolution of a picture that is here, unless it is the default. A version has only that in EXIF, so without one its original
-/// is fetched, if a connected member has it.
-pub(crate) async fn find_resolution(
+fn dots_per_inch(resolution: Option<Resolution>) -> Option<u16> {
+    resolution.filter(|resolution| !resolution.is_default()).map(|resolution| resolution.0)
+}
+
+/// A picture that is on this computer, and the file that it goes back to.
+pub(crate) struct SourceFiles {
+    pub picture: BlobHash,
+    pub original: BlobHash,
+    /// Whether the original is worth fetching even if the picture has a resolution.
+    pub needs_original: bool,
+}
+
+/// The resolution and the place that the original states, or else the picture. A version has only what was in EXIF, so without a
+/// resolution its original is fetched, if a connected member has it.
+pub(crate) async fn find_source_facts(
     node: &Handle,
-    picture: BlobHash,
-    original: BlobHash,
+    SourceFiles { picture, original, needs_original }: SourceFiles,
     name: &str,
     progress_sender: &ProgressSender,
-) -> Result<Option<Resolution>> {
+) -> Result<SourceFacts> {
     let read = |file: BlobHash| {
         let blobs = node.blobs.clone();
-        blocking(move || Resolution::read(std::fs::File::open(blobs.path(&file.0)?).ok()?))
+        blocking(move || {
+            let opened = blobs.path(&file.0).and_then(|path| std::fs::File::open(path).ok());
+            opened.map(SourceFacts::read).unwrap_or_default()
+        })
     };
 
-    let mut resolution = read(original).await;
-    if resolution.is_none() && picture != original {
-        resolution = read(picture).await;
+    let of_picture = read(picture).await;
+    if picture == original {
+        return Ok(of_picture);
     }
 
+    let is_wanted = needs_original || of_picture.resolution.is_none();
     let can_be_fetched =
         move |node: &mut Node| !node.engine.is_here(&original) && transfers::is_within_reach(node, &original);
-    if resolution.is_none() && node.with(can_be_fetched).await? {
+    let is_fetched = is_wanted && node.with(can_be_fetched).await?;
+    if is_fetched {
         transfers::download(node, vec![original], name, progress_sender).await?;
-        resolution = read(original).await;
+    }
+
+    let of_original = read(original).await;
+    if is_fetched {
         transfers::end_use(node, vec![original]);
     }
-    Ok(resolution.filter(|resolution| !resolution.is_default()))
+
+    Ok(SourceFacts {
+        resolution: of_original.resolution.or(of_picture.resolution),
+        place: of_original.place.or(of_picture.place),
+    })
 }

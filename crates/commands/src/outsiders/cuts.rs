@@ -8,10 +8,10 @@ use std::sync::OnceLock;
 use crdt::fact::{Image, Version};
 use crdt::note::Field;
 use node::stacks::{Reach, Stacks};
+pub(crate) use versions::finishing::has_cut;
 
 use crate::prelude::*;
 
-const CUTTING_FILTERS: [&str; 5] = ["crop", "unskew", "straighten", "hide", "background"];
 /// After one of these, the same numbers mean another part of the photo.
 const MOVING_FILTERS: [&str; 6] = ["crop", "unskew", "straighten", "rotate", "flip", "resize"];
 /// Most versions of versions that are followed. Entries may also claim to be made of each other.
@@ -19,11 +19,6 @@ pub(crate) const GENERATIONS_MAX: usize = 64;
 
 fn filter_of(step: &str) -> &str {
     step.split(':').next().unwrap_or(step)
-}
-
-/// Whether a stored recipe, or one step of it, has a cut.
-pub(crate) fn has_cut(recipe: &str) -> bool {
-    recipe.split('+').any(|step| CUTTING_FILTERS.contains(&filter_of(step)))
 }
 
 pub(crate) fn has_hide(recipe: &str) -> bool {

@@ -18,7 +18,7 @@ use super::edition::Edition;
 use super::space::WebSpace;
 use crate::common::transfers;
 use crate::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
-use crate::images::finished::Finishing;
+use crate::images::finished::{FileRecipient, Finishing};
 use crate::images::turning::turned;
 use crate::images::watch_folder::has_run_out_of_time;
 use crate::prelude::*;
@@ -155,7 +155,7 @@ impl Maker {
         mask.apply(0, &mut bytes);
 
         let Some(finishing) = Finishing::turning(&bytes, turn) else { return Ok(bytes) };
-        Ok(finishing.finish(&self.node.decoder, bytes).await?.bytes)
+        Ok(finishing.finish(&self.node.decoder, bytes, FileRecipient::Outsider).await?.bytes)
     }
 
     /// Seals and sends content, with one piece in memory.

@@ -71,7 +71,7 @@ impl Download {
         let reader = RangeReader::new(&gallery.node, &self.album_id, &file.hash, 0..stored_size);
         let stored = reader.through(&self.mask).into_bytes().await?;
 
-        match Box::pin(finishing.finish(decoder, stored)).await {
+        match Box::pin(finishing.finish(decoder, stored, self.recipient)).await {
             Ok(finished) => Ok(finished.bytes),
             Err(failure) => {
                 Err(Failure { message: format!("{}: {}", file.name, failure.message), ..failure })

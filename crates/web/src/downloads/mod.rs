@@ -28,9 +28,10 @@ use super::responses::{Answer, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
-    Borrow, Code, Failure, FinishedList, ListFinished, OriginalFile, OriginalFiles, Originals, PageImage,
-    Result,
+    Borrow, Code, Failure, FileRecipient, FinishedList, ListFinished, OriginalFile, OriginalFiles, Originals,
+    PageImage, Result,
 };
+use commands::sharing::Guest;
 use commands::ui::json;
 
 /// Every browser saves this type, and none displays it.
@@ -49,6 +50,7 @@ struct Download {
     crcs: Vec<OnceLock<u32>>,
     /// For the one file of a guest.
     mask: NameMask,
+    recipient: FileRecipient,
     /// By the hashes of the files that are not sent as they are stored.
     finished: BTreeMap<String, finished::Finished>,
 }
@@ -78,7 +80,10 @@ struct PreparedDownload {
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
 pub async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Answer {
     let answer = async {
-        let download = Download::of(&gallery, album, read_json(body).await?, NameMask::default()).await?;
+        // Guests have no route to here.
+        let wish = read_json(body).await?;
+        let download =
+            Download::of(&gallery, album, wish, NameMask::default(), FileRecipient::Member).await?;
         let OriginalFiles { files, missing, .. } = &download.originals;
         let prepared = PreparedDownload {
             path: format!("download/{}", gallery.downloads.add(download.clone())),
@@ -115,10 +120,13 @@ pub async fn send_original(
     let answer = async {
         let file = find_in_album(&gallery.node, &album, &hash).await?;
         let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
+        let is_guest = request.extensions.get::<Guest>().is_some();
+        let recipient = if is_guest { FileRecipient::Outsider } else { FileRecipient::Member };
+
         let finished = request.uri.query() == Some("finished");
         let wish =
             DownloadRequest { images: vec![PageImage { hash, name: file.name }], stacks: false, finished };
-        send(gallery.clone(), Download::of(&gallery, album, wish, mask).await?, &request).await
+        send(gallery.clone(), Download::of(&gallery, album, wish, mask, recipient).await?, &request).await
     };
     or_failure(answer.await)
 }
@@ -151,6 +159,7 @@ impl Download {
         album_id: String,
         wish: DownloadRequest,
         mask: NameMask,
+        recipient: FileRecipient,
     ) -> Result<Arc<Download>> {
         let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
         let FinishedList { stored: mut originals, mut finishings } =
@@ -166,7 +175,7 @@ impl Download {
 
         let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
         let crcs = vec![OnceLock::new(); hashes.len()];
-        let mut download = Download { album_id, crcs, originals, mask, finished: BTreeMap::new() };
+        let mut download = Download { album_id, crcs, originals, mask, recipient, finished: BTreeMap::new() };
 
         let mut last_read = None;
         for (index, hash) in hashes.into_iter().enumerate() {

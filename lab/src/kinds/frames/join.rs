@@ -1,11 +1,11 @@
-//! The last job for a film or a clip: writes the painted frames into a file. A film becomes an MP4 with the sound of its source, a
-//! GIF stays a GIF, and a WebP a WebP.
+//! The last job for a film or a clip: writes the painted frames into a file. A film becomes an MP4 with the sound, date and place
+//! of its source, a GIF stays a GIF, and a WebP a WebP.
 
 use codec::clip::{GifWriter, WebpWriter};
 use codec::{ClipWriter, Media, Metadata};
 use messages::Code;
 use versions::clip::BoundedFile;
-use video::{SoundSource, VideoWriter};
+use video::{FilmOrigin, SoundSource, VideoWriter};
 
 use super::{Frame, FrameStore, MP4, Source, fetch_film, on_thread, temporary_file};
 use crate::error::{self, Result, explained};
@@ -40,9 +40,11 @@ pub(super) async fn join(
 async fn join_film(hash: &str, frames: Vec<Frame>, context: &JobContext) -> Result<Written> {
     let ((film, format), result) = (fetch_film(hash, context).await?, temporary_file()?);
     let (path, sound) = (result.to_path_buf(), SoundSource { video: film.to_path_buf(), format });
-    let size =
-        on_thread(context, move |store| write(&frames, &mut VideoWriter::new(&path, Some(sound))?, store))
-            .await?;
+    let size = on_thread(context, move |store| {
+        let origin = FilmOrigin::read(&sound.video);
+        write(&frames, &mut VideoWriter::with_origin(&path, Some(sound), &origin)?, store)
+    })
+    .await?;
     if tokio::fs::metadata(&result).await?.len() > store::BLOB_BYTES_MAX {
         let why = format!(
             "the result has more than {} MiB; use a shorter film, or add +resize:1280",

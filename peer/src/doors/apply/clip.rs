@@ -101,15 +101,19 @@ fn filter(
     stop: &CancellationToken,
 ) -> Result<Outcome> {
     let ClipOptions { from, to, kind, recipe, pool, tile, .. } = options;
-    let Source { mut frames, info, metadata, engine, media, location_unsure, sound } = source;
+    let Source { mut frames, info, metadata, engine, media, location_unsure, sound, origin } = source;
     let self_test = run_self_test(&recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = NewFile::beside(&to)?;
     let buffered_file = || file.second_handle().map(BufWriter::new).map_err(|e| write_failure(&to, &e));
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
-        ClipKind::Webp => Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata)),
-        ClipKind::Mp4 => Box::new(video::VideoWriter::new(file.path(), sound)?),
+        ClipKind::Webp => {
+            let is_video = media.is_none();
+            let metadata = if is_video { origin.for_picture() } else { metadata };
+            Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata))
+        }
+        ClipKind::Mp4 => Box::new(video::VideoWriter::with_origin(file.path(), sound, &origin)?),
     };
     if kind == ClipKind::Webp {
         // Of the three encoders, the self-test covers only this one.

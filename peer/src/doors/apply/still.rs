@@ -13,14 +13,16 @@ use std::time::Instant;
 use codec::{Media, Probe, SelfTest};
 use filters::{Recipe, Shape};
 use tokio_util::sync::CancellationToken;
+use versions::finishing::{LastTouches, SourceFacts};
 
+use super::clip_source::film_origin;
 use super::in_rows::{self, Outcome};
 use super::{Applied, filter_progress, ms_since, round_ms};
 use crate::doors::image_file::read_file;
 use crate::doors::new_file::{NewFile, write_failure};
 use crate::doors::run_blocking;
 use commands::api::{ApplyReport, Result};
-use commands::apply::{LastTouches, finds_nobody};
+use commands::apply::finds_nobody;
 use commands::ui::{Meter, Ui};
 use decoder::child::Memory;
 use decoder::explain::{ExplainedError as _, read_head};
@@ -76,23 +78,25 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
-            // A frame has no metadata, so it tells no location.
-            Some(format) => Ok((first_frame_as_png(job.from.clone(), format).await?, Vec::new())),
+            Some(format) => Ok((first_frame_as_png(job.from.clone(), format, strip_gps).await?, Vec::new())),
             None => read_file(decoder, &job.from, strip_gps).await,
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
     let (bytes, location_unsure) = read?;
-    let touches = LastTouches::new(Some(std::io::Cursor::new(&bytes)), &job.recipe);
+    let mut facts = SourceFacts::of_bytes(&bytes);
+    facts.place.take_if(|_| strip_gps);
+
     let job = Arc::new(job);
     let start = Instant::now();
     let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
     let Written { file, shape, pixel_hash, encoder, filter_ms, encode_ms } = written;
     let decode_ms = ms_since(start) - filter_ms - encode_ms;
 
-    let (to, media) = (job.to.clone(), job.media);
+    let to = job.to.clone();
+    let touches = LastTouches::after_recipe(facts, &source.probe, &job.recipe);
     let finish = move || {
-        let touched = file.second_handle().and_then(|handle| touches.give_to_file(handle, media));
+        let touched = file.second_handle().and_then(|handle| touches.give_to_file(handle));
         touched.map_err(|error| write_failure(&to, &error))?;
         file.finish()
     };
@@ -121,11 +125,11 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
     Ok(Some(Applied { report, found_nobody: source.found_nobody }))
 }
 
-/// The first frame of a video, in a form that is read as any other picture.
-async fn first_frame_as_png(video: PathBuf, format: &'static str) -> Result<Vec<u8>> {
+/// The first frame of a video with the video's date and place, in a form that is read as any other picture.
+async fn first_frame_as_png(video: PathBuf, format: &'static str, strip_gps: bool) -> Result<Vec<u8>> {
     run_blocking(move || {
         let frame = video::first_frame(&video, format)?;
-        let png = codec::encode_file(Media::Png, &frame, &codec::Metadata::default());
+        let png = codec::encode_file(Media::Png, &frame, &film_origin(&video, strip_gps).for_picture());
         png.map(|png| png.bytes).map_err(|error| error.failure())
     })
     .await?

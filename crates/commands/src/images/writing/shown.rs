@@ -25,7 +25,7 @@ pub(crate) fn finished_images(
     let mut listed = Vec::new();
 
     let mut list = |picture: &ImageView, photo: &ImageView, named: &ImageView, is_wanted: bool| {
-        let finishing = Finishing::of(album, &picture.image, &photo.image);
+        let finishing = Finishing::of(album, &picture.image, &photo.image, &named.image);
         let name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
         if is_wanted {
             listed.push((names.len(), picture.image.hash, picture.image.size, named.clone(), finishing));

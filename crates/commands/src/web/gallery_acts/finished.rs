@@ -3,7 +3,7 @@
 use super::{OriginalFile, OriginalFiles, Originals};
 use crate::common::transfers;
 #[doc(hidden)]
-pub use crate::images::finished::{FinishedFile, Finishing};
+pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing};
 use crate::images::writing::shown::finished_images;
 use crate::prelude::*;
 

@@ -5,13 +5,14 @@ use std::ops::ControlFlow;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
-use metadata::rewrite::{Resolution, wipe_second_pictures, with_image_id};
+use metadata::rewrite::with_image_id;
 use node::together::load_background;
 use versions::VersionError;
+use versions::finishing::{LastTouches, Resolution};
 
 use crate::editing::filter::EditKind;
 use crate::editing::versions::{apply_with_progress, make_version, read_image_bytes, store_version};
-use crate::images::finished::find_resolution;
+use crate::images::finished::{SourceFiles, find_source_facts};
 use crate::outsiders::cuts::Lineage;
 use crate::prelude::*;
 
@@ -66,19 +67,20 @@ impl Jobs {
             };
 
         let original = job.lineage.as_ref().map_or(source.hash, |lineage| lineage.original);
-        let resolution = find_resolution(node, source.hash, original, &job.name, progress_sender).await?;
+        let files = SourceFiles { picture: source.hash, original, needs_original: false };
+        let facts = find_source_facts(node, files, &job.name, progress_sender).await?;
         let file = std::mem::take(&mut version.bytes);
-        version.bytes = blocking(move || as_own_photo(file, resolution)).await;
+        version.bytes = blocking(move || as_own_photo(file, facts.resolution)).await;
 
         store_version(node, source, &recipe, version).await.map(Some)
     }
 }
 
 /// Nothing will say that this file is an edit, so it is cleaned now and not on its way out.
-fn as_own_photo(mut file: Vec<u8>, resolution: Option<Resolution>) -> Vec<u8> {
+fn as_own_photo(file: Vec<u8>, resolution: Option<Resolution>) -> Vec<u8> {
     let id = blake3::hash(&file).to_hex();
-    wipe_second_pictures(&mut file);
-    let file = resolution.and_then(|resolution| resolution.written_into(&file)).unwrap_or(file);
+    let file =
+        LastTouches { resolution, wipes_second_pictures: true, ..LastTouches::default() }.give_to(file);
 
     // Albums know files by their bytes. Without an id this one would be the version that the same recipe makes.
     with_image_id(&file, &id[..ID_DIGITS]).unwrap_or(file)

@@ -1,0 +1,105 @@
+//! When and where a film was taken, for the files that are made of it.
+
+use std::fs::File;
+use std::path::Path;
+
+use codec::FilmOutline;
+use containers::boxes::{find_box_by_path, read_number};
+use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
+use versions::finishing::{Origin, read_place};
+
+/// No time zone is further from UTC.
+const ZONE_OFFSET_MAX: SignedDuration = SignedDuration::from_hours(15);
+/// All time zones are multiples of a quarter of an hour.
+const ZONE_STEP_SECONDS: i64 = 15 * 60;
+
+/// The date and the place of a film. The default has neither.
+#[derive(Debug, Clone, Default)]
+pub struct FilmOrigin {
+    /// What the camera's clock showed.
+    local: Option<DateTime>,
+    /// The time in the head of an MP4, which is the only one that most players read.
+    utc: Option<Timestamp>,
+    place: Option<(f64, f64)>,
+}
+
+impl FilmOrigin {
+    /// Reads the film's metadata by the same rules as an album does. What cannot be read is left out.
+    pub fn read(film: &Path) -> FilmOrigin {
+        let Ok(file) = File::open(film) else { return FilmOrigin::default() };
+        let (local, utc) = read_times(&file).unwrap_or_default();
+        FilmOrigin { local, utc, place: read_place(&file) }
+    }
+
+    pub fn without_place(self) -> FilmOrigin {
+        FilmOrigin { place: None, ..self }
+    }
+
+    /// The metadata for a picture of this film. If the film has only UTC, the picture gets this computer's time, as in an album.
+    pub fn for_picture(&self) -> codec::Metadata {
+        let local = self.local.or_else(|| Some(TimeZone::system().to_datetime(self.utc?)));
+        let origin = Origin { taken: local.map(|time| time.to_string()), place: self.place };
+        codec::Metadata { exif: origin.to_exif(), ..codec::Metadata::default() }
+    }
+
+    /// The arguments with which ffmpeg writes it into an MP4, as the boxes `mvhd`, `©day` and `loci`.
+    pub(crate) fn arguments(&self) -> Vec<String> {
+        let mut tags = Vec::new();
+
+        // Without a time in UTC the head gets the local time, as many cameras write it.
+        if let Some(utc) = self.utc.or_else(|| TimeZone::UTC.to_timestamp(self.local?).ok()) {
+            tags.push(format!("creation_time={utc}"));
+        }
+        if let Some(local) = self.local {
+            tags.push(format!("date={local}{}", self.zone().unwrap_or_default()));
+        }
+        if let Some((latitude, longitude)) = self.place {
+            tags.push(format!("location={latitude:+09.5}{longitude:+010.5}/"));
+        }
+
+        tags.into_iter().flat_map(|tag| ["-metadata".to_owned(), tag]).collect()
+    }
+
+    /// The camera's time zone, such as `+0200`, if the two times tell it. Equal times may both be local.
+    fn zone(&self) -> Option<String> {
+        let seconds = offset(self.local?, self.utc?).as_secs();
+        if seconds == 0 || seconds % ZONE_STEP_SECONDS != 0 {
+            return None;
+        }
+
+        let sign = if seconds < 0 { '-' } else { '+' };
+        let minutes = seconds.abs() / 60;
+        Some(format!("{sign}{:02}{:02}", minutes / 60, minutes % 60))
+    }
+}
+
+/// The local time of a film, and its time in UTC.
+fn read_times(file: &File) -> Option<(Option<DateTime>, Option<Timestamp>)> {
+    let outline = FilmOutline::read(file, file.metadata().ok()?.len()).ok()?;
+    let header = codec::read_undecoded_header(outline.bytes())?.ok()?;
+    let taken: DateTime = header.file.taken?.second.parse().ok()?;
+
+    if header.is_utc {
+        return Some((None, TimeZone::UTC.to_timestamp(taken).ok()));
+    }
+
+    // After a conversion, the head has the day of that conversion.
+    let utc = head_time(outline.bytes()).filter(|utc| offset(taken, *utc).abs() <= ZONE_OFFSET_MAX);
+    Some((Some(taken), utc))
+}
+
+/// The time in the box `mvhd`, which counts the seconds since 1904. From the box's version 1 on it has 8 bytes.
+fn head_time(film: &[u8]) -> Option<Timestamp> {
+    const SECONDS_UNTIL_1970: i64 = 2_082_844_800;
+    let head = find_box_by_path(film, &[b"moov", b"mvhd"])?;
+    let width = if *head.first()? == 0 { 4 } else { 8 };
+
+    let seconds = i64::try_from(read_number(head, 4, width)?).ok()?;
+    Timestamp::from_second(seconds - SECONDS_UNTIL_1970).ok()
+}
+
+fn offset(local: DateTime, utc: Timestamp) -> SignedDuration {
+    local.duration_since(TimeZone::UTC.to_datetime(utc))
+}
