@@ -37,6 +37,7 @@ mod clips;
 mod command;
 mod computer;
 mod connections;
+mod dated_picture;
 mod downloads;
 mod entrances;
 mod films;

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Request as HttpRequest, State};
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::{get, post};
 
 use super::away::Works::{Anywhere, AtHome};
 use super::away::{PageRoutes, only_at_home};
+use super::dated_picture::with_date;
 use super::page_files::page_file;
 use super::responses::{Answer, json_response};
 use super::{
@@ -58,7 +59,11 @@ fn table(gallery: &Gallery) -> PageRoutes {
         .route(&path("original/{hash}"), Anywhere, get(downloads::send_original))
         .route(&path("film/{hash}"), Anywhere, get(films::send_film))
         .route(&path("small/{hash}"), Anywhere, get(picture_routes::send_small_picture))
-        .route(&path("large/{hash}"), Anywhere, get(picture_routes::send_large_picture))
+        .route(
+            &path("large/{hash}"),
+            Anywhere,
+            get(picture_routes::send_large_picture).layer(from_fn(with_date)),
+        )
         .route(&path("filtered/{hash}"), AtHome, get(picture_routes::send_filtered_picture))
         .route(&path("made/{hash}/{first}"), AtHome, get(picture_routes::send_stage_rows))
         .nest(&path_prefix, uploads::routes())

@@ -132,10 +132,11 @@ export class Api {
    * The address of an image's picture, or of the version that it shows. It changes with the turn, so that the browser asks again.
    * @param {"small" | "large"} size
    * @param {{hash: string, album_ids?: string[], turn?: number | null, shows?: {hash: string, turn: number} | null}} image
+   * @param {Query} [query]
    */
-  picture(size, image) {
+  picture(size, image, query) {
     const { hash, turn } = image.shows ?? image;
-    return this.of(image).url(`${size}/${hash}`, { turn: turn || null });
+    return this.of(image).url(`${size}/${hash}`, { turn: turn || null, ...query });
   }
 
   /**

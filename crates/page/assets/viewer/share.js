@@ -1,5 +1,5 @@
 // Hands a photo to the system's sheet for sharing. It is the large picture: a JPEG that any app takes, as the album shows it,
-// and without the place.
+// with its date and without the place.
 
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
@@ -18,7 +18,8 @@ let isLoading = false;
 export async function share(api, tile) {
   if (isLoading) return;
   isLoading = true;
-  const blob = await withProgress(t("Downloading…"), ({ signal }) => sources.blob(api.picture("large", tile), { signal })).catch(showError);
+  const address = api.picture("large", tile, { taken: tile.taken });
+  const blob = await withProgress(t("Downloading…"), ({ signal }) => sources.blob(address, { signal })).catch(showError);
   isLoading = false;
   if (!blob) return;
   const name = `${tile.name.replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::word_of;
+use crate::dated_picture::with_date;
 use crate::guard::single_value;
 use crate::in_album::InAlbum;
 use crate::limits::GUEST_PIECE_BYTES_MIN;
@@ -33,7 +34,7 @@ pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/api/image/{hash}", get(show_image))
         .route("/api/talk/{hash}", post(super::talk::talk))
         .route("/small/{hash}", get(picture_routes::send_small_picture))
-        .route("/large/{hash}", get(picture_routes::send_large_picture))
+        .route("/large/{hash}", get(picture_routes::send_large_picture).layer(from_fn(with_date)))
         .route("/film/{hash}", get(films::send_film).layer(from_fn(with_copy_unless_given)))
         .route("/original/{hash}", get(downloads::send_original).layer(from_fn(only_if_given)))
         .merge(

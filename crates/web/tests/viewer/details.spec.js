@@ -166,13 +166,15 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
 
 test("the heart is five stars, Share gets the picture, and the menu is short", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
+  await album.run(alice, "set-date", "photo-1.jpg", "--to", "1974-08-17");
   // Browsers on Linux have no sheet. This one refuses once, as a real one does when the tap was too long ago.
   await page.addInitScript(() => {
     window.shared = [];
     navigator.canShare = () => true;
     navigator.share = async ({ files: [file] }) => {
       const { width } = await createImageBitmap(file);
-      if (window.shared.push([file.name, file.type, width > 512]) === 1) throw new DOMException("too late", "NotAllowedError");
+      const hasDate = (await file.text()).includes("1974:08:17 ");
+      if (window.shared.push([file.name, file.type, width > 512, hasDate]) === 1) throw new DOMException("too late", "NotAllowedError");
     };
   });
   const { control } = viewerOf(page);
@@ -184,7 +186,7 @@ test("the heart is five stars, Share gets the picture, and the menu is short", a
   }
   await control("Share").press("Enter");
   await page.locator(".toast").getByRole("button", { name: "Share" }).click();
-  await expect.poll(() => page.evaluate(() => window.shared[1])).toEqual(["photo-1.jpg", "image/jpeg", true]);
+  await expect.poll(() => page.evaluate(() => window.shared[1])).toEqual(["photo-1.jpg", "image/jpeg", true, true]);
   await control("More").press("Enter");
   await expect(page.getByRole("menuitem").last()).toHaveText("Move to the trash");
   expect(await page.getByRole("menuitem").count()).toBeLessThanOrEqual(6);
