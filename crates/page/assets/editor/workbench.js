@@ -5,6 +5,7 @@ import { confirm, menu } from "../core/dialogs.js";
 import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
 import { errorText, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
+import { closedByBack } from "../core/router.js";
 import { useCompareStyle } from "../viewer/compare.js";
 import { adjustPanel } from "./adjust.js";
 import { Catalog } from "./catalog.js";
@@ -212,7 +213,14 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
     event.preventDefault();
   }
 
-  // A phone's gesture for "back" cancels the dialog; a browser's button changes the address.
+  // The editor takes its entry in the history again, because the user may decide to stay.
+  const setOpen = closedByBack(() => {
+    setOpen(true);
+    tryLeaving();
+  });
+  setOpen(true);
+
+  // A phone's gesture for "back" cancels the dialog, and does not touch the history.
   element.addEventListener("cancel", (event) => {
     event.preventDefault();
     if (event.cancelable) tryLeaving();
@@ -225,6 +233,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
   draft.follow(showDraft);
   return new Promise((resolve) =>
     element.addEventListener("close", () => {
+      setOpen(false);
       element.remove();
       resolve(result);
     }),

@@ -1,7 +1,7 @@
 // Keeps the viewer and the page's address in step: each photo has an address, and Back closes the viewer.
 
 import { showError } from "../core/feedback.js";
-import { go } from "../core/router.js";
+import { go, goBack } from "../core/router.js";
 
 /** A published album has shorter ids in place of hashes. */
 const PHOTO_AT_END = /\/photo\/([0-9a-f]{22,64})$/;
@@ -71,7 +71,7 @@ export class PhotoAddress {
       onClose: (/** @type {string} */ last) => {
         [this.#viewer, this.#hash] = [null, null];
         if (signal.aborted || !PHOTO_AT_END.test(location.hash)) return;
-        if (this.#cameFromTimeline) history.back();
+        if (this.#cameFromTimeline) goBack();
         else go(this.#list, { replace: true });
         this.#cameFromTimeline = false;
         onClose(last);

@@ -5,7 +5,7 @@ import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
-import { addressParts } from "../core/router.js";
+import { addressParts, closedByBack } from "../core/router.js";
 import { sources } from "../core/sources.js";
 import { month, monthName } from "../core/text.js";
 import { chooseFiles } from "../upload/choose.js";
@@ -62,6 +62,8 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   signal.throwIfAborted();
 
   const choice = me.guest && !me.may_download ? null : new Choice(tiles, () => showChoice());
+  const setChoosing = closedByBack(() => choice?.end());
+  signal.addEventListener("abort", () => setChoosing(false));
   const bar = choice && new ChoiceBar({ api, me, moreActions }, choice);
   const head = {
     title: h("h1", { dir: "auto" }, me.album),
@@ -95,6 +97,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   signal.addEventListener("abort", () => lastPlaces.set(base, tiles.isByDay && !tiles.isFiltered && !tiles.isOldestFirst ? grid.place : 0));
 
   function showChoice() {
+    setChoosing(Boolean(choice?.isActive) && !signal.aborted);
     const hadFocus = [titleBar, bar?.element].some((element) => element?.contains(document.activeElement));
     const hasBegunOrEnded = titleBar.hidden !== Boolean(choice?.isActive);
     titleBar.hidden = grid.element.classList.toggle("choosing", Boolean(choice?.isActive));

@@ -5,6 +5,7 @@ import { button, fill, h } from "../core/dom.js";
 import { locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
+import { closedByBack } from "../core/router.js";
 import { guestTalkSection } from "../sharing/guest_talk.js";
 import { peopleSection } from "../people/section.js";
 import { factSection } from "./facts.js";
@@ -38,6 +39,7 @@ function ratingSection() {
 export class Panel {
   #body = h("div", { class: "viewer-panel-body" });
   #onOpen;
+  #setOpen;
   /** @type {import("./talk.js").Section[]} */
   #sections = [];
   /** @type {HTMLElement | null} */
@@ -47,6 +49,7 @@ export class Panel {
   /** @param {{onClose: () => unknown, onOpen: (entry: import("./image.js").Entry) => unknown}} listeners */
   constructor({ onClose, onOpen }) {
     this.#onOpen = onOpen;
+    this.#setOpen = closedByBack(onClose);
     const close = button({ label: t("Close the details"), icon: "close", kind: "plain", iconOnly: true, onClick: onClose });
     const head = h("div", { class: "viewer-panel-head" }, h("h2", null, t("Details")), close);
     let startY = 0;
@@ -64,6 +67,7 @@ export class Panel {
    * @param {import("./talk.js").Subject | null} subject
    */
   turnTo(subject) {
+    this.#setOpen(subject !== null);
     this.#visit.abort();
     this.#visit = new AbortController();
     this.#sections = [];

@@ -133,6 +133,11 @@ class Viewer {
     }, signal);
 
     // A phone's back button closes a dialog without a key.
+    this.#dialog.addEventListener("cancel", (event) => {
+      if (!event.cancelable || !this.#panel.isOpen) return;
+      event.preventDefault();
+      this.#showDetails(false);
+    });
     this.#dialog.addEventListener("close", () => this.#dialog.open || this.#leave());
     document.addEventListener("fullscreenchange", () => this.#stayOnTop(), { signal });
     document.body.append(this.#dialog);
