@@ -3,6 +3,7 @@
 import { remindOfWords } from "./account/reminder.js";
 import { show as showAll } from "./all/view.js";
 import { albumApi, ApiError, home } from "./core/api.js";
+import { interrupt } from "./core/dialogs.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
@@ -131,7 +132,7 @@ addEventListener("hashchange", async () => {
     if (shown !== before) return;
     if (view?.navigate) return void view.navigate(placeOfAddress()?.parts ?? []);
   }
-  for (const dialog of document.querySelectorAll("dialog")) if (dialog.matches(".sheet:not(:has(.outlasts-view)), .menu")) dialog.close();
+  for (const dialog of document.querySelectorAll("dialog")) if (dialog.matches(".sheet:not(:has(.outlasts-view)), .menu")) interrupt(dialog);
   show();
 });
 

@@ -1,6 +1,7 @@
 // The album's chat.
 
 import { button, emptyState, fill, fillList, h } from "../core/dom.js";
+import { keepDraft } from "../core/drafts.js";
 import { showError, toast } from "../core/feedback.js";
 import { locale, t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -76,6 +77,7 @@ export async function chat(context) {
   }
 
   const input = h("input", { "aria-label": t("Message"), placeholder: t("Write to all members"), autocomplete: "off", enterkeyhint: "send", dir: "auto" });
+  const setDraft = keepDraft(input, "chat", api.id);
   /** Messages are sent one after another, so that they keep their order. */
   let sending = Promise.resolve();
   const submit = (/** @type {Event} */ event) => {
@@ -83,11 +85,13 @@ export async function chat(context) {
     const text = input.value.trim();
     if (!text) return;
     input.value = "";
+    setDraft("");
     sending = sending.then(async () => {
       try {
         await api.run("say", { text });
       } catch (error) {
         input.value = `${text} ${input.value}`.trim();
+        setDraft(input.value);
         return showError(error);
       }
       await load().catch(showError);

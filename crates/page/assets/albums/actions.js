@@ -63,6 +63,7 @@ async function describe({ api }) {
   const value = known.albums.find(({ id }) => id === api.id)?.description ?? "";
   const answer = await formDialog({
     title: t("Describe the album"),
+    subject: String(api.id),
     fields: h("label", { class: "field" }, t("Description"), h("textarea", { name: "text", value, rows: 3, dir: "auto" })),
     yes: t("Save"),
     submit: ({ text }) => api.run("describe-album", { text: text.trim() || null }),

@@ -1,14 +1,35 @@
 // Modal dialogs and menus. Each is in the document only while it is open.
 
 import { button, h, icon } from "./dom.js";
+import { forgetDrafts, keepDrafts } from "./drafts.js";
 import { t } from "./language.js";
+import { closedByBack } from "./router.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {import("./dom.js").ButtonOptions} ButtonOptions */
 
+const TEXT_FIELD = "textarea, input:not([type=checkbox]):not([type=radio]):not([type=range]):not([type=search])"; // untranslated
+
+/** The dialogs that were closed without a decision, and so keep their drafts. @type {WeakSet<HTMLDialogElement>} */
+const interrupted = new WeakSet();
+
+/**
+ * Closes a dialog that the user has neither saved nor cancelled. What was typed in it is there when it opens again.
+ * @param {HTMLDialogElement} element
+ */
+export function interrupt(element) {
+  if (element.open) interrupted.add(element);
+  element.close();
+}
+
 /** @param {HTMLDialogElement} element */
 function open(element) {
-  element.addEventListener("close", () => element.remove());
+  const setOpen = closedByBack(() => interrupt(element));
+  setOpen(true);
+  element.addEventListener("close", () => {
+    setOpen(false);
+    element.remove();
+  });
   // The shortcuts of the view beneath must not see these keys.
   element.addEventListener("keydown", (event) => event.stopPropagation());
   document.body.append(element);
@@ -17,22 +38,37 @@ function open(element) {
 }
 
 /**
- * Closes a dialog at a click on its backdrop, but not at the end of a drag that began inside.
+ * Closes a dialog at a click on its backdrop, but not at the end of a drag that began inside. Once something is typed, the click is
+ * taken for a slip: a password would not be kept.
  * @param {HTMLDialogElement} element
  */
 function closeAtBackdrop(element) {
   let beganOutside = false;
+  let hasTyping = false;
+  element.addEventListener("input", ({ target, isTrusted }) => (hasTyping ||= isTrusted && target instanceof Element && target.matches(TEXT_FIELD)));
   element.addEventListener("pointerdown", ({ target }) => (beganOutside = target === element));
-  element.addEventListener("click", ({ target }) => beganOutside && target === element && element.close());
+  element.addEventListener("click", ({ target }) => beganOutside && target === element && !hasTyping && interrupt(element));
+}
+
+/** @type {(element: HTMLDialogElement, title: string, subject?: string) => void} */
+function keepDraftsUntilDecision(element, title, subject) {
+  keepDrafts(element, title, subject);
+
+  // Escape cancels. A phone's gesture for Back sends the same event `cancel`, but without a key.
+  let isEscape = false;
+  element.addEventListener("keydown", ({ key }) => (isEscape = key === "Escape"));
+  element.addEventListener("cancel", ({ target }) => target === element && !isEscape && interrupted.add(element));
+  element.addEventListener("close", () => interrupted.has(element) || forgetDrafts(element));
 }
 
 /**
  * Opens a dialog. A button that is given by its options closes the dialog after its `onClick`, unless that resolves to false.
- * One that is given as an element is left as it is.
- * @param {{title: string, body?: Child, buttons?: (HTMLElement | ButtonOptions | null | false)[]}} options
+ * One that is given as an element is left as it is. Typed text is kept as a draft; `subject` says what it is about, if neither the
+ * title nor the address does.
+ * @param {{title: string, subject?: string, body?: Child, buttons?: (HTMLElement | ButtonOptions | null | false)[]}} options
  * @returns {HTMLDialogElement}
  */
-export function dialog({ title, body, buttons = [] }) {
+export function dialog({ title, subject, body, buttons = [] }) {
   /** @type {(options: ButtonOptions) => HTMLElement} */
   const closing = (options) =>
     button({ ...options, onClick: async (event) => (await options.onClick?.(event)) === false || element.close() });
@@ -50,6 +86,7 @@ export function dialog({ title, body, buttons = [] }) {
     ),
   );
   closeAtBackdrop(element);
+  keepDraftsUntilDecision(element, title, subject);
   return open(element);
 }
 

@@ -1,7 +1,8 @@
-// Forms that wait for the node. After a failure they say why, and keep what was typed.
+// Forms that wait for the node. After a failure they say why, and keep what was typed. It stays a draft until it is saved or cancelled.
 
 import { closed, dialog } from "./dialogs.js";
 import { button, fill, h } from "./dom.js";
+import { forgetDrafts, keepDrafts } from "./drafts.js";
 import { errorText, progressText, toast } from "./feedback.js";
 import { t } from "./language.js";
 
@@ -39,6 +40,7 @@ export function form({ fields, yes, submit, back, signal, error }) {
     new FormData(element).forEach((value, name) => (values[name] = String(value)));
     try {
       await submit(values, { signal, onProgress: (progress) => fill(doing, progressText(progress.doing)) });
+      forgetDrafts(element);
     } catch (failure) {
       fill(problem, errorText(failure));
       // In a long form it may be out of sight.
@@ -47,18 +49,24 @@ export function form({ fields, yes, submit, back, signal, error }) {
     waiting.hidden = true;
     fill(doing);
   };
-  const buttons = h("div", { class: "sheet-buttons" }, button(back), button({ label: yes, kind: "primary", submits: true }));
+  const leave = () => {
+    // Other labels lead to another step, from which the user may come back.
+    if (back.label === t("Cancel")) forgetDrafts(element);
+    back.onClick();
+  };
+  const buttons = h("div", { class: "sheet-buttons" }, button({ ...back, onClick: leave }), button({ label: yes, kind: "primary", submits: true }));
   const element = h("form", { class: "column", on: { submit: send } }, fields, problem, waiting, buttons);
+  keepDrafts(element, "form");
   return element;
 }
 
 /**
- * A form in a dialog. Resolves to what `submit` gave, or to null if the user cancels.
+ * A form in a dialog. Resolves to what `submit` gave, or to null if the user cancels. `subject` is that of `dialog`.
  * @template T
- * @param {Omit<FormOptions, "submit"> & {title: string, submit: (...given: Parameters<FormOptions["submit"]>) => Promise<T>}} options
+ * @param {Omit<FormOptions, "submit"> & {title: string, subject?: string, submit: (...given: Parameters<FormOptions["submit"]>) => Promise<T>}} options
  * @returns {Promise<T | null>}
  */
-export async function formDialog({ title, fields, yes, submit }) {
+export async function formDialog({ title, subject, fields, yes, submit }) {
   let result = null;
   const stop = new AbortController();
   const body = form({
@@ -71,7 +79,7 @@ export async function formDialog({ title, fields, yes, submit }) {
       element.close();
     },
   });
-  const element = dialog({ title, body });
+  const element = dialog({ title, subject, body });
   body.querySelector("input")?.select();
   await closed(element);
   stop.abort();

@@ -81,6 +81,7 @@ export async function changeLink(api, link) {
 
   const changed = await formDialog({
     title: t("Change the link"),
+    subject: link.id,
     fields: [
       field(t("For whom"), "label", { required: false, maxlength: 64, value: link.label ?? "" }),
       choiceField(t("Which photos"), "which", selections),

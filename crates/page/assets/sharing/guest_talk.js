@@ -1,6 +1,7 @@
 // A guest's comments and heart, in the viewer.
 
 import { button, fill, h } from "../core/dom.js";
+import { keepDraft } from "../core/drafts.js";
 import { showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
@@ -39,6 +40,7 @@ export function guestTalkSection(subject) {
   const route = /** @type {const} */ (`api/talk/${subject.image().hash}`);
   const [hearts, list] = [h("p", { class: "grows", dir: "auto" }), h("ol", { class: "viewer-comments" })];
   const input = h("input", { class: "grows", "aria-label": t("Write a comment"), placeholder: t("Write a comment"), maxlength: TEXT_CHARS_MAX, dir: "auto" });
+  const setDraft = keepDraft(input, "comment", subject.image().hash);
   const heart = button({ label: t("Give a heart"), icon: "heart", onClick: toggleHeart });
   const rename = button({ label: t("Change your name"), kind: "plain", onClick: () => askName(subject.me.published) });
   /** @type {Line | undefined} */
@@ -64,7 +66,7 @@ export function guestTalkSection(subject) {
     event.preventDefault();
     const text = input.value;
     const isSent = text.trim() && (name ?? (await askName(subject.me.published))) && (await ask({ comment: { name, text } }));
-    if (isSent && input.value === text) input.value = "";
+    if (isSent && input.value === text) setDraft((input.value = ""));
   }
 
   /** @param {Line} line */

@@ -1,6 +1,7 @@
 // An image's caption, tags and comments, to read and to write. News change what is shown, never a field that is being typed in.
 
 import { button, fill, h, icon } from "../core/dom.js";
+import { keepDraft } from "../core/drafts.js";
 import { change } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -17,18 +18,8 @@ import { isMember } from "./image.js";
  */
 /** @typedef {{element: HTMLElement, show(details: import("./image.js").Details): void}} Section */
 
-/**
- * Comments that were begun and not sent, by album and image.
- * @type {Map<string, string>}
- */
-const drafts = new Map();
-/**
- * Captions that could not be saved, each with the one that it was to replace.
- * @type {Map<string, {base: string, typed: string}>}
- */
-const unsaved = new Map();
-
-const keyOf = (/** @type {Subject} */ { api, image }) => `${api.id}/${image().hash}`;
+/** @type {(field: HTMLInputElement | HTMLTextAreaElement, purpose: string, subject: Subject) => (text: string) => void} */
+const keepDraftAbout = (field, purpose, { api, image }) => keepDraft(field, purpose, api.id, image().hash);
 
 /**
  * Runs a command on the image, and offers to undo it. Resolves to whether it worked.
@@ -77,25 +68,24 @@ function textField(label, placeholder, onEnter) {
  * @returns {Section & {save(): unknown}}
  */
 export function captionSection(subject) {
-  const key = keyOf(subject);
   /** The caption that the field was last given or has sent. If the field differs, the user has typed. */
-  let base = unsaved.get(key)?.base ?? "";
+  let base = "";
+  let isShown = false;
   const field = textField(t("Caption"), t("Add a caption"), save);
+  const setDraft = keepDraftAbout(field, "caption", subject);
   const text = h("p", { class: "viewer-text", dir: "auto" });
 
   async function save() {
     const [before, typed] = [base, field.value.trim()];
+    setDraft("");
     if (typed === before) return;
     base = typed;
-    unsaved.delete(key);
     const fields = typed ? { words: [typed] } : { clear: true };
     if (await write(subject, "caption", fields, typed ? t("Caption saved") : t("Caption removed"))) return;
     base = before;
-    unsaved.set(key, { base, typed: field.value });
+    setDraft(field.value);
   }
 
-  field.value = unsaved.get(key)?.typed ?? "";
-  field.addEventListener("input", () => unsaved.delete(key));
   field.addEventListener("change", save);
   field.hidden = true;
   return {
@@ -106,7 +96,10 @@ export function captionSection(subject) {
       text.hidden = !field.hidden || !image.caption;
       const caption = clean(image.caption ?? "");
       text.textContent = caption;
-      if (field.value.trim() === base && caption !== base) field.value = base = caption;
+      if (field.value.trim() === base && caption !== base) field.value = caption;
+      // A draft stays in the field, and is compared with the real caption from now on.
+      if (!isShown || field.value === caption) base = caption;
+      isShown = true;
     },
   };
 }
@@ -120,6 +113,7 @@ export function tagSection(subject) {
   const field = h("input", { "aria-label": t("Add a tag"), placeholder: t("Add a tag"), list: known.id, autocapitalize: "none", dir: "auto" });
   const list = h("ul", { "aria-label": t("Tags") });
   const redraw = redrawer(list);
+  const setDraft = keepDraftAbout(field, "tag", subject);
 
   async function offerKnown() {
     /** @type {{tags: {tag: string}[]}} */
@@ -131,8 +125,8 @@ export function tagSection(subject) {
   async function submit(event) {
     event.preventDefault();
     const word = field.value.trim();
-    field.value = "";
-    if (word && !(await write(subject, "tag", { word }, t("Tagged “{word}”", { word })))) field.value ||= word;
+    setDraft((field.value = ""));
+    if (word && !(await write(subject, "tag", { word }, t("Tagged “{word}”", { word })))) setDraft((field.value ||= word));
   }
 
   /** @param {string} word */
@@ -159,16 +153,16 @@ export function tagSection(subject) {
  */
 export function commentSection(subject) {
   const { me } = subject;
-  const key = keyOf(subject);
   const field = textField(t("Write a comment"), t("Write a comment"), send);
   const list = h("ol", { class: "viewer-comments" });
   const redraw = redrawer(list);
+  const keep = keepDraftAbout(field, "comment", subject);
   let isRemoving = false;
 
   /** @param {string} text */
   function setDraft(text) {
     field.value = text;
-    drafts.set(key, text);
+    keep(text);
   }
 
   async function send() {
@@ -204,8 +198,6 @@ export function commentSection(subject) {
     );
   }
 
-  field.value = drafts.get(key) ?? "";
-  field.addEventListener("input", () => drafts.set(key, field.value));
   const sendButton = button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, onClick: send });
   const form = h("div", { class: "viewer-reply", hidden: !isMember(me, "viewer") }, field, sendButton);
   const element = h("section", { hidden: form.hidden }, h("h3", null, t("Comments")), list, form);

@@ -75,6 +75,8 @@ export async function show(root, { me, parts, signal }) {
   const panel = h("div", { class: "welcome" });
   root.classList.add("scrolls", "welcome-view");
   root.append(panel);
+  // The steps share these fields, so that the passwords stay too, which are no drafts.
+  const ownFields = accountFields();
   let step = new AbortController();
   signal.addEventListener("abort", () => step.abort());
 
@@ -156,7 +158,7 @@ export async function show(root, { me, parts, signal }) {
     showStep(
       t("Welcome to calotype"),
       h("p", { class: "lead" }, t("Shared photo albums that live on your own computers."), " ", t("Members see your name. You need no e-mail address.")),
-      form({ fields: accountFields(), yes: start.yes, submit, signal: step.signal, back: other }),
+      form({ fields: ownFields, yes: start.yes, submit, signal: step.signal, back: other }),
       me.local && button({ label: t("I have an account"), kind: "plain", onClick: showWaysBack }),
     );
   }
@@ -165,7 +167,7 @@ export async function show(root, { me, parts, signal }) {
   function showForm(way, value, error) {
     /** @type {import("../core/forms.js").FormOptions["submit"]} */
     const submit = (values, options) => (user ? way.enter(values, options).then(openAlbum) : begin(way, values, options));
-    const fields = [way.field(value), !user && accountFields()];
+    const fields = [way.field(value), !user && ownFields];
     showStep(
       way.title,
       !user && h("p", { class: "lead" }, t("Members see your name. You need no e-mail address.")),
