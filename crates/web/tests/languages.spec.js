@@ -101,7 +101,12 @@ test("a failure is told by its code, a translation stays text, and a lost catalo
   await page.getByRole("button", { name: texts["Add a vault"] }).click();
   await page.locator("[name=place]").fill("somewhere");
   await page.keyboard.press("Enter");
-  await expect(page.getByRole("alert")).toHaveText(/^Das geht so nicht.*\(.*full path/);
+  await expect(page.getByRole("alert")).toHaveText(/^Ein Ordner braucht hier seinen vollständigen Pfad/);
+
+  const rare = { error: { code: "usage", message: "a rare cause", hint: "" } };
+  await page.route(/api\/command/, (route) => route.fulfill({ json: rare }), { times: 1 });
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("alert")).toHaveText(/^Das geht so nicht.*\(A rare cause/);
 
   const body = `calotypeCatalog.texts = ${JSON.stringify({ Storage: `\u202e${MARKUP}\u0007` })}`;
   await page.route(/de\.js/, (route) => route.fulfill({ contentType: "text/javascript; charset=utf-8", body }));

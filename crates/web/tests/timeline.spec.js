@@ -140,7 +140,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
   consoleErrors.allow(/status of 404 .*api\/command/);
   await place.fill("Xyzzyq");
   await page.keyboard.press("Enter");
-  await expect(page.getByText(/no place "Xyzzyq" is known/i)).toBeVisible();
+  await expect(page.getByText("The place “Xyzzyq” is not known")).toBeVisible();
   await expect(place).toHaveValue("Xyzzyq");
   await place.fill("Roma");
   await checkAccessible(page);

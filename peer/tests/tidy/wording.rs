@@ -33,11 +33,13 @@ fn no_code_looks_for_literal_words_in_a_failure() {
 #[test]
 fn the_hints_have_the_words_that_the_gallery_looks_for() {
     const PROBE: &str = "crates/answers/src/mailbox/probe.rs";
-    const SHARED: [(&str, &str, &str); 4] = [
+    const SHARED: [(&str, &str, &str); 6] = [
         ("--yes", "storage/vault_actions.js", "crates/commands/src/vaults/remove_vault.rs"),
         ("how-to/answers", "storage/guide.js", PROBE),
         ("CORS", "storage/guide.js", PROBE),
-        (", and name it with --", "storage/guide.js", PROBE),
+        ("the album again lists", "core/wording.js", "crates/commands/src/changes/effects.rs"),
+        ("the album shows the same as before", "core/wording.js", "crates/commands/src/history/undo.rs"),
+        ("shown version", "core/wording.js", "crates/commands/src/changes/notes.rs"),
     ];
     let code = shipped_code();
 
@@ -47,5 +49,24 @@ fn the_hints_have_the_words_that_the_gallery_looks_for() {
 
         let is_written = code.iter().any(|(path, code)| path == writer && code.contains(words));
         assert!(is_written, "{reader} looks for {words:?}, which {writer} no longer writes");
+    }
+}
+
+/// The gallery recognises common failures by their messages, to word them in the user's language.
+#[test]
+fn the_program_writes_the_messages_that_the_gallery_translates() {
+    let script = std::fs::read_to_string(root().join("crates/page/assets/core/known_failures.js")).unwrap();
+    let lines = script.lines().filter_map(|line| line.trim_start().strip_prefix("[/^"));
+    let patterns: Vec<&str> = lines.map(|line| line.split_once("$/").unwrap().0).collect();
+    assert!(patterns.len() > 20, "the patterns are no longer found");
+
+    let code = shipped_code();
+    for pattern in patterns {
+        // The quotes around a value may come from `{:?}`.
+        let parts: Vec<&str> = pattern.split("(.+)").map(|part| part.trim_matches('"')).collect();
+        let has_all_parts = |line: &str| parts.iter().all(|part| line.contains(part));
+
+        let is_written = code.iter().any(|(_, code)| code.lines().any(has_all_parts));
+        assert!(is_written, "no message fits {pattern:?} of known_failures.js any more");
     }
 }

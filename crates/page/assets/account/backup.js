@@ -7,7 +7,7 @@ import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { ago } from "../core/text.js";
 import { uncoveredNotes } from "../household/covered.js";
-import { section, withoutCommands } from "./fields.js";
+import { section } from "./fields.js";
 import { folderField, lastPart } from "./folders.js";
 
 const NAMES_SHOWN = 10;
@@ -37,7 +37,7 @@ export async function backupSection() {
   async function backUp(target) {
     if (!target) return;
     const work = withProgress(t("Backup"), (options) => home.post("api/computer/backup", target, options));
-    const { lacking, household } = await work.catch(withoutCommands);
+    const { lacking, household } = await work;
     const uncovered = uncoveredNotes(household);
     if (!lacking.length && !uncovered.length) toast(t("The backup is complete"));
     await load();

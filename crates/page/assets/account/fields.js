@@ -10,14 +10,8 @@ export const EXACT = { autocapitalize: "none", autocorrect: "off", spellcheck: f
 /** A failure in the page's own words. @param {string} message */
 export const mistake = (message) => new ApiError({ code: "mistake", message });
 
-/** For `catch`: drops a hint that is for the terminal. @type {(failure: ApiError) => never} */
-export function withoutCommands(failure) {
-  if (/(^|\s)(\/|--)[a-z]|calotype [a-z]/.test(failure.hint)) failure.hint = "";
-  throw failure;
-}
-
 /** @type {<Name extends keyof import("../core/types.js").Commands>(command: Name, fields: object, options?: import("../core/api.js").PostOptions) => Promise<import("../core/types.js").Reply<Name, object>>} */
-export const run = (command, fields, options) => home.run(command, fields, null, options).catch(withoutCommands);
+export const run = (command, fields, options) => home.run(command, fields, null, options);
 
 /** The account of "Anna Berg" is "Anna-Berg": an account's name has no spaces or commas. @param {string} name */
 export const accountName = (name) => name.trim().replace(/[\s,]+/g, "-");

@@ -5,7 +5,7 @@ import { confirm } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
-import { section, withoutCommands } from "./fields.js";
+import { section } from "./fields.js";
 
 /** @typedef {import("../../replies.js").ServiceReport} Report */
 
@@ -18,7 +18,7 @@ export async function serviceSection() {
     const [mayEndPage, text] = [!on && state === "running", t("This page may stop working until you start calotype again.")];
     if (mayEndPage && !(await confirm({ title: t("Run in the background"), text, yes: t("Turn off"), danger: true }))) return;
     const working = progress(t("Working…"));
-    await home.post("api/computer/service", { on }).catch(withoutCommands).then(show, (failure) => {
+    await home.post("api/computer/service", { on }).then(show, (failure) => {
       if (mayEndPage && failure.code === "offline") return toast(text);
       showError(failure);
       return load().catch(showError);

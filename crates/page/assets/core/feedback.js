@@ -4,10 +4,12 @@ import { ApiError } from "./api.js";
 import { button, fill, h, icon } from "./dom.js";
 import { isEnglish, t } from "./language.js";
 import { nameOf } from "./names.js";
-import { listed, sentence } from "./text.js";
+import { listed } from "./text.js";
 import { progressSlot, raiseTray, toastSlot } from "./tray.js";
+import { failedPhotoText, failureText, nodeText, undoneText } from "./wording.js";
 
 /** @typedef {import("./api.js").Api} Api */
+/** @typedef {{api: Api, commands: string[], doneText?: string}} Undoable `doneText` is what the page said of the change. */
 
 const TOAST_MS = 5000;
 /** Long enough to read an error or to reach a button. */
@@ -38,41 +40,20 @@ export function toast(text, { action, kind } = {}) {
   setTimeout(hide, action || kind === "error" ? LONG_TOAST_MS : TOAST_MS);
 }
 
-/** What each code of a failure means. @type {Record<string, string>} */
-const FAILURES = {
-  usage: t("That does not work. Check what you entered."),
-  auth: t("The password, code or name is not right."),
-  not_found: t("That was not found. It may have been removed, or not have arrived yet."),
-  denied: t("That is not allowed."),
-  unreachable: t("The other side cannot be reached. Try again later."),
-  partial: t("Only a part was done."),
-  ambiguous: t("Several have this name."),
-  not_an_image: t("That is no photo or film that calotype can use."),
-  too_large: t("That is too large."),
-  damaged: t("The file is damaged."),
-  disk_full: t("There is no room left on the disk."),
-  busy: t("The computer is busy. Try again in a moment."),
-  exists: t("That exists already."),
-  internal: t("Something went wrong."),
-  refused: t("That is not allowed."),
-  ended: t("This browser is no longer connected."),
-};
-
 /**
- * A failure's message and hint, as sentences. The node speaks English, so in another language the meaning of the code comes first.
+ * Words whatever was thrown.
  * @param {unknown} error
  */
 export function errorText(error) {
-  const { code = "", message, hint } = /** @type {{code?: string, message?: string, hint?: string}} */ (error ?? {});
-  const details = [message ?? String(error), hint ?? ""].filter(Boolean).map(sentence).join(" ");
-  return isEnglish || !FAILURES[code] ? details : `${FAILURES[code]} (${details})`;
+  const { code, message = String(error), hint } = /** @type {import("./wording.js").Failure} */ (error ?? {});
+  return failureText({ code, message, hint });
 }
 
 /**
  * What the node says that it is doing; in another language only that it works.
  * @param {string} doing
  */
-export const progressText = (doing) => (isEnglish ? sentence(`${doing}…`) : t("Working…"));
+export const progressText = (doing) => (isEnglish ? nodeText(`${doing}…`) : t("Working…"));
 
 /**
  * Shows why something failed. What was stopped on purpose is no failure.
@@ -87,32 +68,31 @@ export function showError(error) {
 
 /**
  * The changes that Ctrl-Z can take back, the last one at the end.
- * @type {{api: Api, commands: string[]}[]}
+ * @type {Undoable[]}
  */
 const undoable = [];
 
 /**
  * Lets Ctrl-Z take back a change that did not go through `change`.
- * @param {{api: Api, commands: string[]}} entry
+ * @param {Undoable} entry
  */
 export const noteUndoable = (entry) => undoable.push(entry);
 
 /**
  * Takes a change back: by default the last one made on this page. Resolves to whether that worked.
- * @param {{api: Api, commands: string[]}} [entry]
+ * @param {Undoable} [entry]
  */
 export async function undo(entry = undoable.at(-1)) {
   if (!entry) {
     toast(t("There is nothing to undo"));
     return false;
   }
-  const { api, commands } = entry;
+  const { api, commands, doneText } = entry;
   try {
     const answer = await api.run("undo", { commands });
     if (undoable.includes(entry)) undoable.splice(undoable.indexOf(entry), 1);
-    const redo = () => change(api, api.run("undo", { commands: answer.commands }), t("Done again"));
-    const undone = isEnglish ? `${t("Undone")}: ${answer.did}` : t("Undone");
-    const text = answer.did ? withLaterWork(undone, answer) : t("Nothing was left to undo");
+    const redo = () => change(api, api.run("undo", { commands: answer.commands }), doneText ?? t("Done again"));
+    const text = answer.did ? withLaterWork(undoneText(answer.did, doneText), answer) : t("Nothing was left to undo");
     toast(withFailures(withAudience(text, answer), answer), { action: answer.commands?.length ? { label: t("Redo"), onClick: redo } : null });
     return true;
   } catch (error) {
@@ -156,9 +136,9 @@ function withAudience(text, answer) {
 /** @type {(text: string, answer: {failed?: unknown}) => string} */
 function withFailures(text, { failed }) {
   if (!Array.isArray(failed) || !failed.length) return text;
-  const named = failed.slice(0, 2).map((image) => `${image.name}: ${(!isEnglish && FAILURES[image.code]) || image.message}`);
+  const named = failed.slice(0, 2).map(failedPhotoText);
   if (failed.length > named.length) named.push(t("and {n} more", { n: failed.length - named.length }));
-  return [text, t("Not done: {reasons}", { reasons: named.join("; ") })].filter(Boolean).join(" · ");
+  return [text, t("Not done: {reasons}", { reasons: named.join(" ") })].filter(Boolean).join(" · ");
 }
 
 /**
@@ -172,9 +152,9 @@ function withFailures(text, { failed }) {
 export async function change(api, promiseOfAnswer, doneText) {
   try {
     const answer = await promiseOfAnswer;
-    const entry = answer.commands?.length ? { api, commands: answer.commands } : null;
+    const done = typeof doneText === "function" ? doneText(answer) : (doneText ?? (isEnglish ? nodeText(answer.did ?? "") : ""));
+    const entry = answer.commands?.length ? { api, commands: answer.commands, doneText: done || undefined } : null;
     if (entry) undoable.push(entry);
-    const done = typeof doneText === "function" ? doneText(answer) : (doneText ?? (isEnglish ? sentence(answer.did ?? "") : ""));
     const text = withFailures(answer.failed?.length && answer.done === 0 ? "" : done || (entry ? t("Done") : ""), answer);
     const kind = answer.failed?.length ? "error" : undefined;
     if (text) toast(withAudience(text, answer), { kind, action: entry && { label: t("Undo"), onClick: () => undo(entry) } });

@@ -1,6 +1,5 @@
 // Takes a person's home off this computer, as `household remove` does.
 
-import { withoutCommands } from "../account/fields.js";
 import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
 import { closed, dialog } from "../core/dialogs.js";
@@ -72,5 +71,5 @@ export async function removePerson(name) {
 
   const shown = progress(t("Remove {name}", { name: nameOf(name) }));
   const work = home.post("api/household/remove", { name, to }, { onProgress: ({ done, total }) => shown.set(done, total) });
-  await showRemoved(await work.catch(withoutCommands).finally(shown.end));
+  await showRemoved(await work.finally(shown.end));
 }

@@ -1,6 +1,6 @@
 // The household's parts of the page Account: on the computer the list of people, and on a person's phone the way to its setup.
 
-import { section, withoutCommands } from "../account/fields.js";
+import { section } from "../account/fields.js";
 import { home } from "../core/api.js";
 import { closed, dialog } from "../core/dialogs.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
@@ -10,7 +10,8 @@ import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
-import { ago, bytes, sentence } from "../core/text.js";
+import { ago, bytes } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { qrCode } from "../sharing/parts.js";
 import { removePerson } from "./remove.js";
 
@@ -61,14 +62,14 @@ async function addPerson(me) {
     title: t("Add a person"),
     fields: [field(t("Name"), "name", { maxlength: 64 }), choices.length > 0 && h("div", null, h("p", { class: "muted" }, t("They can add to these albums:")), choices)],
     yes: t("Show the code"),
-    submit: ({ name, ...chosen }, options) => home.post("api/household/add", { name, albums: Object.keys(chosen) }, options).catch(withoutCommands),
+    submit: ({ name, ...chosen }, options) => home.post("api/household/add", { name, albums: Object.keys(chosen) }, options),
   });
   if (code) await showCode(code);
 }
 
 /** @type {(person: Person, reload: () => unknown) => HTMLElement} */
 function row({ name, last_upload: lastUpload, bytes: size, warnings }, reload) {
-  const onClick = () => home.post("api/household/code", { name }).catch(withoutCommands).then(showCode).catch(showError);
+  const onClick = () => home.post("api/household/code", { name }).then(showCode).catch(showError);
   const newCode = button({ label: t("New code"), onClick });
   newCode.setAttribute("aria-label", t("New code for {name}", { name: nameOf(name) }));
 
@@ -82,7 +83,7 @@ function row({ name, last_upload: lastUpload, bytes: size, warnings }, reload) {
       { class: "grows" },
       h("p", null, h("bdi", null, nameOf(name))),
       h("small", { class: "muted" }, `${upload} · ${bytes(size)}`),
-      warnings.map((warning) => h("p", null, h("small", { class: "problem" }, sentence(warning)))),
+      warnings.map((warning) => h("p", null, h("small", { class: "problem" }, nodeText(warning)))),
     ),
     newCode,
     button({ label: t("Remove {name}", { name: nameOf(name) }), icon: "close", iconOnly: true, kind: "plain", onClick: () => removePerson(name).catch(showError).then(reload) }),

@@ -7,7 +7,7 @@ import { copyButton, field, formDialog } from "../core/forms.js";
 import { isEnglish, locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { onNews } from "../core/news.js";
-import { sentence } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { otherAlbumsWarning } from "../storage/vault_texts.js";
 import { loadVaults } from "../storage/vaults.js";
 import { ROLES, rolesToGive } from "./roles.js";
@@ -27,7 +27,7 @@ const whereToGetIt = () =>
 
 /** @param {Network} network */
 function reachOf({ closed, addresses, internet }) {
-  if (closed) return `${t("It works on this computer only.")} ${isEnglish ? sentence(closed) : ""}`;
+  if (closed) return `${t("It works on this computer only.")} ${isEnglish ? nodeText(closed) : ""}`;
   if (!addresses.length) return t("This computer is in no network, so the code works only here.");
   if (internet) return t("It works in your local network and across the internet, while calotype runs here.");
   return t("It works in your local network, while calotype runs here.");

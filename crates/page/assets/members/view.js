@@ -7,7 +7,7 @@ import { isEnglish, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
-import { sentence } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { publicationLine } from "../sharing/link_rows.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
 import { askName } from "./name.js";
@@ -101,7 +101,7 @@ export async function show(root, context) {
       "div",
       { class: "page narrow" },
       h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Members")), summary), invite),
-      me.why && h("p", { class: "problem" }, isEnglish ? sentence(me.why) : t("You can no longer change this album.")),
+      me.why && h("p", { class: "problem" }, isEnglish ? nodeText(me.why) : t("You can no longer change this album.")),
       members,
       published,
       codesSection,

@@ -2,7 +2,8 @@
 
 import { button, h, icon } from "../core/dom.js";
 import { isEnglish, t, tn, tParts } from "../core/language.js";
-import { bytes, sentence } from "../core/text.js";
+import { bytes } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { index, isIndexing } from "./indexing.js";
 import { listAddress, placeName } from "./wanted.js";
 
@@ -45,7 +46,7 @@ export const action = (label, click) => h("button", { type: "button", class: "ch
 
 /** How much of the album the model has seen. @param {import("../core/types.js").Api} api @param {import("./listings.js").Hits} hits */
 export function coverage(api, { indexed, content_failure: failure }) {
-  if (failure) return h("p", { class: "problem" }, t("The pictures themselves could not be searched."), " ", sentence(failure));
+  if (failure) return h("p", { class: "problem" }, t("The pictures themselves could not be searched."), " ", nodeText(failure));
   if (!indexed?.model || !indexed.of) return null;
   if (indexed.images >= indexed.of) return h("p", null, tn(indexed.of, "The photo is prepared", "All {n} photos are prepared"));
   const text = tn(indexed.of, "{done} of {n} photo prepared so far", "{done} of {n} photos prepared so far", { done: indexed.images });

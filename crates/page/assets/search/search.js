@@ -7,8 +7,8 @@ import { fill, h, icon, useStyle } from "../core/dom.js";
 import { isEnglish, t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { go } from "../core/router.js";
-import { sentence } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { nodeText } from "../core/wording.js";
 import { placeTitle } from "../map/names.js";
 import { indexing, isIndexing, runReading } from "./indexing.js";
 import { listInOrder, listOfFiles } from "./listings.js";
@@ -218,8 +218,7 @@ export class Search {
     } catch (error) {
       // An address may name a photo or a place that is not there.
       if (!(error instanceof ApiError && ["usage", "not_found", "too_large"].includes(error.code))) throw error;
-      // The hints are for a terminal.
-      refusal = sentence(error.message);
+      refusal = nodeText(error.message);
     } finally {
       if (isLatest()) form.classList.remove("searching");
     }

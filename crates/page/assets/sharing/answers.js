@@ -1,11 +1,12 @@
 // For members: the switches by which a published link takes answers, and what its web space needs for that.
 
+import { ApiError } from "../core/api.js";
 import { button, h } from "../core/dom.js";
 import { toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { go } from "../core/router.js";
-import { isAboutSending, sendingFailure, sendingGuideFor } from "../storage/guide.js";
+import { isAboutSending, sendingGuideFor } from "../storage/guide.js";
 import { right } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -60,7 +61,7 @@ export async function setUpAnswers(api, reason) {
     submit: async (_values, options) => {
       const wish = guide.sending();
       const { sending } = await api.run("test-place", { sending: wish }, null, options);
-      if (sending?.problem) throw sendingFailure(sending.problem);
+      if (sending?.problem) throw new ApiError(sending.problem);
 
       if (wish.answer_key) await api.run("web-space", wish, null, options);
       return true;
@@ -82,7 +83,7 @@ export async function withAnswersSetUp(api, attempt) {
     return await attempt();
   } catch (failure) {
     if (!isAboutSending(failure)) throw failure;
-    if (!(await setUpAnswers(api, t("Visitors cannot send photos there yet.")))) throw sendingFailure(failure);
+    if (!(await setUpAnswers(api, t("Visitors cannot send photos there yet.")))) throw failure;
     return attempt();
   }
 }

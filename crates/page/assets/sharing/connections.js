@@ -6,7 +6,8 @@ import { button, fillList, h, icon } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { ago, sentence } from "../core/text.js";
+import { ago } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { qrCode, right } from "./parts.js";
 
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
@@ -102,7 +103,7 @@ function row(connection, reload) {
       h("p", null, h("strong", null, h("bdi", null, name))),
       h("small", null, isEnded ? t("Ended.") : rightsOf(connection)),
       h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")),
-      warnings.map((warning) => h("small", { class: "problem" }, sentence(warning))),
+      warnings.map((warning) => h("small", { class: "problem" }, nodeText(warning))),
       leftOut.length > 0 && h("details", null, h("summary", null, t("Files that are not in the album")), leftOut.map((line) => h("small", { class: "muted" }, line))),
     ),
     kind === "phone" && !isEnded && button({ label: t("New password for {name}", { name }), icon: "key", iconOnly: true, kind: "plain", onClick: () => renew().catch(showError).then(reload) }),

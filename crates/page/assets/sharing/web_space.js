@@ -6,7 +6,7 @@ import { change, showError } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes } from "../core/text.js";
-import { cautionLines, isAboutSending, providerGuide, sendingFailure, testButton } from "../storage/guide.js";
+import { cautionLines, providerGuide, testButton } from "../storage/guide.js";
 import { setUpAnswers } from "./answers.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
@@ -20,7 +20,7 @@ export function setUpWebSpace(api) {
     title: t("Set up a web space"),
     fields: [h("p", { class: "muted" }, t("You do this once. Photos go there encrypted, and its secret stays on this computer.")), guide.element],
     yes: t("Save"),
-    submit: (_values, options) => api.run("web-space", guide.place(), null, options).catch((failure) => Promise.reject(isAboutSending(failure) ? sendingFailure(failure) : failure)),
+    submit: (_values, options) => api.run("web-space", guide.place(), null, options),
   });
 }
 

@@ -31,16 +31,10 @@ export const cautionLines = (cautions = []) => cautions.map((caution) => h("p", 
 /** Whether a failure says that a web space is not set up for answers. @param {unknown} failure */
 export const isAboutSending = (failure) => failure instanceof ApiError && /how-to\/answers|CORS/.test(failure.hint ?? "");
 
-/** Such a failure without the flag and the page of the manual, which are for the terminal. @param {unknown} failure */
-export function sendingFailure(failure) {
-  const { code, message, hint = "" } = /** @type {{code: string, message: string, hint?: string}} */ (failure);
-  return new ApiError({ code, message, hint: hint.replace(/, and name it with --\S+| \(docs\/\S+\)/g, "") });
-}
-
 /** @param {import("../../replies.js").SendingResult} result */
 function sendingLine({ problem }) {
   if (!problem) return h("p", null, t("Visitors can send photos there."));
-  return h("p", null, h("strong", null, t("Visitors cannot send photos there yet.")), " ", h("small", { class: "muted" }, errorText(sendingFailure(problem))));
+  return h("p", null, h("strong", null, t("Visitors cannot send photos there yet.")), " ", h("small", { class: "muted" }, errorText(problem)));
 }
 
 /**

@@ -7,7 +7,7 @@ import { errorText, toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { isEnglish, t } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
-import { sentence } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { checkbox, connectVault, scopeChoices } from "./add_vault.js";
 import { checkVaults } from "./vault_check.js";
 import { openClosedFiles } from "./vault_password.js";
@@ -110,7 +110,7 @@ async function remove(api, { name, library, shared }, isCurator) {
       }
     },
   });
-  if (answer) toast(isEnglish ? sentence(answer.done) : t("Done"));
+  if (answer) toast(isEnglish ? nodeText(answer.done) : t("Done"));
 }
 
 /**

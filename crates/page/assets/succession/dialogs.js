@@ -1,6 +1,6 @@
 // The three steps by which an album gets another owner: handing it over, continuing it, and going along.
 
-import { passwordField, withoutCommands } from "../account/fields.js";
+import { passwordField } from "../account/fields.js";
 import { albumApi, home } from "../core/api.js";
 import { dialog } from "../core/dialogs.js";
 import { h, useStyle } from "../core/dom.js";
@@ -9,7 +9,8 @@ import { formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { refreshViews } from "../core/news.js";
-import { date, listed, sentence } from "../core/text.js";
+import { date, listed } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { ROLES } from "../members/roles.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string}}} Target */
@@ -31,7 +32,7 @@ const whatComesAlong = (text = t("Photos, stars, comments and chat all come alon
 
 /** @param {string[]} failures */
 function showFailures(failures) {
-  for (const failure of failures) toast(sentence(failure), { kind: "error" });
+  for (const failure of failures) toast(nodeText(failure), { kind: "error" });
 }
 
 /**
@@ -62,7 +63,7 @@ export async function handOver({ api, me }) {
       ownsSeveral && checkbox("all", t("All my albums in which this person is a member"), false),
     ],
     yes: t("Hand over"),
-    submit: ({ user, password, all }, options) => api.run("hand-over", { user, password, all_albums: Boolean(all) }, null, options).catch(withoutCommands),
+    submit: ({ user, password, all }, options) => api.run("hand-over", { user, password, all_albums: Boolean(all) }, null, options),
   });
   if (!answer) return;
 
@@ -85,7 +86,7 @@ export async function takeBack(albumIds) {
     fields: [h("p", null, t("Whoever has followed the new owner already stays there.")), passwordField()],
     yes: title,
     submit: async ({ password }, options) => {
-      for (const id of albumIds) await albumApi(id).run("hand-over", { user, password }, null, options).catch(withoutCommands);
+      for (const id of albumIds) await albumApi(id).run("hand-over", { user, password }, null, options);
     },
   });
   refreshViews();
@@ -117,7 +118,7 @@ export async function continueAlbum({ api, me }) {
     submit: (values, options) => {
       const without = others.filter((_, position) => !values[`member-${position}`]).map(({ user }) => user);
       const all = Boolean(values.all);
-      return api.run("continue-album", { without, all_albums: all, all_handed_over: all && isHandedOver }, null, options).catch(withoutCommands);
+      return api.run("continue-album", { without, all_albums: all, all_handed_over: all && isHandedOver }, null, options);
     },
   });
   if (!answer) return;
@@ -152,7 +153,7 @@ function offerCard(offer, isChoice) {
  */
 export async function goAlong(albumIds) {
   await useStyle(import.meta.url, "succession.css");
-  const question = await withProgress(t("Working…"), (options) => home.run("follow-albums", { albums: albumIds }, null, options).catch(withoutCommands));
+  const question = await withProgress(t("Working…"), (options) => home.run("follow-albums", { albums: albumIds }, null, options));
   showFailures(question.failed);
   if (!question.albums.length) return void refreshViews();
 
@@ -168,7 +169,7 @@ export async function goAlong(albumIds) {
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.
       const albums = question.albums.map(({ album_id }) => album_id).filter((id) => !isChoice || values[id]);
-      return albums.length ? home.run("follow-albums", { albums, consent: "yes" }, null, options).catch(withoutCommands) : null;
+      return albums.length ? home.run("follow-albums", { albums, consent: "yes" }, null, options) : null;
     },
   });
   if (!answer) return;

@@ -8,7 +8,7 @@ import { isEnglish, t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
-import { sentence } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { makersOf } from "../sharing/audience.js";
 import { waitingMark } from "../waiting/mark.js";
 import { showTimeline } from "./timeline.js";
@@ -45,7 +45,7 @@ export async function show(root, context) {
     const others = members.length > PEOPLE_MAX && h("span", null, `+${members.length - PEOPLE_MAX}`);
     fill(head.people, h("a", { href: `${base}/members`, "aria-label": label }, discs, others));
     const asViewer = isAtLeast(me, "viewer") ? t("You may see, rate and chat here.") : t("You can only look at this album.");
-    const limits = isAtLeast(me, "contributor") ? "" : isEnglish && me.why ? sentence(me.why) : asViewer;
+    const limits = isAtLeast(me, "contributor") ? "" : isEnglish && me.why ? nodeText(me.why) : asViewer;
     const links = album.links ?? [];
     publicMark.hidden = links.length === 0;
     fill(publicMark, icon("link"), tn(links.length, "Public by {n} link from {who}", "Public by {n} links from {who}", { who: makersOf(links) }));

@@ -3,7 +3,8 @@
 import { button, h, icon } from "../core/dom.js";
 import { progress, showError, toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
-import { bytes, sentence } from "../core/text.js";
+import { bytes } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
 import { isAlgorithm, recipeName, recipeText, stepName, stepsOf } from "../editor/names.js";
 import { redrawer, write } from "./talk.js";
@@ -45,7 +46,7 @@ async function verify({ api, image, reload }) {
   const bar = progress(t("Making the version again"), () => stop.abort());
   try {
     const { why } = await api.run("verify", {}, [image()], { onProgress: ({ done, total }) => bar.set(done, total), signal: stop.signal });
-    if (why && isEnglish) toast(sentence(why));
+    if (why && isEnglish) toast(nodeText(why));
   } catch (error) {
     showError(error);
   }

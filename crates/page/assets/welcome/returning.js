@@ -1,7 +1,7 @@
 // The ways by which an account comes to a new computer.
 
 import { lackingNote } from "../account/backup.js";
-import { EXACT, accountName, newPassword, newPasswordFields, run, withoutCommands, wordsField } from "../account/fields.js";
+import { EXACT, accountName, newPassword, newPasswordFields, run, wordsField } from "../account/fields.js";
 import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
 import { closed, confirm, dialog } from "../core/dialogs.js";
@@ -9,7 +9,7 @@ import { fill, h } from "../core/dom.js";
 import { errorText, progress } from "../core/feedback.js";
 import { field } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { sentence } from "../core/text.js";
+import { adviceText } from "../core/wording.js";
 import { uncoveredNotes } from "../household/covered.js";
 import { KINDS, placeFields } from "../storage/kinds.js";
 import { someNames } from "../storage/vault_texts.js";
@@ -62,7 +62,7 @@ async function recoverFromVaults(fields, options) {
   const { albums = [], vault: found, distinct_photos: distinctPhotos } = await run("recover", fields, options).catch((failure) => {
     // If only some photos are missing, the account and all the rest are here.
     if (!failure.reply?.vault) throw failure;
-    cause = failure.hint;
+    cause = adviceText(failure.hint);
     return /** @type {import("../core/types.js").Commands["recover"]} */ (failure.reply);
   });
   if (!found) return null;
@@ -71,7 +71,7 @@ async function recoverFromVaults(fields, options) {
   return [
     h("p", null, tn(albums.length, "{n} album is back.", "{n} albums are back."), " ", tn(distinctPhotos ?? found.photos, "{n} photo came from the vault.", "{n} photos came from the vault.")),
     shortfalls.map((text) => h("p", { class: "problem" }, text)),
-    cause && h("p", { class: "muted" }, sentence(cause)),
+    cause && h("p", { class: "muted" }, cause),
     shortfalls.length > 0 && h("p", null, t("Other members or another vault may have the rest. Each album’s Storage shows what is missing.")),
     found.unopened > 0 && h("p", null, tn(found.unopened, "Your words do not open {n} vault in this place.", "Your words do not open {n} vaults in this place.")),
     found.libraries.length > 0 && h("p", null, t("All your albums go to this place as before, later ones too.")),
@@ -95,7 +95,7 @@ async function recover(values, options) {
 async function restore(values) {
   const shown = progress(t("Restore a backup"));
   const work = home.post("api/computer/restore", values, { onProgress: ({ done, total }) => shown.set(done, total) });
-  const { user, lacking, damaged, household } = await work.catch(withoutCommands).finally(shown.end);
+  const { user, lacking, damaged, household } = await work.finally(shown.end);
   const damage = tn(damaged.length, "{n} file of the backup is damaged.", "{n} files of the backup are damaged.");
   if (!user) throw new Error(`${damage} ${t("Use your recovery words")}`);
   await tellOfReturn([

@@ -7,6 +7,7 @@
 //   open(member, hash, page?)   pairs the test's page, or another one, and goes to that address of the member's gallery
 //   newPage()           a page in a second browser, of the same size
 //   consoleErrors       an error on a console fails the test, unless it was allowed here
+//   terminalTalk        a toast or an error that names a command or a flag fails the test, unless that is a user's text allowed here
 import { test as base } from "@playwright/test";
 
 import { Album, sampleAlbum } from "./albums.js";
@@ -14,6 +15,7 @@ import { testInFirefox } from "./firefox.js";
 import { leaveOutIfLacking } from "./left_out.js";
 import { Member } from "./members.js";
 import { ConsoleErrors, pair, serveAssets } from "./pages.js";
+import { TerminalTalk } from "./terminal_talk.js";
 import { testInWebKit } from "./webkit/index.js";
 import { nextNumber } from "./world.js";
 
@@ -60,22 +62,27 @@ export const test = ({ firefox: testInFirefox, webkit: testInWebKit }[process.en
 
   consoleErrors: ({}, use) => use(new ConsoleErrors()),
 
+  terminalTalk: ({}, use) => use(new TerminalTalk()),
+
   // Asking for `newHome` and `newAlbum` puts their clean-up after the check of the console, where an open page would complain of it.
-  context: async ({ context, consoleErrors, newHome, newAlbum }, use) => {
+  context: async ({ context, consoleErrors, terminalTalk, newHome, newAlbum }, use) => {
     void [newHome, newAlbum];
     consoleErrors.watch(context);
+    await terminalTalk.watch(context);
     await serveAssets(context);
     await use(context);
     consoleErrors.check();
+    terminalTalk.check();
   },
 
-  newPage: async ({ browser, context, consoleErrors }, use) => {
+  newPage: async ({ browser, context, consoleErrors, terminalTalk }, use) => {
     void context;
     const contexts = [];
     await use(async (options) => {
       const other = await browser.newContext(options);
       contexts.push(other);
       consoleErrors.watch(other);
+      await terminalTalk.watch(other);
       await serveAssets(other);
       return other.newPage();
     });

@@ -88,7 +88,7 @@ test("members talk about a photo, live, and nothing typed is lost", async ({ pag
   consoleErrors.allow(/status of 4\d\d .*api\/command/);
   await comment.fill("long ".repeat(500));
   await comment.press("Enter");
-  await expect(viewer.getByText("The comment is too long")).toBeVisible();
+  await expect(viewer.getByText("This text is too long")).toBeVisible();
   await expect(comment).toHaveValue("long ".repeat(500).trim());
 
   await control("Rename").press("Enter");

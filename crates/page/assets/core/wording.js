@@ -1,0 +1,79 @@
+// Words what the node says for the page: failures, warnings and reports. No view shows a text of the node except through these.
+
+import { knownFailure } from "./known_failures.js";
+import { isEnglish, t } from "./language.js";
+import { plainAdvice, plainMessage, withoutRecipes } from "./terminal_talk.js";
+import { sentence } from "./text.js";
+
+/** @typedef {{code?: string, message?: string, hint?: string}} Failure */
+
+/** What each code of a failure means. @type {Record<string, string>} */
+const CODE_MEANINGS = {
+  usage: t("That does not work. Check what you entered."),
+  auth: t("The password, code or name is not right."),
+  not_found: t("That was not found. It may have been removed, or not have arrived yet."),
+  denied: t("That is not allowed."),
+  unreachable: t("The other side cannot be reached. Try again later."),
+  partial: t("Only a part was done."),
+  ambiguous: t("Several have this name."),
+  not_an_image: t("That is no photo or film that calotype can use."),
+  too_large: t("That is too large."),
+  damaged: t("The file is damaged."),
+  disk_full: t("There is no room left on the disk."),
+  busy: t("The computer is busy. Try again in a moment."),
+  exists: t("That exists already."),
+  internal: t("Something went wrong."),
+  refused: t("That is not allowed."),
+  ended: t("This browser is no longer connected."),
+};
+
+/**
+ * A warning or a report of the node, as a sentence. Unless it is a known one, it stays English.
+ * @param {string} message
+ */
+export const nodeText = (message) => knownFailure(message) ?? sentence(plainMessage(message));
+
+/**
+ * A hint of the node, as a sentence. It is empty if all of its advice is for a terminal.
+ * @param {string} hint
+ */
+export const adviceText = (hint) => sentence(plainAdvice(hint));
+
+/**
+ * The cause of a failure, and the way out. The cause of a rare failure stays English, so in another language the meaning of its code
+ * comes first.
+ * @param {Failure} failure
+ */
+export function failureText({ code = "", message = "", hint }) {
+  const known = knownFailure(message);
+  if (known) return known;
+
+  const details = [nodeText(message), adviceText(hint ?? "")].filter(Boolean).join(" ");
+  return isEnglish || !CODE_MEANINGS[code] ? details : `${CODE_MEANINGS[code]} (${details})`;
+}
+
+/**
+ * Why one of several photos was not changed.
+ * @param {Failure & {name: string}} failure The name is empty if the failure is about no photo.
+ */
+export function failedPhotoText({ name, code, message }) {
+  const why = failureText({ code, message });
+  return name ? `${withoutRecipes(name)}: ${why}` : why;
+}
+
+/**
+ * Says that a change was taken back.
+ * @param {string} did The node's account of the undo. It is in the terms of files, so it is only searched for what needs a remark.
+ * @param {string} [doneText] What the page said when the change was made.
+ */
+export function undoneText(did, doneText) {
+  const isAboutEdit = /took back the changes? to (the|[\d,]+) shown version/.test(did);
+  const what = isAboutEdit ? t("The album shows the earlier picture again.") : doneText;
+
+  const remarks = [
+    what ? `${t("Undone")}: ${what}` : t("Undone"),
+    /^the album shows the same as before$/.test(did) && t("The album shows the same as before."),
+    /the album again lists/.test(did) && t("No computer is known to have the originals of some of these photos."),
+  ];
+  return remarks.filter(Boolean).join(" · ");
+}
