@@ -260,7 +260,7 @@ impl Command for Months {
     }
 }
 
-/// `tops` are in the timeline's order.
+/// `tops` are in the order of their days, forwards or backwards.
 pub(super) fn count_by_month(tops: &[DatedFile]) -> Vec<MonthCount> {
     let months = tops.chunk_by(|one, other| one.day / 100 == other.day / 100).map(|tops| {
         let month = day_text(tops[0].day).map_or("none".to_owned(), |day| day[..7].to_owned());

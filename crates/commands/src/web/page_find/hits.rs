@@ -63,7 +63,7 @@ pub struct HitList {
     pub total: u64,
     /// The hashes of the first ones.
     pub files: Vec<String>,
-    /// Of `files`, if they are in the timeline's order.
+    /// Of `files`, if they are in the order of their days.
     pub months: Option<Vec<MonthCount>>,
     /// The name of the photo or the place that was asked for.
     pub title: Option<String>,
@@ -139,17 +139,23 @@ impl FindHits {
                 tops.sort_by_cached_key(|top| ranks[&top.file]);
             }
         }
+        if self.order == HitOrder::Oldest {
+            // It is the timeline read backwards. Photos without a date stay at its end.
+            let dated = tops.partition_point(|top| top.day > 0);
+            tops[..dated].reverse();
+        }
+
         list.total = tops.len() as u64;
         list.files = match self.order {
-            HitOrder::Best | HitOrder::Newest => {
+            HitOrder::Best | HitOrder::Newest | HitOrder::Oldest => {
                 tops.iter().take(HITS_MAX).map(|top| top.file.hex()).collect()
             }
-            HitOrder::Oldest => sorted(shelf, &tops, Sort::Taken)?,
             HitOrder::Added => sorted(shelf, &tops, Sort::Date)?,
             HitOrder::Name => sorted(shelf, &tops, Sort::Name)?,
             HitOrder::Rating => sorted(shelf, &tops, Sort::Rating)?,
         };
-        list.months = (self.order == HitOrder::Newest).then(|| count_by_month(&tops[..list.files.len()]));
+        let is_by_day = matches!(self.order, HitOrder::Newest | HitOrder::Oldest);
+        list.months = is_by_day.then(|| count_by_month(&tops[..list.files.len()]));
         Ok(list)
     }
 }
