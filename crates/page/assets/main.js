@@ -8,8 +8,8 @@ import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
 import { t } from "./core/language.js";
-import { recall, remember } from "./core/memory.js";
-import { showNavigation } from "./core/navigation.js";
+import { beforeLeaving, recall, recallInTab, remember, rememberInTab } from "./core/memory.js";
+import { hideAlbumTabs, showAlbumTabs, showNavigation } from "./core/navigation.js";
 import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
 import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
@@ -18,7 +18,7 @@ import { clean } from "./core/text.js";
 import { show as showTimeline } from "./timeline/view.js";
 
 /** @typedef {import("./core/types.js").Me} Me */
-/** @typedef {{address: string, name: string, folder: string, albumId: string | null, parts: string[]}} Place */
+/** @typedef {{address: string, name: string, folder: string, under?: string, albumId: string | null, parts: string[]}} Place */
 
 /** News after which the user's role or the album's name may be another. The node tells of following a successor by a warning. */
 const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited", "warning"];
@@ -67,16 +67,30 @@ const loadView = async (folder) => FIRST_VIEWS.get(folder) ?? import(`./${folder
 const goOnIn = (albumId) => go(["#", "album", albumId, ...addressParts().slice(2)].join("/"), { replace: true });
 
 /**
+ * Scrolls a view to where it was left, and notes where it is left this time. A timeline does that by itself.
+ * @type {(root: HTMLElement, address: string, signal: AbortSignal) => void}
+ */
+function keepScrollPosition(root, address, signal) {
+  if (signal.aborted || !root.classList.contains("scrolls")) return;
+
+  const key = `scroll.${address}`;
+  // The view may have scrolled to a part of its own.
+  root.scrollTop ||= recallInTab(key) ?? 0;
+  beforeLeaving(() => rememberInTab(key, root.scrollTop || null), signal);
+}
+
+/**
  * Keeps `me` current, and shows the view anew when the user's role changes.
  * @param {{api: import("./core/api.js").Api, me: Me, signal: AbortSignal}} context
+ * @param {() => void} showName
  */
-function followAlbum({ api, me, signal }) {
+function followAlbum({ api, me, signal }, showName) {
   const check = async () => {
     const now = await api.get("api/me", {}, signal).catch(() => me);
     if ("followed" in now && now.followed) return goOnIn(now.followed);
     if (now.role !== me.role) return show();
     Object.assign(me, now);
-    document.title = `${clean(me.album)} · calotype`;
+    if (!signal.aborted) showName();
   };
   onReconnect(check, signal);
   onNews((notice) => {
@@ -86,16 +100,25 @@ function followAlbum({ api, me, signal }) {
 }
 
 /** @type {(root: HTMLElement, place: Place, signal: AbortSignal) => Promise<import("./core/types.js").View | void>} */
-async function openView(root, { name, folder, albumId, parts }, signal) {
+async function openView(root, { address, name, folder, albumId, parts }, signal) {
   const api = albumId ? albumApi(albumId) : home;
   const [view, me] = await Promise.all([loadView(folder), api.get(albumId ? "api/me" : "api/home", {}, signal)]);
   if (signal.aborted) return;
   if ("followed" in me && me.followed) return goOnIn(me.followed);
-  document.title = "album" in me ? `${clean(me.album)} · calotype` : "calotype";
+
+  document.title = "calotype";
   if (albumId && "album" in me) {
-    followAlbum({ api, me, signal });
+    const showName = () => {
+      document.title = `${clean(me.album)} · calotype`;
+      showAlbumTabs(albumId, me.album, name);
+    };
+    showName();
+    followAlbum({ api, me, signal }, showName);
   }
-  return view.show(root, { api, me, name, parts, signal });
+
+  const opened = await view.show(root, { api, me, name, parts, signal });
+  keepScrollPosition(root, address, signal);
+  return opened;
 }
 
 /** @type {(root: HTMLElement, error: unknown, signal: AbortSignal) => void} */
@@ -110,6 +133,7 @@ function showFailure(root, error, signal) {
     ? { icon: "albums", title: t("This album is not here"), text: t("You may have left it on this computer.") }
     : { icon: "warning", title: t("This cannot be shown now"), text: errorText(error) };
   const action = isMissing ? { label: t("All albums"), onClick: () => go("#/albums") } : { label: t("Try again"), onClick: again };
+  hideAlbumTabs();
   fill(root, emptyState(state, button(action)));
 }
 
@@ -118,9 +142,12 @@ function show() {
   shown?.leave.abort();
   const [place, leave, root] = [placeOfAddress(), new AbortController(), h("div", { class: "view" })];
   const hadFocus = main.contains(document.activeElement);
-  main.replaceChildren(root);
-  if (hadFocus) main.focus();
-  if (place) showNavigation(place.albumId, place.address);
+  main.querySelector(":scope > .view")?.remove();
+  main.append(root);
+  if (place) showNavigation(place);
+  else hideAlbumTabs();
+  // An album's tab keeps the focus.
+  if (hadFocus && !main.contains(document.activeElement)) main.focus();
   const opened = place ? openView(root, place, leave.signal) : goToStart(leave.signal);
   shown = { address: place?.address ?? "", leave, view: opened.catch((error) => showFailure(root, error, leave.signal)) };
 }

@@ -1,7 +1,7 @@
 // Finding photos: the search, similar photos, the map and duplicates, and that guests get none of it.
 import { Album } from "./harness/albums.js";
 import { draw, journeys, startWithHub } from "./harness/finding.js";
-import { MARKUP, checkAccessible, expect, makePhotos, shot, swipe, test } from "./harness/index.js";
+import { MARKUP, checkAccessible, expect, goInAlbum, makePhotos, shot, swipe, test } from "./harness/index.js";
 import { viewerOf } from "./harness/viewer.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -140,7 +140,7 @@ test("the map gathers photos, moves by pointer and keys, and shows a cluster's o
   const address = await open(album.owner, `#/album/${album.id}`);
   await expect(page.getByText("8 photos")).toBeVisible();
   expect(asked.filter((url) => /\/(map|duplicates)\/|search\/search/.test(url))).toEqual([]);
-  await page.getByRole("link", { name: "Map" }).click();
+  await goInAlbum(page, "Map");
   await expect(page.getByText("7 photos in 4 places")).toBeVisible();
   await expect(page.getByRole("list", { name: "Places" }).getByRole("link")).toHaveText([/^RomeItaly3/, /^FlorenceItaly2/, /./, /./]);
   const map = page.getByRole("group", { name: /^Map/ });
@@ -207,8 +207,7 @@ test("one click keeps the best copy with the words of all, and can be undone", a
   const images = async () => Object.fromEntries((await album.run(alice, "get-images")).images.map((image) => [image.name, image]));
   const before = await images();
   await open(alice, `#/album/${album.id}`);
-  await buttonOf(page, "Menu").click();
-  await page.getByRole("menuitem", { name: "Duplicates" }).click();
+  await goInAlbum(page, "Duplicates");
   const [ofLake, ofHill] = ["lake", "hill"].map((name) => page.getByRole("listitem", { name: `Copies of ${name}.jpg` }));
   await expect(ofLake.getByRole("listitem")).toHaveText([/^\d+ × \d+[\d.]+ kBlake\.jpg/, /turned\.jpg/, /chat\.jpg.*<img src=x/]);
   await checkAccessible(page);

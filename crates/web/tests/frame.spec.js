@@ -1,18 +1,19 @@
 // The page as a whole: where it opens, its navigation, and a node that goes away.
-import { checkAccessible, expect, shot, test } from "./harness/index.js";
+import { checkAccessible, expect, shot, tabsOf, test } from "./harness/index.js";
 
 test("an album's places are reached by keys", async ({ page, open, alice, sample, consoleErrors }) => {
   const address = await open(alice, `#/album/${sample.id}/members`);
   await expect(page).toHaveTitle("Summers · calotype");
   await page.goto(`${address}#/album/${sample.id}`);
   await page.reload();
-  await expect(page.getByRole("link", { name: "Photos", exact: true })).toHaveAttribute("aria-current", "page");
+  await expect(tabsOf(page).getByRole("link", { name: "Photos" })).toHaveAttribute("aria-current", "page");
 
-  for (let tabs = 0; tabs < 4; tabs++) await page.keyboard.press("Tab");
+  // The six places of the bar come first.
+  for (let tabs = 0; tabs < 8; tabs++) await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await expect(page.getByRole("heading", { name: "Activity" })).toBeVisible();
   await page.keyboard.press("?");
-  await expect(page.getByRole("dialog", { name: "Keys" })).toContainText("Undo");
+  await expect(page.getByRole("dialog", { name: "Keyboard shortcuts" })).toContainText("Undo");
   await checkAccessible(page);
   await shot(page, "keys");
   await page.keyboard.press("Escape");
@@ -21,22 +22,6 @@ test("an album's places are reached by keys", async ({ page, open, alice, sample
   consoleErrors.allow(/status of 404 .*api\/me/);
   await page.goto(`${address}#/album/${"0".repeat(64)}`);
   await expect(page.getByRole("heading", { name: "This album is not here" })).toBeVisible();
-});
-
-test("the bar has at most seven entries, and its menu leads to the other places @desktop", async ({ page, open, alice, sample }) => {
-  const bar = page.getByRole("navigation");
-  const entries = bar.locator("a:visible, button:visible");
-  await open(alice, "#/albums");
-  await expect(entries).toHaveText(["All photos", "Albums", "Favourites", "Map", "Browsers", "Account", "Keys"]);
-
-  for (const name of ["Storage", "Duplicates", "Trash", "Browsers", "Account"]) {
-    await open(alice, `#/album/${sample.id}`);
-    await expect(entries).toHaveText(["Albums", "Photos", "Map", "Activity", "People", "Members", "Menu"]);
-    await bar.getByRole("button", { name: "Menu" }).click();
-    await page.getByRole("menuitem", { name }).click();
-    await expect(page).toHaveURL(new RegExp(`/${name.toLowerCase()}$`));
-    await expect(bar.locator("[aria-current=page]:visible")).toHaveText(new RegExp(`Menu|${name}`));
-  }
 });
 
 test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, consoleErrors }) => {

@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 
-import { MARKUP, expect, newFolder, shot, test } from "./harness/index.js";
+import { MARKUP, barOf, expect, goByBar, goInAlbum, newFolder, shot, tabsOf, test } from "./harness/index.js";
 
 const CATALOGS = new URL("../../page/translations/", import.meta.url);
 /** @param {string} language */
@@ -15,32 +15,38 @@ function cutLabels() {
     const { left, right, width } = it.getBoundingClientRect();
     return width > 1 && (it.scrollWidth > it.clientWidth + 1 || ((left < -1 || right > innerWidth + 1) && !scrolls(it)));
   };
-  return [...document.querySelectorAll(".button, .chip, .menu button, .places > *")].filter(isCut).map((it) => it.textContent || it.ariaLabel);
+  return [...document.querySelectorAll(".button, .chip, .menu button, .places > a, .album-tabs > *")].filter(isCut).map((it) => it.textContent || it.ariaLabel);
 }
 
 // German has the longest words.
 for (const language of (process.env.LANGUAGES ?? "de").split(" ")) {
-  test(`each view is reached from a bar of five places, and its labels fit in ${language} @phone`, async ({ newPage, open, alice, sample }) => {
+  test(`each view is reached from the bar, Settings and an album's tabs, and its labels fit in ${language} @phone`, async ({ newPage, open, alice, sample }) => {
     const [page, texts] = [await newPage({ locale: language }), catalogOf(language)];
-    const bar = page.getByRole("navigation", { name: texts.Views });
-    for (const start of ["#/albums", `#/album/${sample.id}`]) {
-      await open(alice, start, page);
-      await expect(bar.locator(`[href="${start}"]`)).toHaveAttribute("aria-current", "page");
-      expect(await bar.locator("a:visible, button:visible").count()).toBeLessThanOrEqual(5);
-      for (const link of await bar.locator(start === "#/albums" ? "a" : `[href^="${start}"]`).all()) {
-        const name = await link.textContent();
-        expect(Object.values(texts)).toContain(name);
-        if (await link.isVisible()) {
-          await link.tap();
-        } else {
-          await bar.getByRole("button", { name: texts.Menu }).tap();
-          await page.getByRole("menuitem", { name, exact: true }).tap();
-        }
-        await expect(link).toHaveAttribute("aria-current", "page");
-        await expect(page.locator("main h1")).toBeAttached();
-        await shot(page, `${language}-${page.url().split("#/")[1].replace(sample.id, "").replace(/\W+/g, "-")}`);
-        expect.soft(await page.evaluate(cutLabels), name).toEqual([]);
-      }
+    const check = async (address) => {
+      await expect(page).toHaveURL(new RegExp(`#/${address}$`));
+      await expect(page.locator("main h1")).toBeAttached();
+      await shot(page, `${language}-${address.replace(sample.id, "").replace(/\W+/g, "-")}`);
+      expect.soft(await page.evaluate(cutLabels), address).toEqual([]);
+    };
+
+    await open(alice, "#/albums", page);
+    await expect(barOf(page)).toHaveAccessibleName(texts.Views);
+    for (const [label, address] of Object.entries({ Photos: "all", Albums: "albums", Favourites: "favourites", Map: "map", Trash: "trash", Settings: "settings" })) {
+      await goByBar(page, texts[label]);
+      await check(address);
+    }
+    for (const address of ["safety", "account", "browsers"]) {
+      await goByBar(page, texts.Settings);
+      await page.locator(`.settings [href="#/${address}"]`).tap();
+      await check(address);
+    }
+
+    await open(alice, `#/album/${sample.id}`, page);
+    await check(`album/${sample.id}`);
+    for (const label of ["Activity", "People", "Members", "Map", "Duplicates", "Storage", "Trash"]) {
+      await goInAlbum(page, texts[label]);
+      await check(`album/${sample.id}/${label.toLowerCase()}`);
+      expect(await tabsOf(page).evaluate((tabs) => tabs.scrollWidth - tabs.clientWidth), "all tabs are in sight").toBe(0);
     }
   });
 }

@@ -6,6 +6,7 @@ import { showError, toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
+import { ownMachineName } from "../core/people.js";
 import { ago } from "../core/text.js";
 import { unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { passwordField, run, section } from "./fields.js";
@@ -14,7 +15,7 @@ import { passwordField, run, section } from "./fields.js";
 
 const NAMES_SHOWN = 10;
 
-const labelOf = (/** @type {{label: string | null, device: string}} */ { label, device }) => label || device.slice(0, 8);
+const labelOf = (/** @type {{label: string | null, device: string}} */ { label, device }) => (label ? ownMachineName(label) : device.slice(0, 8));
 
 /** The code ends with its dialog. */
 async function addComputer() {

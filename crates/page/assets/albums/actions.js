@@ -9,6 +9,7 @@ import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { bytes } from "../core/text.js";
+import { withNameOffer } from "./name_offer.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string, role?: string}, deleted?: boolean}} Target */
 
@@ -18,7 +19,7 @@ const NAMES_SHOWN = 5;
 const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.length > NAMES_SHOWN ? ", …" : "");
 
 /** @param {string} value */
-export const nameField = (value) => field(t("Name of the album"), "name", { value, placeholder: t("Summer by the lake") });
+export const nameField = (value) => withNameOffer(field(t("Name of the album"), "name", { value, placeholder: t("Summer by the lake") }));
 
 /** @param {string} value */
 export function codeField(value) {

@@ -2,7 +2,7 @@
 
 import { albumApi, home } from "../core/api.js";
 import { menu } from "../core/dialogs.js";
-import { button, emptyState, fillList, h, icon, useStyle } from "../core/dom.js";
+import { button, emptyState, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { progress, showError } from "../core/feedback.js";
 import { t, tn, tParts } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -15,6 +15,7 @@ import { openInvite } from "../members/invite.js";
 import { libraryHealth } from "../storage/health.js";
 import { successionNotes } from "../succession/notes.js";
 import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
+import { albumFinder } from "./order.js";
 
 /** @typedef {import("../core/types.js").Album} Album */
 /** @typedef {import("../core/types.js").Home} Home */
@@ -68,11 +69,19 @@ export async function show(root, { me, signal }) {
   const invitations = h("ul", { class: "card list invitations", "aria-label": t("Invitations") });
   const albums = h("ul", { class: "albums", "aria-label": t("Albums") });
   const none = emptyState({ icon: "albums", title: t("No albums yet"), text: t("Make one, or join somebody’s with their code.") });
+  const notFound = h("div", { role: "status" });
+  const finder = albumFinder(() => draw(shown));
+  let shown = me;
   const load = async () => draw(await home.get("api/home", {}, signal));
   /** @type {(known: Home) => void} */
   const draw = (known) => {
-    const newestFirst = [...known.albums].sort((a, b) => Number(a.deleted) - Number(b.deleted) || (b.last ?? "9").localeCompare(a.last ?? "9"));
-    fillList(albums, newestFirst, (album) => albumCard(album, load));
+    shown = known;
+    const found = finder.arrange(known.albums);
+    fillList(albums, found, (album) => albumCard(album, load));
+    finder.element.hidden = known.albums.length < 2 && !finder.words;
+
+    const nothing = { icon: "search", title: t("Nothing found"), text: t("No album matches “{words}”.", { words: finder.words }) };
+    fill(notFound, known.albums.length > 0 && found.length === 0 && emptyState(nothing, button({ label: t("Show all"), onClick: finder.clear })));
     fillList(invitations, known.invited, invitation);
     invitations.hidden = !known.invited.length;
     health.hidden = !known.albums.length;
@@ -87,7 +96,7 @@ export async function show(root, { me, signal }) {
   const head = h("header", { class: "page-head" }, h("h1", null, t("Albums")), h("div", { class: "row" }, buttons));
   draw(me);
   root.classList.add("scrolls");
-  root.append(h("div", { class: "page albums-page" }, head, health, successionNotes({ isAbovePhotos: false, signal }), invitations, albums, none));
+  root.append(h("div", { class: "page albums-page" }, head, health, successionNotes({ isAbovePhotos: false, signal }), invitations, finder.element, albums, none, notFound));
   keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
   // Only the central server knows of albums into which the user was just let. It may be away.
   const askCentral = () => home.run("list", {}, null, { signal }).then(load).catch(() => {});

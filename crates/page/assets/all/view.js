@@ -20,7 +20,7 @@ export async function show(root, { me: { account, user, word, largest, albums },
   // In place, since the viewer has copies of `me`.
   const loadAlbums = async () => albums.splice(0, Infinity, ...(await home.get("api/home", {}, signal)).albums);
   keepCurrent(loadAlbums, ({ kind }) => /^(album|role|member|image|more)-/.test(kind) || kind === "warning", signal);
-  onNews((notice) => /^(image-|more-|noted)/.test(notice.kind) && tellNews(notice, me), signal);
+  onNews((notice) => /^(image-|more-|noted|chat)/.test(notice.kind) && tellNews(notice, me), signal);
 
   const context = { api: allAlbums, me, parts, signal };
   if (name === "map") return (await import("../map/view.js")).show(root, context);

@@ -18,7 +18,7 @@ const KEYS = {
     ["X", t("Choose it")],
     ["Shift+X", t("Choose its whole day")],
     ["Shift+→", t("Choose all on the way")],
-    ["Home End", t("The newest, the oldest")],
+    ["Home End", t("The first, the last")],
     ["Ctrl+A", t("Choose all")],
     ["/", t("Search")],
   ],
@@ -57,5 +57,5 @@ export function showKeys() {
     h("dd", null, meaning),
   ];
   const sections = Object.entries(KEYS).map(([place, keys]) => h("section", null, h("h3", null, place), h("dl", null, keys.map(line))));
-  dialog({ title: t("Keys"), body: h("div", { class: "keys", tabindex: 0, role: "group", "aria-label": t("Keys") }, h("div", null, sections)) });
+  dialog({ title: t("Keyboard shortcuts"), body: h("div", { class: "keys", tabindex: 0, role: "group", "aria-label": t("Keyboard shortcuts") }, h("div", null, sections)) });
 }

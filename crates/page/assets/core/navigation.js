@@ -1,82 +1,113 @@
-// The bar of places: at the left, and below on a phone.
+// The bar of places, which is the same in every view: at the left, and below on a phone. An album has its tabs above its view.
 
 import { menu } from "./dialogs.js";
 import { fill, h, icon } from "./dom.js";
-import { showKeys } from "./keys.js";
 import { t } from "./language.js";
 import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./places.js";
 import { go } from "./router.js";
 
-/** The most entries that the bar has, on a wide screen and on a phone. If there are more, the last is a menu of the others. */
-const WIDE_ENTRIES_MAX = 7;
-const PHONE_ENTRIES_MAX = 5;
+/** @typedef {{count: number, text: string}} Unread How much is unread, and a sentence that says what. */
 
-const phone = matchMedia("(max-width: 699.98px)");
+/** A larger number would not fit into its mark. */
+const UNREAD_SHOWN_MAX = 99;
+
+const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 const bar = /** @type {HTMLElement} */ (document.querySelector("nav"));
+const links = HOME_PLACES.filter(({ label }) => label).map((place) => h("a", { href: addressOf(place, null) }, icon(place.icon ?? ""), h("span", null, place.label)));
 bar.setAttribute("aria-label", t("Views"));
-/** @type {string | null | undefined} */
-let shownAlbum;
+fill(bar, h("img", { src: "icon.svg", alt: "", width: 32, height: 32 }), links);
 
-/** @type {(label: string, iconName: string) => Element[]} */
-const face = (label, iconName) => [icon(iconName), h("span", null, label)];
+const albumName = h("p", { class: "album-frame-name", dir: "auto" });
+const tabs = h("nav", { class: "album-tabs", "aria-label": t("This album") });
+const albumFrame = h("div", { class: "album-frame" }, albumName, tabs);
+/** The album whose tabs are shown. @type {string | null} */
+let framedAlbum = null;
+/** Tells what is unread in an album, or with null in all of them. @type {(albumId: string | null) => Unread | null} */
+let unreadIn = () => null;
 
-/** @param {string | null} albumId */
-function fillBar(albumId) {
-  const first = HOME_PLACES.filter(({ name, atEnd }) => (albumId ? name === "albums" : !atEnd));
-  const places = [...first, ...(albumId ? ALBUM_PLACES : []), ...HOME_PLACES.filter(({ atEnd }) => atEnd)].filter(({ label }) => label);
+/** @param {string} albumId */
+function fillTabs(albumId) {
+  const listed = ALBUM_PLACES.filter(({ label }) => label);
+  const ownTabs = listed.filter(({ isInMenu }) => !isInMenu).map((place) => h("a", { href: addressOf(place, albumId) }, h("span", null, place.label)));
 
-  // A wide screen has one more entry: the list of keys.
-  const hasWideMenu = places.length + 1 > WIDE_ENTRIES_MAX;
-  const foldedOnWide = hasWideMenu ? places.slice(WIDE_ENTRIES_MAX - 1) : [];
-  const foldedOnPhone = places.length > PHONE_ENTRIES_MAX ? places.slice(PHONE_ENTRIES_MAX - 1) : [];
-
-  const links = places.map((place) => {
-    const link = h("a", { href: addressOf(place, albumId) }, face(place.label ?? "", place.icon ?? ""));
-    link.classList.toggle("wide-only", foldedOnPhone.includes(place));
-    link.classList.toggle("folded", foldedOnWide.includes(place));
-    link.classList.toggle("at-end", place === places.find(({ atEnd }) => atEnd));
-    return [place === ALBUM_PLACES[0] && h("hr"), link];
-  });
-
-  const openMenu = () => {
-    const folded = phone.matches ? foldedOnPhone : foldedOnWide;
-    const items = folded.map((place) => ({ label: place.label ?? "", icon: place.icon, onClick: () => go(addressOf(place, albumId)) }));
-    menu(more, [...items, !phone.matches && { label: t("Keys"), icon: "keyboard", onClick: showKeys }]);
-  };
+  const others = listed.filter(({ isInMenu }) => isInMenu);
+  const items = others.map((place) => ({ label: place.label ?? "", icon: place.icon, onClick: () => go(addressOf(place, albumId)) }));
+  const props = { type: "button", "aria-label": t("More of this album"), "aria-haspopup": "menu", on: { click: () => menu(more, items) } };
   /** @type {HTMLElement} */
-  const more = h("button", { type: "button", class: "more-places", "aria-haspopup": "menu", on: { click: openMenu } }, face(t("Menu"), "more"));
-  more.classList.toggle("phone-only", !hasWideMenu);
+  const more = h("button", props, h("span", null, t("More")), icon("down"));
 
-  const keys = h("button", { type: "button", class: "wide-only", on: { click: showKeys } }, face(t("Keys"), "keyboard"));
-  fill(bar, h("img", { src: "icon.svg", alt: "", width: 32, height: 32 }), links, foldedOnPhone.length > 0 && more, !hasWideMenu && keys);
+  fill(tabs, ownTabs, more);
 }
-
-/** Marks the menu if the place that is shown is in it. */
-function markMenu() {
-  const isInMenu = bar.querySelector(phone.matches ? ".wide-only[aria-current=page]" : ".folded[aria-current=page]");
-  bar.querySelector(".more-places")?.setAttribute("aria-current", isInMenu ? "page" : "false");
-}
-
-phone.addEventListener("change", markMenu);
 
 /**
- * @param {string | null} albumId The album whose places are listed.
- * @param {string} current The address of the place that is shown.
+ * Marks the place in the bar. The tabs of another album go away.
+ * @param {{name: string, albumId: string | null, under?: string}} place
  */
-export function showNavigation(albumId, current) {
-  // The links stay while the album does, so that the focus stays too.
-  if (albumId !== shownAlbum) fillBar(albumId);
-  shownAlbum = albumId;
-  bar.hidden = current === "#/welcome";
-  for (const place of bar.querySelectorAll("a")) {
-    place.setAttribute("aria-current", place.hash === current ? "page" : "false");
-    if (place.hash === current) place.querySelector(".unread")?.remove();
+export function showNavigation({ name, albumId, under }) {
+  bar.hidden = !albumId && name === "welcome";
+
+  const parent = albumId ? "albums" : under;
+  for (const link of links) {
+    const isMarked = link.hash === `#/${parent ?? name}`;
+    link.setAttribute("aria-current", isMarked && !parent ? "page" : String(isMarked));
   }
-  markMenu();
+
+  if (albumId !== framedAlbum) hideAlbumTabs();
 }
 
-/** Puts a dot on Activity, until it is opened. */
-export function markUnread() {
-  const place = bar.querySelector("a[href$='/activity'][aria-current=false]:not(:has(.unread))");
-  place?.append(h("span", { class: "unread", role: "img", "aria-label": t("new messages") }));
+/**
+ * Shows an album's name and tabs above its view.
+ * @param {string} albumId
+ * @param {string} name The album's.
+ * @param {string} placeName That of the place which is shown.
+ */
+export function showAlbumTabs(albumId, name, placeName) {
+  // The tabs stay while the album does, so that the focus stays too.
+  if (albumId !== framedAlbum) {
+    framedAlbum = albumId;
+    fillTabs(albumId);
+    main.prepend(albumFrame);
+  }
+
+  fill(albumName, name);
+  // The timeline has a bar of its own, with the name and its tools.
+  main.dataset.frame = placeName ? "name" : "tabs";
+
+  const place = ALBUM_PLACES.find((other) => other.name === placeName) ?? ALBUM_PLACES[0];
+  for (const tab of tabs.querySelectorAll("a")) tab.setAttribute("aria-current", tab.hash === addressOf(place, albumId) ? "page" : "false");
+  tabs.querySelector("button")?.setAttribute("aria-current", String(Boolean(place.isInMenu)));
+  drawUnread();
+}
+
+export function hideAlbumTabs() {
+  framedAlbum = null;
+  albumFrame.remove();
+  delete main.dataset.frame;
+}
+
+/** A number in a disc. Whoever shows it must also give its meaning in words. @param {number} count */
+export const unreadMark = (count) =>
+  h("span", { class: "unread", "aria-hidden": "true", "data-count": count > UNREAD_SHOWN_MAX ? `${UNREAD_SHOWN_MAX}+` : count });
+
+/** @type {(link: Element | null, unread: Unread | null) => void} */
+function markLink(link, unread) {
+  if (!link || link.getAttribute("title") === (unread?.text ?? null)) return;
+
+  link.querySelector(".unread")?.remove();
+  link.removeAttribute("title");
+  if (!unread) return;
+
+  link.append(unreadMark(unread.count));
+  link.setAttribute("title", unread.text);
+}
+
+function drawUnread() {
+  markLink(bar.querySelector("[href='#/albums']"), unreadIn(null));
+  if (framedAlbum) markLink(tabs.querySelector("[href$='/activity']"), unreadIn(framedAlbum));
+}
+
+/** Marks Albums in the bar, and Activity among the tabs, while something is unread there. @param {typeof unreadIn} tellUnread */
+export function showUnread(tellUnread) {
+  unreadIn = tellUnread;
+  drawUnread();
 }

@@ -3,7 +3,6 @@
 import { toast } from "./feedback.js";
 import { t, tn } from "./language.js";
 import { nameOf } from "./names.js";
-import { markUnread } from "./navigation.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
@@ -55,7 +54,6 @@ export function tellNews(notice, me) {
 
   // The user's own changes have their own toasts.
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;
-  if (notice.kind === "chat") markUnread();
   const text = TEXTS[notice.kind]?.(notice);
 
   if (notice.kind === "peer-joined" || notice.kind === "peer-left") {

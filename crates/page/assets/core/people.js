@@ -6,6 +6,8 @@ import { nameOf } from "./names.js";
 
 /** Steps of this many degrees keep the colours of different initials far apart. */
 const GOLDEN_ANGLE = 137.5;
+/** What the demo calls its three computers (peer/src/doors/demo/gallery/mod.rs). It is the only such name that is not the user's own. */
+const DEMO_LABEL = "folder on this computer"; // untranslated
 
 /**
  * A disc with the person's initial, in a colour that follows from their account, and a dot while they are here.
@@ -26,5 +28,11 @@ export function avatar(user, { online = false } = {}) {
  * @param {string} user
  * @param {string | null} label
  */
-export const machineName = (user, label) =>
-  label ? t("{who}’s {computer}", { who: nameOf(user), computer: label }) : t("{who}’s computer", { who: nameOf(user) });
+export function machineName(user, label) {
+  const who = nameOf(user);
+  if (label === DEMO_LABEL) return t("{who}’s folder on this computer", { who });
+  return label ? t("{who}’s {computer}", { who, computer: label }) : t("{who}’s computer", { who });
+}
+
+/** One of the user's own computers, by the name that it has. @param {string} label */
+export const ownMachineName = (label) => (label === DEMO_LABEL ? t("folder on this computer") : label);

@@ -137,3 +137,6 @@ export const listed = (words) => (words.length < 2 ? words.join("") : new Intl.L
  * @param {string} text
  */
 export const sentence = (text) => text && text[0].toUpperCase() + text.slice(1) + (/[.!?…。！？]$/.test(text) ? "" : ".");
+
+/** A text without accents and capitals, for a search. @param {string} text */
+export const folded = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();

@@ -18,15 +18,14 @@ export function tool(options) {
 }
 
 /** @param {Timeline} timeline */
-function orderButton({ tiles, listAnew }) {
+function orderButton({ tiles, turnOrder }) {
   const onClick = () => {
-    tiles.isOldestFirst = !tiles.isOldestFirst;
+    turnOrder();
     element.ariaPressed = String(tiles.isOldestFirst);
-    listAnew();
   };
 
   const element = tool({ label: t("Oldest first"), icon: "sort", onClick });
-  element.ariaPressed = "false";
+  element.ariaPressed = String(tiles.isOldestFirst);
   return element;
 }
 

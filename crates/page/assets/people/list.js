@@ -6,15 +6,13 @@ import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
-import { clean } from "../core/text.js";
+import { clean, folded } from "../core/text.js";
 import { facesSection } from "../faces/section.js";
 import { personActions } from "./actions.js";
 import { addressOfPeople } from "./address.js";
 import { faceOf } from "./face.js";
 
 const PAGE = 60; // people who are shown at first
-
-const folded = (/** @type {string} */ text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
 
 /** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} context */
 export async function showPeople(root, context) {

@@ -24,7 +24,7 @@ import { tileOf } from "../viewer/image.js";
 
 const IMAGES_MAX = 200; // in one answer of `api/images`
 /** The query of `api/images` for each order. @type {Record<string, import("../core/api.js").Query>} */
-const ORDERS = { oldest: { sort: "taken" }, added: { reverse: "true" }, name: { sort: "name" }, rating: { sort: "rating" } };
+const ORDERS = { added: { reverse: "true" }, name: { sort: "name" }, rating: { sort: "rating" } };
 
 /**
  * The list stays as it was found, however the search would answer while the user scrolls.

@@ -26,6 +26,7 @@ export const searchStyle = useStyle(import.meta.url, "search.css");
 
 const TYPING_PAUSE = 300; // ms after the last key until the search begins
 const ORDERS = { best: t("Best first"), newest: t("Newest first"), oldest: t("Oldest first"), added: t("Last added first"), name: t("By name"), rating: t("Best rated first") };
+const BY_DAY = ["newest", "oldest"];
 
 export class Search {
   #tag = h("select", { "aria-label": t("Tag"), hidden: true });
@@ -68,7 +69,12 @@ export class Search {
     field.addEventListener("keydown", (event) => this.#onKey(event));
     this.#tag.addEventListener("change", onChange);
     this.#order.addEventListener("change", () => {
-      this.#chosenOrder = this.#order.value;
+      const { value } = this.#order;
+      // Without a search these two are the order of the timeline itself, which is remembered.
+      const isOfTimeline = this.#isOfTimeline && BY_DAY.includes(value);
+      if (isOfTimeline) tiles.isOldestFirst = value === "oldest";
+      this.#chosenOrder = isOfTimeline ? "" : value;
+      this.#draw();
       onChange();
     });
     const searchAgain = () => {
@@ -95,9 +101,26 @@ export class Search {
     return Boolean(this.#wanted?.similar ?? this.#wanted?.words) && !this.#name;
   }
 
+  /** Whether the timeline can list what is wanted by itself. */
+  get #isOfTimeline() {
+    return !this.#wanted || Boolean(this.#name);
+  }
+
+  get #timelineOrder() {
+    return this.#parts.tiles.isOldestFirst ? "oldest" : "newest";
+  }
+
   get #orderNow() {
     const order = this.#chosenOrder || "best";
-    return order === "best" && !this.#isRanked ? "newest" : order;
+    // An order of days that was chosen for some hits ends with them.
+    if (this.#isOfTimeline && BY_DAY.includes(order)) return this.#timelineOrder;
+    return order === "best" && !this.#isRanked ? this.#timelineOrder : order;
+  }
+
+  /** Takes the timeline's order, also for hits that were ranked. */
+  followOrder() {
+    this.#chosenOrder = this.#isRanked ? this.#timelineOrder : "";
+    this.#draw();
   }
 
   /** @returns {View} */
@@ -123,7 +146,7 @@ export class Search {
   /** Null if the timeline lists this view by itself. @param {View} view @returns {import("../timeline/tiles.js").Source | null} */
   sourceFor({ name, ...others }) {
     const [wanted, order] = [name ? null : this.#wanted, this.#orderNow];
-    if (!wanted && order === "newest") return null;
+    if (!wanted && BY_DAY.includes(order)) return null;
     const isNarrowed = Boolean(wanted) || Object.values(others).some(Boolean);
     // Only this list has no limit.
     if (!isNarrowed && !this.#album.api.isAll) return { narrows: false, list: () => listInOrder(this.#album.api, order, name) };

@@ -6,7 +6,7 @@ import { dayOf } from "./layout.js";
 
 /** @typedef {import("../core/types.js").Tile} Tile */
 
-const CHOSEN_MAX = 10_000; // one request can carry that many
+export const CHOSEN_MAX = 10_000; // one request can carry that many
 const STEP = 100; // tiles looked at in one go, in search of the end of a day
 
 const keyOf = (/** @type {Tile} */ tile) => `${tile.hash} ${tile.name}`;

@@ -92,6 +92,12 @@ export class Filter {
     return hasChanged;
   }
 
+  /** Lets the timeline's order decide from the next reload on, whichever was chosen in the search. */
+  followOrder() {
+    this.#search?.followOrder();
+    this.#tell();
+  }
+
   async #loadSearch() {
     const { Search, searchStyle } = await import("../search/search.js");
     await searchStyle;

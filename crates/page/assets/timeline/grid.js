@@ -38,8 +38,8 @@ export class Grid {
   #isStale = false;
   #rebuilds = 0;
   #rebuilt = Promise.resolve();
-  /** The photo at which the next layout is shown, whatever is on the screen now. @type {number | null} */
-  #startOffset = null;
+  /** The photo at which the next layout is shown, whatever is on the screen now. @type {Anchor | null} */
+  #start = null;
   /** @type {Set<Block>} */
   #loading = new Set();
   /** @type {Map<string, TileElement>} */
@@ -84,9 +84,15 @@ export class Grid {
     return this.#rebuilt;
   }
 
-  /** Has the next change of the list shown from this photo on. @param {number} offset */
-  startAt(offset) {
-    this.#startOffset = offset;
+  /** Where the screen is, exactly enough to return there. Null at the very top. @returns {import("./kept_place.js").Place | null} */
+  get exactPlace() {
+    const anchor = this.#start ?? this.#anchor();
+    return anchor && { offset: anchor.offset, y: anchor.y, hash: anchor.tile?.hash };
+  }
+
+  /** Has the next change of the list shown from this photo on. @param {number} offset @param {number} [y] As in an `Anchor`. */
+  startAt(offset, y = 0) {
+    this.#start = { offset, y };
   }
 
   /** The tile that this element is, or is in. @param {EventTarget | null} target */
@@ -179,8 +185,8 @@ export class Grid {
     const isOvertaken = () => number !== this.#rebuilds || signal.aborted;
     this.#isStale ||= hasListChanged;
     const layout = new Layout(tiles.months, shapeFor(Math.max(200, this.#canvas.clientWidth)), tiles.isByDay);
-    const start = this.#startOffset;
-    const findAnchor = () => (start === null ? this.#anchor() : start ? { offset: start, y: 0, tile: undefined } : null);
+    const start = this.#start;
+    const findAnchor = () => (start === null ? this.#anchor() : start.offset || start.y ? { ...start } : null);
     const before = findAnchor();
     let moved = 0;
     try {
@@ -201,7 +207,7 @@ export class Grid {
     if (isOvertaken()) return;
     const anchor = findAnchor();
     if (anchor) anchor.offset = (anchor.tile && layout.offsetOf(anchor.tile)) ?? Math.max(0, anchor.offset + moved);
-    if (start !== null) [this.#focusOffset, this.#startOffset] = [start, null];
+    if (start !== null) [this.#focusOffset, this.#start] = [start.offset, null];
     this.#goal &&= anchor;
     [this.#layout, this.#isStale] = [layout, false];
     this.#loading = new Set();

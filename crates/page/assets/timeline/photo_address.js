@@ -6,6 +6,9 @@ import { go, goBack } from "../core/router.js";
 /** A published album has shorter ids in place of hashes. */
 const PHOTO_AT_END = /\/photo\/([0-9a-f]{22,64})$/;
 
+/** The address of the list that is shown, which may be a search. @param {string} base The timeline's address. */
+export const listInAddress = (base) => location.hash.replace(PHOTO_AT_END, "") || base;
+
 export class PhotoAddress {
   /** @type {{show(hash: string): unknown, close(): unknown} | null} */
   #viewer = null;
@@ -26,9 +29,8 @@ export class PhotoAddress {
     options.signal.addEventListener("abort", () => this.#viewer?.close());
   }
 
-  /** The address of the list that is shown, which may be a search. */
   get #list() {
-    return location.hash.replace(PHOTO_AT_END, "") || this.#options.base;
+    return listInAddress(this.#options.base);
   }
 
   /** @param {string} hash */

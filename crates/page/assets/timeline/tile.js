@@ -11,8 +11,12 @@ import { builtInDay, clean, day, duration, grouped, month } from "../core/text.j
 const RETRY_FIRST = 3000; // ms until a missing picture is asked for again; it doubles each time
 const RETRY_MAX = 60_000;
 
+/** Whether only the copy on this computer counts. @param {Tile} tile */
+export const isOnlyHere = ({ local, copies }) => local && copies === 1;
+
 /** What each mark on a tile shows, and says to a screen reader. @param {Tile} tile */
-function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, copies, lost, is_new }) {
+function marksOf(tile) {
+  const { kind, duration_ms, live, beneath, stars, comments, copies, lost, is_new } = tile;
   const length = duration_ms ? duration(duration_ms) : "";
   const hidden = (beneath ?? 0) - (live ? 1 : 0);
   const mean = typeof stars === "number" && grouped(Number(stars.toFixed(1)));
@@ -25,7 +29,7 @@ function marksOf({ kind, duration_ms, live, beneath, stars, comments, local, cop
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },
     lost && !copies && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },
     lost && copies && { place: "lost", icon: "warning", text: t("On no computer"), says: t("A backup, an export or a vault had a copy") },
-    local && copies === 1 && { place: "safety", icon: "laptop", says: t("only the copy on this computer counts") },
+    isOnlyHere(tile) && { place: "safety", icon: "laptop", says: t("only the copy on this computer counts") },
   ].flatMap((mark) => (mark ? [mark] : []));
 }
 

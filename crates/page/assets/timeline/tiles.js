@@ -2,6 +2,7 @@
 // used longest ago are forgotten, so the memory does not grow with the album.
 
 import { ApiError } from "../core/api.js";
+import { recall, remember } from "../core/memory.js";
 import { OldestFirst } from "./oldest_first.js";
 
 /**
@@ -34,10 +35,10 @@ export class TileList {
   newCount = 0;
   /** How many photos were taken on today's date in earlier years. */
   onThisDay = 0;
-  /** Whether the next `reload` lists the timeline backwards. */
-  isOldestFirst = false;
 
   #api;
+  #orderKey;
+  #isOldestFirst;
   /** @type {View} */
   #view = {};
   /** @type {Source | null} */
@@ -53,9 +54,25 @@ export class TileList {
   #changes = new EventTarget();
   #reloads = 0;
 
-  /** It is empty until `reload` has ended. @param {Api} api */
-  constructor(api) {
+  /**
+   * It is empty until `reload` has ended.
+   * @param {Api} api
+   * @param {string} [album] The name under which its order is remembered. Without one the newest photos come first.
+   */
+  constructor(api, album) {
     this.#api = api;
+    this.#orderKey = album && `order.${album}`;
+    this.#isOldestFirst = Boolean(this.#orderKey && recall(this.#orderKey) === "oldest");
+  }
+
+  /** Whether the next `reload` lists the timeline backwards. */
+  get isOldestFirst() {
+    return this.#isOldestFirst;
+  }
+
+  set isOldestFirst(isOldestFirst) {
+    this.#isOldestFirst = isOldestFirst;
+    if (this.#orderKey) remember(this.#orderKey, isOldestFirst ? "oldest" : "newest");
   }
 
   /** Whether the list is in the order of the days. */
@@ -76,7 +93,8 @@ export class TileList {
   async reload(shownFirst) {
     const number = ++this.#reloads;
     const pages = new Map();
-    if (shownFirst !== undefined && !this.#source) for (const next of [0, 1]) this.#page(Math.floor(shownFirst / PAGE) + next, pages);
+    // Backwards, the counts are needed to know which tiles are at an offset.
+    if (shownFirst !== undefined && !this.#source && !this.#isOldestFirst) for (const next of [0, 1]) this.#page(Math.floor(shownFirst / PAGE) + next, pages);
     const listing = this.#source && (await this.#source.list(this.#viewQuery()));
     /** @type {Pick<Listing, "total" | "months"> & Partial<Omit<import("../../replies.js").MonthCounts, "months">>} */
     const answer = listing ?? (await this.#api.get("api/months", { ...this.#query(), today: today() }));
@@ -94,6 +112,11 @@ export class TileList {
   /** @param {() => void} listener @param {AbortSignal} [signal] */
   onChange(listener, signal) {
     this.#changes.addEventListener("change", () => listener(), { signal });
+  }
+
+  /** Calls the listener with each page of tiles that has been loaded. @param {(tiles: Tile[]) => void} listener @param {AbortSignal} signal */
+  onPage(listener, signal) {
+    this.#changes.addEventListener("page", (event) => listener(/** @type {CustomEvent} */ (event).detail), { signal });
   }
 
   /** @param {number} offset @returns {Promise<Tile | undefined>} */
@@ -143,7 +166,7 @@ export class TileList {
     let page = pages.get(number);
     if (!page) {
       page = this.#load(number * PAGE, PAGE);
-      page.catch(() => pages.delete(number));
+      page.then((detail) => this.#changes.dispatchEvent(new CustomEvent("page", { detail })), () => pages.delete(number));
     }
     pages.delete(number);
     pages.set(number, page);

@@ -3,6 +3,7 @@
 import { button, emptyState, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
+import { beforeLeaving } from "../core/memory.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
 import { addressParts, closedByBack } from "../core/router.js";
@@ -14,16 +15,15 @@ import { ChoiceBar } from "./choice_bar.js";
 import { Filter } from "./filter.js";
 import { Grid } from "./grid.js";
 import { listenToKeys, listenToPointer } from "./input.js";
-import { PhotoAddress } from "./photo_address.js";
+import { keepPlace, loadAtKeptPlace } from "./kept_place.js";
+import { onlyHereNote } from "./only_here.js";
+import { PhotoAddress, listInAddress } from "./photo_address.js";
 import { Scrubber } from "./scrubber.js";
 import { TileList } from "./tiles.js";
 
 const PICTURES_FIRST = 500; // ms for which the rest of the page waits for the first pictures
 const PICTURES_EARLY = 5; // of a browser's six connections, the news take one
 const RECOUNT = 20_000; // ms; no news tell that a photo has reached a second machine
-
-/** Where the user left each timeline, by its address. @type {Map<string, number>} */
-const lastPlaces = new Map();
 
 /** `Jul 2019`. @param {string} name As `2019-07`. */
 const shortMonth = (name) => month(name).replace(monthName(Number(name.slice(5))), monthName(Number(name.slice(5)), "short"));
@@ -44,7 +44,7 @@ function summary({ months, total }, isFound) {
  *   favourites, photos of some people, or those with a tag. With a tag, the caller says what an empty list means.
  */
 export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, tag, moreActions } = {}) {
-  const tiles = new TileList(api);
+  const tiles = new TileList(api, api.id ?? me.album);
   // Among all photos the upload asks for the album, which may be a new one.
   const hasRightToAdd = api.isAll ? Boolean(me.user) && !favourites : isAtLeast(me, "contributor");
   const mayAdd = me.guest ? me.may_add : hasRightToAdd && !person && !tag;
@@ -54,9 +54,13 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     return tiles.reload().catch(showError);
   };
   const filter = new Filter({ api, me, base, favourites, person, tag, signal }, tiles, listAnew);
+  if (!me.guest) filter.chips.append(onlyHereNote(tiles, root, signal));
   await filter.follow(parts);
-  const start = tiles.isFiltered ? 0 : (lastPlaces.get(base) ?? 0);
-  await tiles.reload(start);
+
+  let listAddress = listInAddress(base);
+  // A guest's address has the secret of the link, which is not to be stored.
+  const placeKey = () => (me.guest ? `${me.album}${listAddress.slice(base.length)}` : listAddress);
+  const { offset: start, y } = await loadAtKeptPlace(placeKey(), tiles);
   // These pictures load while the page is built.
   for (const tile of await tiles.range(start, start + PICTURES_EARLY).catch(() => [])) sources.show(new Image(), api.picture("small", tile));
   signal.throwIfAborted();
@@ -93,8 +97,10 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   const grid = new Grid({ api, tiles, intro, linkOf, choice, onDraw: () => scrubber.show(grid.place, grid.isLong), signal });
 
   scrubber.element.addEventListener("wheel", ({ deltaY }) => grid.element.scrollBy(0, deltaY), { passive: true });
-  grid.startAt(start);
-  signal.addEventListener("abort", () => lastPlaces.set(base, tiles.isByDay && !tiles.isFiltered && !tiles.isOldestFirst ? grid.place : 0));
+  grid.startAt(start, y);
+  // Only a list that its address describes will be the same when the user comes back.
+  const comesBack = () => listAddress !== base || (tiles.isByDay && !filter.narrows);
+  beforeLeaving(() => keepPlace(placeKey(), comesBack() ? grid.exactPlace : null), signal);
 
   function showChoice() {
     setChoosing(Boolean(choice?.isActive) && !signal.aborted);
@@ -143,6 +149,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     await import("../viewer/viewer.js");
   }).catch(() => {});
   const navigate = async (/** @type {string[]} */ parts) => {
+    listAddress = listInAddress(base);
     if (await filter.follow(parts).catch(showError)) await listAnew();
     address.navigate(addressParts());
   };
@@ -153,5 +160,13 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     if (tile) address.open(tile.hash, { asSlideshow: true });
   }
 
-  return { head, tiles, choice, settled, navigate, listAnew, startSlideshow };
+  /** Lists the oldest photos first, or the newest again. Members and guests both do it by this. */
+  async function turnOrder() {
+    tiles.isOldestFirst = !tiles.isOldestFirst;
+    filter.followOrder();
+    await listAnew();
+    await grid.rebuilt;
+  }
+
+  return { head, tiles, choice, settled, navigate, turnOrder, startSlideshow };
 }

@@ -27,7 +27,8 @@ export async function show(root, context) {
     const { albums } = await home.get("api/home", {}, signal);
     return albums.find((album) => album.id === api.id);
   };
-  const [{ head, tiles, choice, settled, navigate }, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
+  const [timeline, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
+  const { head, tiles, choice, settled, navigate } = timeline;
 
   const standing = h("p", { class: "album-standing" });
   const showLinks = () => import("../sharing/link_rows.js").then(({ openLinks }) => openLinks({ api, me })).catch(showError);
@@ -58,9 +59,9 @@ export async function show(root, context) {
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
   const openMenu = async () => {
-    const { albumActions } = await import("../albums/actions.js");
+    const [{ albumActions }, { listActions }] = await Promise.all([import("../albums/actions.js"), import("./list_actions.js")]);
     const choose = { label: t("Choose photos"), icon: "select", onClick: () => choice?.begin() };
-    menu(more, [choose, ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
+    menu(more, [choose, ...listActions({ api, me }, timeline), ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
   };
   const more = button({ label: t("More"), icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
   head.tools.firstElementChild?.after(wide);

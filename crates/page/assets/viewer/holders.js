@@ -1,7 +1,7 @@
 // On which machines an image is.
 
 import { t } from "../core/language.js";
-import { machineName } from "../core/people.js";
+import { machineName, ownMachineName } from "../core/people.js";
 
 /** @typedef {{user: string, label: string | null, online: boolean, confirmed: string}} Holder */
 /** @typedef {{local: boolean, copies: number, computers?: number | null, verdict?: {places: number, safe: boolean, further_copy?: string | null}, mayHaveMoreCopies?: boolean, lost?: boolean, holders: Holder[], vaults?: {name: string, checked: string | null}[]}} Holders `holders` are the other machines, those online first */
@@ -24,7 +24,7 @@ export async function loadHolders(api, image, signal) {
  * @param {Holder} holder
  * @param {import("./image.js").Me} me
  */
-export const holderName = ({ user, label }, me) => (user === me.user && label) || machineName(user, label);
+export const holderName = ({ user, label }, me) => (user === me.user && label ? ownMachineName(label) : machineName(user, label));
 
 /**
  * Says from whom a file will come that is not on this machine.

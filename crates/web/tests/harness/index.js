@@ -22,6 +22,7 @@ import { nextNumber } from "./world.js";
 export { expect } from "@playwright/test";
 export { MARKUP } from "./albums.js";
 export { PASSWORD, PROGRAM, environment } from "./members.js";
+export { barOf, fromAlbumMenu, goByBar, goBySettings, goInAlbum, tabsOf } from "./navigation.js";
 export { checkAccessible, shot, swipe } from "./pages.js";
 export { makeFilm, makePhotos, newFolder } from "./pictures.js";
 
