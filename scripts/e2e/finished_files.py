@@ -1,18 +1,23 @@
-"""Pillow reads back the files that leave an album: are they upright, with their resolution, and without a second picture?
+"""Reads back the files that leave an album: are they upright, with their date, place and resolution, and without a second picture?
 
     python3 scripts/e2e/finished_files.py
 
-It tries `export --shown`, a guest's downloads, a published link, `filter --separate` and `apply`. CALOTYPE names the program.
+It tries `export --shown`, the downloads of members and guests, a published link, `export --web`, `filter --separate` and `apply`.
+Pillow, exiftool and ffprobe read the files. CALOTYPE names the program.
 """
 
 import base64
 import importlib.util
 import io
+import json
 import random
+import shutil
+import subprocess
 import sys
 import tempfile
 import zipfile
 from pathlib import Path
+from typing import Any
 
 sys.path += [str(Path(__file__).resolve().parent.parent / folder) for folder in ("vault", "publish")]
 
@@ -20,6 +25,10 @@ from storages import Machine, files_in, skip
 
 if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))):
     skip("no cryptography or Pillow for Python")
+    sys.exit()
+
+if not all(map(shutil.which, ("exiftool", "ffmpeg", "ffprobe"))):
+    skip("no exiftool or ffmpeg")
     sys.exit()
 
 from PIL import Image, ImageChops, ImageOps, ImageStat
@@ -32,6 +41,11 @@ CROP, CROP_BOX = "crop:8,8,48,32", (8, 8, 56, 40)
 DPI = 600
 # The names of the edited photos, and of their finished files.
 EDITED = {"camera.jpg": "camera.jpg", "bare.jpg": "bare.jpg", "scan.png": "scan.png", "film.tif": "film.png", "deep.png": "deep.png"}
+MEDIA = Path(__file__).resolve().parents[2] / "crates/codec/tests/media"
+# The date and the place that the files state, and those that a member sets.
+SCANNED, SYDNEY = "2024:01:01 10:00:00", (-33.8568, 151.2153)
+TAKEN, LIMA = "1974:08:17 10:00:00", (-12.0464, -77.0428)
+Place = tuple[float, float]
 
 
 def paint(name: str) -> Image.Image:
@@ -154,6 +168,173 @@ def check_loose_files(alice: Machine, originals: dict[str, bytes]) -> None:
             assert not has_preview(content), f"{out} of {name}"
 
 
+def exiftool(*words: str | Path) -> bytes:
+    return subprocess.run(["exiftool", "-q", *words], check=True, capture_output=True).stdout
+
+
+def read_tags(content: bytes) -> dict[str, Any]:
+    """Each tag with its group, as in `XMP:DateCreated`."""
+    words = ["exiftool", "-j", "-n", "-a", "-G", "-"]
+    return json.loads(subprocess.run(words, input=content, check=True, capture_output=True).stdout)[0]
+
+
+def check_origin(what: str, content: bytes, taken: str | None, place: Place | None) -> None:
+    """All kinds of metadata in the file have to agree. `taken` is None if the date does not matter."""
+    tags = read_tags(content)
+    assert "ExifTool:Warning" not in tags, f"{what}: {tags}"
+
+    if taken:
+        assert tags.get("EXIF:DateTimeOriginal") == taken, f"{what}: {tags}"
+        dates = [value for tag, value in tags.items() if tag.endswith((":DateTimeOriginal", ":DateCreated", ":CreateDate"))]
+        assert all(date.startswith(taken[:10]) for date in dates), f"{what}: {dates}"
+
+    if place is None:
+        assert not any("GPSL" in tag or "Location" in tag for tag in tags), f"{what} tells a place: {tags}"
+        return
+
+    stated = [float(degrees) for degrees in tags["Composite:GPSPosition"].split()]
+    assert all(abs(one - other) < 1e-4 for one, other in zip(stated, place, strict=True)), f"{what} was taken at {stated}"
+    assert abs(tags.get("XMP:GPSLatitude", place[0]) - place[0]) < 1e-4, what
+
+
+def write_dated_photos(folder: Path) -> None:
+    folder.mkdir()
+    for name in "moved.jpg", "kept.jpg", "untouched.jpg", "stripped.jpg", "scan.tif", "turned.tif", "moved.png", "moved.webp":
+        paint(name).save(folder / name, dpi=(DPI, DPI), lossless=True)
+    shutil.copy(MEDIA / "like-a.nef", folder / "raw.nef")
+    shutil.copy(MEDIA / "420.heic", folder / "phone.heic")
+
+    dates = [f"-{tag}={SCANNED}" for tag in ("EXIF:DateTimeOriginal", "EXIF:CreateDate")]
+    place = [f"-GPSLatitude={SYDNEY[0]}", "-GPSLatitudeRef=S", f"-GPSLongitude={SYDNEY[1]}", "-GPSLongitudeRef=E", "-GPSAltitude=58"]
+    exiftool("-m", "-overwrite_original", *dates, "-OffsetTimeOriginal=+11:00", *place, *files_in(folder))
+
+    in_xmp = [f"-XMP:DateCreated={SCANNED}", f"-XMP:GPSLatitude={SYDNEY[0]}", f"-XMP:GPSLongitude={SYDNEY[1]}", "-XMP:Title=Harbour"]
+    exiftool("-overwrite_original", *in_xmp, *folder.glob("moved.*"))
+    exiftool("-overwrite_original", "-IPTC:DateCreated=2024:01:01", folder / "moved.jpg")
+
+
+def check_dated_export(alice: Machine) -> dict[str, bytes]:
+    alice("export", "dated-out", "--shown")
+    finished = {path.name: path.read_bytes() for path in files_in(alice.folder / "dated-out")}
+    assert finished["untouched.jpg"] == (alice.folder / "dated/untouched.jpg").read_bytes()
+
+    for name in "moved.jpg", "moved.png", "moved.webp", "phone.jpg":
+        check_origin(name, finished[name], TAKEN, LIMA)
+        tags = read_tags(finished[name])
+        assert "EXIF:GPSAltitude" not in tags and "EXIF:OffsetTimeOriginal" not in tags, name
+        assert name == "phone.jpg" or tags["XMP:Title"] == "Harbour", name
+
+    for name in "scan.png", "turned.png", "raw.jpg":
+        check_origin(name, finished[name], TAKEN, SYDNEY)
+    check_origin("stripped.jpg", finished["stripped.jpg"], SCANNED, None)
+
+    # What a file states already is left alone.
+    check_origin("kept.jpg", finished["kept.jpg"], SCANNED, SYDNEY)
+    assert read_tags(finished["kept.jpg"])["EXIF:GPSAltitude"] == 58
+
+    assert alice("export", "dated-out", "--shown")["already"] == len(finished)
+    return finished
+
+
+def fetch(address: str) -> bytes:
+    with DIRECT.open(address) as answer:
+        return answer.read()
+
+
+def check_members_gallery(alice: Machine, shown: dict[str, str], finished: dict[str, bytes]) -> None:
+    with alice.driver().start("--json", "gallery", stdout=subprocess.PIPE) as gallery:
+        try:
+            assert gallery.stdout
+            link = json.loads(gallery.stdout.readline())["url"].split("#")[0]
+            assert fetch(f"{link}original/{shown['scan.tif']}?finished") == finished["scan.png"]
+            assert fetch(f"{link}original/{shown['moved.jpg']}?finished") == finished["moved.jpg"]
+
+            shared = fetch(f"{link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00")
+            check_origin("a shared picture", shared, TAKEN, None)
+        finally:
+            gallery.terminate()
+
+
+def check_no_place_is_added_for_outsiders(alice: Machine, shown: dict[str, str]) -> None:
+    """With `--originals` they get the place that a stored file has, but never one that the album would have to add."""
+    places = {"scan.tif": None, "turned.tif": None, "raw.nef": None, "stripped.jpg": None, "moved.jpg": SYDNEY}
+    alice("set-place", "stripped.jpg", "--to", f"geo:{LIMA[0]},{LIMA[1]}")
+
+    guest_link = alice("guest-link", "--originals")["url"]
+    url = alice("publish", "space", "--url", "http://127.0.0.1:0", "--originals")["url"]
+    visit = Visit(url.replace("http://127.0.0.1:0", (alice.folder / "space").as_uri()), "")
+    for name, place in places.items():
+        taken = SCANNED if name == "stripped.jpg" else TAKEN
+        check_origin(f"a guest's {name}", fetch(f"{guest_link}original/{shown[name]}?finished"), taken, place)
+        check_origin(f"a visitor's {name}", visit.read(visit.items[name]["original"]), None, place)
+
+    check_origin("a guest's large picture", fetch(f"{guest_link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00"), TAKEN, None)
+
+    alice("export", "--web", "web")
+    pictures = [path for path in files_in(alice.folder / "web") if path.suffix == ".jpg"]
+    assert len(pictures) >= len(shown)
+    assert exiftool("-GPS*", *pictures) == b""
+
+
+def check_apply_keeps_origin(alice: Machine) -> None:
+    def applied(source: str, out: str, *flags: str) -> bytes:
+        alice("apply", source, out, "sepia", *flags)
+        return (alice.folder / out).read_bytes()
+
+    # Its results are larger than the pieces in which `apply` moves a file to make room for the metadata.
+    noise = Image.frombytes("RGB", (900, 700), random.Random(1).randbytes(900 * 700 * 3))
+    noise.save(alice.folder / "noise.tif", dpi=(DPI, DPI))
+    noise.save(alice.folder / "noise.png")
+    exiftool("-overwrite_original", "-TagsFromFile", alice.folder / "dated/scan.tif", "-ExifIFD:all", "-GPS:all", alice.folder / "noise.tif")
+
+    for out in "applied.jpg", "applied.png", "applied.webp":
+        content = applied("noise.tif", out)
+        check_origin(f"{out} of a TIFF", content, SCANNED, SYDNEY)
+        check(f"{out} of a TIFF", content, upright(applied("noise.png", out)))
+    check_origin("a RAW", applied("dated/raw.nef", "applied.jpg"), SCANNED, SYDNEY)
+    check_origin("a TIFF with --strip-gps", applied("dated/scan.tif", "applied.jpg", "--strip-gps"), SCANNED, None)
+
+    tags = {
+        "creation_time": "2023-12-31T23:00:00Z",
+        "com.apple.quicktime.creationdate": "2024-01-01T10:00:00+1100",
+        "com.apple.quicktime.location.ISO6709": f"{SYDNEY[0]}+{SYDNEY[1]}/",
+    }
+    words = "ffmpeg -v error -f lavfi -i testsrc=size=48x32:duration=0.2 -pix_fmt yuv420p -movflags use_metadata_tags".split()
+    words += [word for tag, value in tags.items() for word in ("-metadata", f"{tag}={value}")]
+    subprocess.run([*words, alice.folder / "phone.mov"], check=True)
+
+    for flags, place in (["--strip-gps"], None), ([], SYDNEY):
+        for out in "applied.jpg", "applied.webp":
+            check_origin(f"{out} of a film", applied("phone.mov", out, *flags), SCANNED, place)
+        check_origin("a film", applied("phone.mov", "applied.mp4", *flags), None, place)
+
+        probed = subprocess.check_output(["ffprobe", "-v", "error", "-show_format", "-of", "json", alice.folder / "applied.mp4"])
+        stated = json.loads(probed)["format"]["tags"]
+        assert stated["creation_time"].startswith("2023-12-31T23:00:00") and stated["date"] == "2024-01-01T10:00:00+1100", stated
+        assert ("location" in stated) == bool(place), stated
+
+    assert alice("add-image", "applied.mp4")["added"][0]["taken"] == "2024-01-01T10:00:00"
+
+
+def check_dates_and_places(alice: Machine) -> None:
+    write_dated_photos(alice.folder / "dated")
+    alice("create-album", "dated")
+    alice("add-image", "dated/stripped.jpg", "--strip-gps")
+    alice("add-image", *(path for path in files_in(alice.folder / "dated") if path.name != "stripped.jpg"))
+
+    alice("filter", "moved.*", "kept.jpg", "stripped.jpg", "scan.tif", "raw.nef", "phone.heic", "sepia", "--show")
+    alice("turn", "turned.tif", "90")
+    alice("set-date", "moved.*", "untouched.jpg", "scan.tif", "turned.tif", "raw.nef", "phone.heic", "--to", "1974-08-17")
+    alice("set-place", "moved.*", "untouched.jpg", "phone.heic", "--to", f"geo:{LIMA[0]},{LIMA[1]}")
+
+    photos = {name: image for name, image in alice.images().items() if (alice.folder / "dated" / name).exists()}
+    shown = {name: (image.get("stack") or {}).get("shows", image)["hash"] for name, image in photos.items()}
+
+    check_members_gallery(alice, shown, check_dated_export(alice))
+    check_no_place_is_added_for_outsiders(alice, shown)
+    check_apply_keeps_origin(alice)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory() as world:
         alice = Machine(Path(world), "alice")
@@ -174,8 +355,10 @@ def main() -> None:
 
             check_outsiders(alice, check_export(alice, originals))
             check_loose_files(alice, originals)
+            check_dates_and_places(alice)
 
     print(f"the files of {len(originals)} photos are upright and have their resolution; no edit has a second picture")
+    print("finished files have their date and place, and outsiders get no added place")
 
 
 main()

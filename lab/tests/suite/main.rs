@@ -17,6 +17,7 @@ mod diffusion;
 mod ending;
 mod equalize;
 mod films;
+mod finished;
 mod folders;
 mod generated;
 mod hosted;

@@ -210,6 +210,7 @@ fn a_tv_gets_what_the_album_shows_as_bare_jpeg_and_h264_read_back() {
     alice.ok(&["remove-image", "removed.png"]);
     alice.ok(&["filter", "whole.png", "crop:0,0,20,10", "--as", "cropped.png"]);
     alice.ok(&["set-top", "cropped.png"]);
+    alice.ok(&["set-place", "whole.png", "--to", "46.948,7.4474"]);
     let tv = Tv::admit(&world, &alice);
 
     // What ffprobe takes an answer for, after exiftool has found nothing personal in it.
