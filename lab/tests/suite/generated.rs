@@ -120,3 +120,29 @@ async fn the_stage_adds_nothing_unseen_and_takes_votes_by_text() {
         album.done(&["stage", "open", "0.png"]);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_turned_photo_goes_to_an_algorithm_upright_and_filters_follow_its_turn() {
+    let service = Service::start(1, &[]);
+    std::fs::write(service.path().join("same"), r#"command -p cp "$1" "$2""#).unwrap();
+    let algorithm = format!("--algorithm=same=sh {}/same", service.path().display());
+    let _worker = service.worker("studio", &[&algorithm]);
+    workers_are(&service.login("ann").await, 2).await;
+
+    let Some(album) = Album::new(service.path()) else { return };
+    album.done(&["turn", "0.png", "right"]);
+    let filter = |words: &[&str]| album.done(&[&["filter", "--lab", &service.address], words].concat());
+
+    // The file has 60 × 40 pixels.
+    let result = filter(&["0.png", "same:as it is"]);
+    assert_eq!((&result["image"]["width"], &result["image"]["height"]), (&40.into(), &60.into()));
+    assert_eq!(result["image"]["turn"].as_u64().unwrap_or(0), 0, "{result}");
+
+    let result = filter(&["0.png", "background:same:a beach"]);
+    let recipe = result["image"]["recipe"].as_str().unwrap();
+    assert!(recipe.starts_with("rotate:90+background:") && recipe.ends_with("+rotate:270"), "{recipe}");
+
+    let many = filter(&["0.png", "1.png", "flip:h"]);
+    assert_eq!(many["made"][0]["recipe"], "flip:h");
+    assert_eq!(many["made"][1]["recipe"], "rotate:90+flip:h+rotate:270");
+}

@@ -13,6 +13,7 @@ mod access;
 mod acts;
 mod chosen_photos;
 mod connections;
+mod covered;
 mod curl;
 mod downloads;
 mod films;

@@ -5,6 +5,7 @@ mod finding;
 mod parted;
 mod shown;
 mod turned;
+mod upright;
 
 use std::collections::BTreeSet;
 use std::path::Path;
