@@ -127,6 +127,37 @@ test("a film comes onto the stage only if its clip may be added @desktop", async
   await expectPictures(page);
 });
 
+test("the stage starts from the shown edit, and asks before a winner uncovers what was hidden meanwhile", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "kid.jpg" }] });
+  const shownName = async () => (await album.run(alice, "info", "kid.jpg")).image.stack.shows.name;
+  await album.run(alice, "filter", "kid.jpg", "hide:20,20,120,120", "--show", "--as", "covered.jpg");
+  await album.run(alice, "stage", "open", "kid.jpg");
+  await open(alice, `#/album/${album.id}/stage`);
+  await expectHeading(page, /covered\.jpg/);
+  await expect(page.getByText("It starts from the edit that the album shows.")).toBeVisible();
+  await expectPictures(page);
+  await shot(page, "stage-from-edit");
+
+  /** @param {string} recipe */
+  async function keepWinner(recipe) {
+    await album.run(alice, "stage", "propose", recipe, "--time", "10m");
+    await album.run(alice, "stage", "vote", recipe);
+    await button(page, "Keep it").click();
+  }
+  await keepWinner("sepia");
+  await expect.poll(shownName).toBe("covered.sepia.jpg");
+
+  await album.run(alice, "filter", "kid.jpg", "hide:150,20,40,40", "--show", "--as", "twice.jpg");
+  await keepWinner("invert");
+  const question = page.getByRole("dialog", { name: "Show what was hidden?" });
+  await expect(question).toContainText("kid.jpg");
+  await checkAccessible(page);
+  await shot(page, "stage-uncover");
+  await question.getByRole("button", { name: "Cancel" }).click();
+  await expect(button(page, "Keep it")).toBeHidden();
+  expect(await shownName()).toBe("twice.jpg");
+});
+
 test("a winner that is made by shared work is drawn from its strips, turned as the album shows it @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   await album.run(alice, "turn", "photo-1.jpg", "90");

@@ -3,6 +3,7 @@
 import { confirmFeeders, sharesAlbum } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
+import { mayUncover } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
@@ -198,7 +199,8 @@ export class Api {
    * @param {PostOptions} [options]
    * @returns {Promise<Reply<Name, Fields> & {commands: string[]}>} `commands` has the ids for an undo.
    */
-  run(command, fields, images, options) {
+  async run(command, fields, images, options) {
+    if (!(await mayUncover(this, command, fields, images))) throw new ApiError({ code: "stopped", message: t("Nothing was changed.") });
     return this.#post("api/command", { command, fields, images: images?.map(({ hash, name }) => ({ hash, name })) }, options);
   }
 }

@@ -51,6 +51,7 @@
  *   "connect": Rust.NewConnection,
  *   "connections": Rust.ConnectionList,
  *   "feeders": Rust.ConnectionList,
+ *   "uncovers": Pick<Rust.AddedKeys, "uncovered">,
  *   "invite-tv": Rust.TvAddress,
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,

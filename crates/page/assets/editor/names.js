@@ -2,6 +2,7 @@
 
 import { t } from "../core/language.js";
 import { backgroundOf, withBackgroundName } from "./backgrounds.js";
+import { withoutUprightTurns } from "./upright.js";
 
 /** The filter that applies another one only to what is behind people, as it begins a step. */
 export const BEHIND = "backdrop:";
@@ -138,7 +139,7 @@ export function stepName(step) {
  * @param {string} recipe
  */
 export function recipeName(recipe) {
-  const steps = stepsOf(recipe).filter((step, index, all) => filterOf(step) !== "hide" || filterOf(all[index - 1] ?? "") !== "hide");
+  const steps = stepsOf(withoutUprightTurns(recipe)).filter((step, index, all) => filterOf(step) !== "hide" || filterOf(all[index - 1] ?? "") !== "hide");
   return steps.map(stepName).join(" + ");
 }
 

@@ -7,6 +7,7 @@ import { fileSize, turned } from "./geometry.js";
 import { filterOf, isAlgorithm, stepsOf } from "./names.js";
 import { loadPhoto } from "./photo.js";
 import { inEditorsOrder, isBox } from "./placing.js";
+import { withoutUprightTurns } from "./upright.js";
 
 /** @import { ImageId } from "../core/types.js" */
 
@@ -24,7 +25,7 @@ export async function resume(api, version) {
   let source = version;
 
   while (details.source && details.image.recipe) {
-    const joined = [...stepsOf(details.image.recipe), ...steps];
+    const joined = [...stepsOf(withoutUprightTurns(details.image.recipe)), ...steps];
     if (joined.length === steps.length || !isEditable(joined)) break;
     steps = joined;
     source = details.source;

@@ -15,7 +15,10 @@ export async function putOnStage({ api, image }) {
   let bar;
   try {
     const [stage, details] = await Promise.all([api.get("api/stage"), api.get(`api/image/${image.hash}`)]);
-    if (stage.hash !== image.hash) {
+    // The stage starts from the picture that the album shows.
+    const { stack } = details.image;
+    const picture = (stack?.part === "top" && stack.shows) || image;
+    if (stage.hash !== picture.hash) {
       const isFilm = details.image.media?.startsWith("video/");
       if (isFilm && !(await askAboutClip())) return false;
       if (stage.image && !(await askAboutClosing(stage.image))) return false;

@@ -29,6 +29,7 @@ import { isAbout } from "../core/news.js";
  * @property {string | null} result The name under which it was kept.
  * @property {Record<string, any>[]} events
  * @property {string} now The node's time.
+ * @property {boolean} [isShownEdit] Whether the picture is the edit that the album shows of a photo. The page adds it.
  * @property {Entry} [kept] The kept result of an algorithm. The page adds it, since it cannot make that picture itself.
  */
 

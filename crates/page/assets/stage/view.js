@@ -56,9 +56,10 @@ export async function show(root, { api, me, signal }) {
     const [stage, { albums }] = await Promise.all([api.get("api/stage", {}, signal), home.get("api/home", {}, signal)]);
     const photo = stage.image && stage.hash ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
     await loadBackgrounds(api, recipesOf(stage));
-    if (photo && stage.result && isAlgorithm(stage.style ?? "")) {
-      const { versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
-      stage.kept = keptVersion(stage, versions);
+    if (photo) {
+      const { image, versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
+      stage.isShownEdit = image.stack?.shows?.hash === photo.hash;
+      if (stage.result && isAlgorithm(stage.style ?? "")) stage.kept = keptVersion(stage, versions);
     }
 
     if (number !== loads || signal.aborted) return;
@@ -144,6 +145,7 @@ function openStage(scene, me, act) {
 
   const people = h("ul", { class: "stage-people", "aria-label": t("Who is here") });
   const [title, text] = [h("h2", { tabindex: -1 }), h("p", { class: "muted" })];
+  const start = h("p", { class: "muted", hidden: true }, t("It starts from the edit that the album shows. What is cropped or hidden stays so."));
   const clock = h("span", { class: "chip stage-clock", role: "timer" });
   const keepButton = button({ label: t("Keep it"), icon: "check", kind: "primary", onClick: keep });
   const proposeButton = button({ label: t("Suggest"), icon: "sparkle", onClick: () => proposer.choose() });
@@ -155,7 +157,7 @@ function openStage(scene, me, act) {
     h("h1", null, h("small", { class: "muted" }, t("Edit together"), " "), h("bdi", null, photo.name)),
     people,
   );
-  const call = h("div", { class: "stage-call" }, h("div", { role: "status" }, title, text), h("div", { class: "row" }, clock, keepButton, proposeButton));
+  const call = h("div", { class: "stage-call" }, h("div", { role: "status" }, title, text, start), h("div", { class: "row" }, clock, keepButton, proposeButton));
   const foot = h("div", { class: "stage-foot" }, events.element, mayAct && closeButton);
   const element = h("div", { class: "stage" }, head, call, h("div", { class: "stage-floor" }, winner.element, proposals.element), foot);
 
@@ -183,6 +185,7 @@ function openStage(scene, me, act) {
     // A screen reader would repeat words that are set anew.
     if (title.textContent !== words.title) fill(title, words.title);
     if (text.textContent !== words.text) fill(text, words.text);
+    start.hidden = !stage.isShownEdit || Boolean(round);
     keepButton.hidden = !isUnkept || !mayKeep;
     proposeButton.hidden = !mayAct || proposer.isWaiting;
     proposeButton.classList.toggle("primary", keepButton.hidden && !isVoting);

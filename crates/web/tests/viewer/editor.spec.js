@@ -324,6 +324,26 @@ test("a known face is hidden by one click, and boxes stay where they are when co
   expect(version.width).toBe(version.height);
 });
 
+test("the editor hides the rotations around a background, and asks before a crop is taken away @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
+  await album.run(alice, "turn", "quarters.png", "90");
+  await album.run(alice, "filter", "quarters.png", "crop:0,0,300,200+background:white", "--show");
+  const { editor, recipe, button } = await edit({ page, open }, album, "quarters.png");
+  await expect(recipe).toHaveValue("crop:0,0,300,200+background:white");
+
+  await button("Remove Crop").click();
+  await button("Save").click();
+  const question = page.getByRole("dialog", { name: "Show what was cut off?" });
+  await shot(page, "editor-uncover");
+  await question.getByRole("button", { name: "Cancel" }).click();
+  expect(await versionsOf(album)).toHaveLength(1);
+
+  await button("Save").click();
+  await question.getByRole("button", { name: "Show it anyway" }).click();
+  await expect(editor).toHaveCount(0);
+  expect((await versionsOf(album)).map((version) => version.recipe)).toContain("rotate:90+background:white+rotate:270");
+});
+
 test("steps that were added one by one are resumed from the original, with the boxes first @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "filter", "quarters.png", "sepia+rotate:90+crop:100,200,600,500", "--as", "first.png");
