@@ -5,9 +5,9 @@
 Each picture has a colour in its corner that tells which scene it shows, and a magenta marker where a crop cuts. No outsider may get
 the marker of a cropped photo, a removed photo, one that the link never chose, or a withheld name. Each must get all the rest.
 `unskew` and `hide` cut it too, and each file has a preview of the whole photo inside. Many photos are edited at once, and a second member
-edits while offline. A guest with originals must not get a hidden marker.
+edits while offline. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
---released leaves out `--change`, `--view`, `--show` and the newer filters, so that the leaks of a release without these can be seen.
+--released leaves out `--change`, `--view`, `--show`, the stage and the newer filters, so that the leaks of a release without these can be seen.
 """
 
 import argparse
@@ -141,6 +141,13 @@ def fetch(address: str) -> bytes:
             return refusal.read()
         time.sleep(0.05)
     raise TimeoutError(address)
+
+
+def wait_until(what: str, is_so: Callable[[], object]) -> None:
+    deadline = time.monotonic() + DEADLINE_SECONDS
+    while not is_so():
+        assert time.monotonic() < deadline, f"waited in vain for {what}"
+        time.sleep(0.5)
 
 
 class Play:
@@ -286,6 +293,26 @@ class Play:
         has_alice_lost = self.shown_edits().get(photo.still) != photo.edit
         photo.is_disputed = has_alice_lost or has_bob_cut
 
+    def keep_vote(self, photo: Photo) -> None:
+        """What the gallery's "Keep it" does. The photo's cut must stay."""
+        if self.is_released or photo.is_disputed or (photo.edit and photo.edit not in self.names):
+            return
+
+        stage = self.do("stage", "open", self.names[photo.still])
+        if stage["hash"] != (photo.edit or photo.still):
+            self.note_error(f"the stage starts from {stage['image']}")
+
+        self.do("stage", "propose", f"resize:{self.next_edit() + 400}", "--time", "10m")
+        self.do("stage", "vote", "1")
+        wait_until("Bob's vote", lambda: self.bob.attempt("stage", "vote", "1").returncode == 0 or self.alice("stage")["style"])
+        wait_until("the end of the vote", lambda: self.alice("stage")["style"])
+
+        kept = self.do("stage", "keep", "--as", self.new_name(".jpg"))["result"]
+        self.do("stage", "close")
+        if "uncovered" in self.do("set-top", kept):
+            self.note_error(f"{kept} is said to uncover something")
+        photo.edit = self.shown_edits()[photo.still]
+
     def add_version(self, photo: Photo) -> None:
         self.do("filter", self.names[photo.still], f"resize:{200 + len(self.story) % 100}", "--as", self.new_name(".jpg"))
 
@@ -417,6 +444,7 @@ class Play:
         of_photo: list[Callable[[Photo], None]] = [
             *[self.crop] * 5,
             *[self.edit_apart] * 3,
+            *[self.keep_vote] * 2,
             self.uncrop,
             self.add_version,
             self.remove,
@@ -448,6 +476,7 @@ class Play:
             (self.crop, yellow),
             (self.remove_edit, yellow),
             (functools.partial(self.crop, cut="hide"), green),
+            (self.keep_vote, green),
             (self.part_from_film, green),
         ]
         whole = self.links[0]
