@@ -146,13 +146,13 @@ test("a backup is made, and restored on a new computer @desktop", async ({ page,
   const drive = inWorld("user", name);
   mkdirSync(drive);
   const openDrive = () => press(page, inWorld("user")).then(() => press(page, name));
-  await open(owner, "#/account");
+  await open(owner, "#/safety");
   await press(page, "Choose a drive or folder");
   await openDrive();
   await checkAccessible(page);
   await shot(page, "account-folders");
   await press(page, "Back up now");
-  await expect(page.getByText("Last backup")).toContainText(drive);
+  await expect(page.getByRole("listitem").filter({ hasText: "Last backup" })).toContainText(drive);
   renameSync(drive, `${drive}.unplugged`);
   await press(page, "Back up now");
   await expect(page.getByText("Plug the drive in")).toBeVisible();

@@ -1,9 +1,12 @@
 // Copies and room.
 import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 
+/** @param {import("@playwright/test").Page} page */
+const counts = (page) => page.getByRole("list", { name: "Photos by their number of copies" }).getByRole("listitem");
+
 test("the page names the computers that keep an album", async ({ page, open, carol, sample }) => {
   await open(carol, `#/album/${sample.id}/storage`);
-  await expect(page.getByRole("heading", { name: "Every photo is safe on three computers or more" })).toBeVisible();
+  await expect(counts(page)).toHaveText([/On three or more/]);
   const computers = page.getByRole("list", { name: "Computers" }).getByRole("listitem");
   await expect(computers).toHaveText([/alice’s laptop\s*Here now/, /bob’s laptop\s*Here now/, /carol’s laptop\s*This computer/]);
   await checkAccessible(page);
@@ -17,9 +20,9 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await bob.stop();
   await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: `${MARKUP}.jpg` }])));
   await open(alice, `#/album/${album.id}/storage`);
-  await expect(page.getByRole("heading", { name: "1 file is only on this computer" })).toBeVisible();
+  await expect(counts(page)).toHaveText([/On two computers\s*3 files/, /On one computer only\s*1 file/]);
   await expect(page.getByRole("list", { name: "Photos without a second copy" }).getByRole("link")).toHaveText([`${MARKUP}.jpgOnly on this computer`]);
-  await expect(page.getByText("75 %")).toBeVisible();
+  await expect(page.getByRole("link", { name: "Safety of all albums" })).toHaveAttribute("href", "#/safety");
   await checkAccessible(page);
   await shot(page, "storage-at-risk");
 
@@ -31,7 +34,7 @@ test("what is only here is named and is not freed; room is freed and limited", a
   await free();
   await expect(page.getByText("Nothing was freed. Kept 4 originals")).toBeVisible();
   await bob.start();
-  await expect(page.getByRole("heading", { name: "Every photo is safe on two computers" })).toBeVisible();
+  await expect(counts(page)).toHaveText([/On two computers\s*4 files/]);
   await free();
   await expect(page.getByText("0 of 4 on this computer")).toBeVisible();
   await expect(page.getByText("Only on bob’s laptop")).toHaveCount(4);

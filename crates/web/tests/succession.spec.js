@@ -68,13 +68,14 @@ test("albums are handed over, continued and followed, and open pages go on in th
   const rome = (await owner.run("list")).albums.find(({ here, name }) => here && name === "Rome");
   const [late] = (await owner.run("get-images", "--album", "Rome")).images;
   const overview = await newPage();
-  await open(owner, "#/albums", overview);
+  await open(owner, "#/safety", overview);
   await expect(overview.getByText("Members have left Rome for another album")).toBeVisible();
+  await open(owner, "#/albums", overview);
   await expect(overview.getByText("only one copy that counts")).toContainText("Rome");
   await expect(overview.getByRole("button", { name: "See the offer" })).toBeVisible();
   await expect(overview.getByText("You were let into")).toHaveCount(0);
   await open(owner, `#/album/${rome.album_id}/storage`, overview);
-  await expect(overview.getByRole("heading", { name: "1 file has only one copy that counts" })).toBeVisible();
+  await expect(overview.getByRole("list", { name: "Photos by their number of copies" })).toContainText(/Only one copy that counts\s*1 file/);
   await shot(overview, "succession-stayed");
   await open(owner, `#/album/${rome.album_id}/photo/${late.hash}`, overview);
   await overview.getByRole("button", { name: "Details" }).click();

@@ -61,7 +61,7 @@ test("the question names what goes from the album, and a photo without any copy 
   await album.run(alice, "undo");
   await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
   await page.getByRole("button", { name: "Restore" }).click();
-  await expect(page.getByText("lost: no member has the original of lake.jpg")).toBeVisible();
+  await expect(page.getByText("no member has the original of lake.jpg")).toBeVisible();
   await open(alice, `#/album/${album.id}`);
   await expect(page.getByRole("link", { name: /lost: no member has the original/ })).toHaveCount(1);
   await shot(page, "tile-lost");

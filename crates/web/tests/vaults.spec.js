@@ -203,7 +203,7 @@ test("a new computer opens a vault by the password, and a vault that is away is 
   await shot(page, "library-password");
   await dialog.getByLabel("Password").fill(PASSWORD);
   await press(dialog, "Open the vault");
-  await expect(dialog).toContainText("protects all your albums");
+  await expect(dialog).toContainText("is a vault for all your albums");
   await expect(dialog).not.toContainText("cannot open");
   await press(dialog, "Done");
 

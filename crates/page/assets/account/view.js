@@ -1,4 +1,4 @@
-// The user's name and notices; on the computer itself also the account, the backup and the service.
+// The user's name and notices; on the computer itself also the account and the service.
 
 import { albumApi, home } from "../core/api.js";
 import { button, fill, h, useStyle } from "../core/dom.js";
@@ -8,7 +8,6 @@ import { nameOf } from "../core/names.js";
 import { go } from "../core/router.js";
 import { householdSection, ownPhoneSection } from "../household/sections.js";
 import { askName } from "../members/name.js";
-import { backupSection } from "./backup.js";
 import { computersSection } from "./computers.js";
 import { section } from "./fields.js";
 import { givingBackSection } from "./giving_back.js";
@@ -51,8 +50,8 @@ export async function show(root, { me, signal }) {
   const { user } = me;
   if (!user) return go("#/welcome", { replace: true });
   const ofComputer = me.local
-    ? [secretsSection(me), backupSection(), serviceSection(), computersSection(signal)]
-    : [h("p", { class: "muted" }, t("For the password, recovery words and backups, open calotype on the computer itself."))];
+    ? [secretsSection(me), serviceSection(), computersSection(signal)]
+    : [h("p", { class: "muted" }, t("For the password and the recovery words, open calotype on the computer itself."))];
   const [sections] = await Promise.all([Promise.allSettled([me.person?.may_set_up && ownPhoneSection(), ...ofComputer, me.local && !me.person && householdSection(me), !me.person && noticesSection(), me.local && givingBackSection(me)]), useStyle(import.meta.url, "account.css")]);
   const name = h("bdi", null, nameOf(user));
   const rename = button({ label: t("Change your name"), icon: "pencil", onClick: () => askName().then(() => fill(name, nameOf(user))) });

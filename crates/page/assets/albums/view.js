@@ -12,7 +12,7 @@ import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { openInvite } from "../members/invite.js";
-import { libraryHealth } from "../storage/health.js";
+import { safetyLink } from "../safety/verdict.js";
 import { successionNotes } from "../succession/notes.js";
 import { albumActions, joinAlbum, makeAlbum } from "./actions.js";
 import { albumFinder } from "./order.js";
@@ -65,7 +65,7 @@ function invitation({ id, name, owner }) {
 /** @type {(root: HTMLElement, context: {me: Home, signal: AbortSignal}) => Promise<void>} */
 export async function show(root, { me, signal }) {
   if (!me.account) return go("#/welcome", { replace: true });
-  const [health] = await Promise.all([libraryHealth(signal), useStyle(import.meta.url, "albums.css")]);
+  const [health] = await Promise.all([safetyLink(signal), useStyle(import.meta.url, "albums.css")]);
   const invitations = h("ul", { class: "card list invitations", "aria-label": t("Invitations") });
   const albums = h("ul", { class: "albums", "aria-label": t("Albums") });
   const none = emptyState({ icon: "albums", title: t("No albums yet"), text: t("Make one, or join somebody’s with their code.") });

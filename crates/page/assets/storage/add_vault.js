@@ -41,8 +41,27 @@ const placeToWriteDown = (text, kind, place) => [
   kind !== "folder" && h("p", null, t("Write the user and the secret down too.")),
 ];
 
+/**
+ * What to know about a new place for all albums.
+ * @param {import("../../replies.js").AddedLibrary} library
+ */
+export function libraryNotes({ kind, place, albums, bytes: size, previews_only: previewsOnly, household }) {
+  const room = bytes(size);
+  const contents = previewsOnly
+    ? tn(albums, "It will hold only the previews of {n} album, encrypted: about {room}.", "It will hold only the previews of {n} albums, encrypted: about {room}.", { room })
+    : tn(albums, "It will hold {n} album, encrypted: about {room}.", "It will hold {n} albums, encrypted: about {room}.", { room });
+  return [
+    h("p", null, contents),
+    h("p", null, t("Later albums go there too. No other member is told of it.")),
+    household && h("p", null, t("The albums of your household go there too. Your recovery words bring each person back too, until they have confirmed their own.")),
+    uncoveredNotes(household),
+    placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring all albums back when all computers are lost:"), kind, place),
+  ];
+}
+
 /** @param {import("../../replies.js").AddedLibrary} library */
-function libraryResult({ name, kind, place, albums, bytes: size, previews_only: previewsOnly, new_secret: hasNewSecret, told_albums: toldAlbums, household }) {
+function libraryResult(library) {
+  const { name, new_secret: hasNewSecret, told_albums: toldAlbums, household } = library;
   if (hasNewSecret) {
     const told = t("The members of {albums} get it too. Keep the old secret working until they all have the new one.", { albums: someNames(toldAlbums) });
     const body = [
@@ -53,18 +72,7 @@ function libraryResult({ name, kind, place, albums, bytes: size, previews_only: 
     return { title: t("All albums in {name} use the new secret", { name }), body };
   }
 
-  const room = bytes(size);
-  const contents = previewsOnly
-    ? tn(albums, "It will hold only the previews of {n} album, encrypted: about {room}.", "It will hold only the previews of {n} albums, encrypted: about {room}.", { room })
-    : tn(albums, "It will hold {n} album, encrypted: about {room}.", "It will hold {n} albums, encrypted: about {room}.", { room });
-  const body = [
-    h("p", null, contents),
-    h("p", null, t("Later albums go there too. No other member is told of it.")),
-    household && h("p", null, t("The albums of your household go there too. Your recovery words bring each person back too, until they have confirmed their own.")),
-    uncoveredNotes(household),
-    placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring all albums back when all computers are lost:"), kind, place),
-  ];
-  return { title: t("The vault {name} protects all your albums", { name }), body };
+  return { title: t("{name} is a vault for all your albums", { name }), body: libraryNotes(library) };
 }
 
 /** @param {import("../../replies.js").AddedVault} added */

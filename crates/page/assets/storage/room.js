@@ -7,7 +7,7 @@ import { change, progress, showError, toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { number, t, tn, tParts } from "../core/language.js";
 import { bytes } from "../core/text.js";
-import { legendRow } from "./safety.js";
+import { barPart, legendRow } from "./copies.js";
 
 /** @typedef {{album: string, keep: string, bytes: number, originals: number, originals_here: number, original_bytes: number, preview_bytes: number, trash_bytes: number}} AlbumUse */
 /** @typedef {{bytes: number, limit: number | null, copies: number, other_bytes: number, disk_room: number, albums: AlbumUse[], set_aside: SetAside[]}} StorageUse */
@@ -65,13 +65,6 @@ function asideNote({ name, path, files, bytes: size }) {
   const photos = tn(files.length, "{n} photo", "{n} photos");
   const what = t("Set aside from {name}: {photos}, {size}. They stay until you delete that folder.", { name, photos, size: bytes(size) });
   return h("p", { class: "muted" }, what, " ", t("To keep them, add this folder to an album: {path}", { path }));
-}
-
-/** @param {{colour: string, share: number}} part */
-function barPart({ colour, share }) {
-  const element = h("span");
-  Object.assign(element.style, { background: colour, width: `${100 * share}%` });
-  return element;
 }
 
 /**

@@ -1,8 +1,9 @@
 // What several views say about vaults.
 
 import { h } from "../core/dom.js";
+import { errorText } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
-import { listed } from "../core/text.js";
+import { bytes, listed } from "../core/text.js";
 
 const NAMES_SHOWN = 10;
 
@@ -16,6 +17,28 @@ export function someNames(names, total = names.length) {
   const othersCount = total - shown.length;
 
   return listed(othersCount > 0 ? [...shown, tn(othersCount, "{n} more", "{n} more")] : shown);
+}
+
+/**
+ * What it is doing. Empty if there is only a loss or a closed file to tell of, as "all is in the vault" would be untrue then.
+ * @param {import("../../replies.js").VaultStatus} vault
+ */
+export function stateText(vault) {
+  if (vault.error) return errorText(vault.error);
+  if (vault.state === "unused") return t("This computer does not use it yet.");
+  if (vault.state === "unread") return t("It has not been read yet.");
+  if (vault.state === "waiting") return t("You can look. Adding begins when a member who can invite has been online.");
+  if (vault.state === "sending") {
+    return vault.to_send_bytes ? t("Sending: {size} to go. Leave this computer on.", { size: bytes(vault.to_send_bytes) }) : t("Sending. Leave this computer on.");
+  }
+  if (vault.state === "fetching") return tn(vault.to_fetch_files, "Downloading {n} file.", "Downloading {n} files.");
+  if (vault.lost_files > 0 || vault.closed > 0) return "";
+  if (vault.lacking_files) {
+    const size = bytes(vault.lacking_bytes);
+    return tn(vault.lacking_files, "Other computers have yet to send {n} file ({size}).", "Other computers have yet to send {n} files ({size}).", { size });
+  }
+  if (vault.kind === "folder") return vault.previews_only ? t("All previews are written to the folder.") : t("All is written to the folder.");
+  return vault.previews_only ? t("All previews are in the vault: you can switch off.") : t("All is in the vault: you can switch off.");
 }
 
 /** @param {import("../../replies.js").VaultStatus} vault One that has lost something. */

@@ -2,7 +2,7 @@
 
 import { confirm, menu } from "../core/dialogs.js";
 import { button, fillList, h, icon } from "../core/dom.js";
-import { errorText, showError, toast, withProgress } from "../core/feedback.js";
+import { showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn, tParts } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { ago, bytes } from "../core/text.js";
@@ -10,7 +10,7 @@ import { addVault, connectVault } from "./add_vault.js";
 import { KINDS } from "./kinds.js";
 import { openWithPassword, vaultActions } from "./vault_actions.js";
 import { checkVaults } from "./vault_check.js";
-import { closedText, lossAdvice, lossText } from "./vault_texts.js";
+import { closedText, lossAdvice, lossText, stateText } from "./vault_texts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../core/types.js").Commands["vaults"]["vaults"][number]} Vault */
@@ -20,28 +20,6 @@ import { closedText, lossAdvice, lossText } from "./vault_texts.js";
  * @type {(api: Api, signal?: AbortSignal) => Promise<Vault[]>}
  */
 export const loadVaults = async (api, signal) => (await api.run("vaults", { cached: true }, null, { signal })).vaults;
-
-/**
- * What it is doing. Empty if there is only a loss or a closed file to tell of, as "all is in the vault" would be untrue then.
- * @param {Vault} vault
- */
-function stateText(vault) {
-  if (vault.error) return errorText(vault.error);
-  if (vault.state === "unused") return t("This computer does not use it yet.");
-  if (vault.state === "unread") return t("It has not been read yet.");
-  if (vault.state === "waiting") return t("You can look. Adding begins when a member who can invite has been online.");
-  if (vault.state === "sending") {
-    return vault.to_send_bytes ? t("Sending: {size} to go. Leave this computer on.", { size: bytes(vault.to_send_bytes) }) : t("Sending. Leave this computer on.");
-  }
-  if (vault.state === "fetching") return tn(vault.to_fetch_files, "Downloading {n} file.", "Downloading {n} files.");
-  if (vault.lost_files > 0 || vault.closed > 0) return "";
-  if (vault.lacking_files) {
-    const size = bytes(vault.lacking_bytes);
-    return tn(vault.lacking_files, "Other computers have yet to send {n} file ({size}).", "Other computers have yet to send {n} files ({size}).", { size });
-  }
-  if (vault.kind === "folder") return vault.previews_only ? t("All previews are written to the folder.") : t("All is written to the folder.");
-  return vault.previews_only ? t("All previews are in the vault: you can switch off.") : t("All is in the vault: you can switch off.");
-}
 
 /**
  * Whether it is a part of a place for all albums, and who knows of it.

@@ -1,10 +1,10 @@
-// Storage: on how many machines the album is safe, its vaults, and what takes the room on this one.
+// Storage: where the album's photos are, its vaults, and what takes the room on this computer.
 
 import { h, useStyle } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
+import { copies } from "./copies.js";
 import { room } from "./room.js";
-import { safety } from "./safety.js";
 import { vaults } from "./vaults.js";
 
 /** No news tells that another machine has got a copy, so the page asks again after this time. */
@@ -15,7 +15,7 @@ const PAUSE_FACTOR = 20;
 /** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
 export async function show(root, context) {
   const { me, signal } = context;
-  const parts = [safety(context), vaults(context), room(context, () => load().catch(() => {}))];
+  const parts = [copies(context), vaults(context), room(context, () => load().catch(() => {}))];
   let timer = 0;
   async function load() {
     const start = performance.now();

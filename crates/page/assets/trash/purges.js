@@ -103,7 +103,7 @@ export function withoutCopyText(images) {
   const lacking = images.filter(({ copies }) => !copies);
   if (!lacking.length) return "";
   const names = namesOf(lacking);
-  if (lacking.every(({ lost }) => lost)) return t("Listed again, but lost: no member has the original of {names}", { names });
+  if (lacking.every(({ lost }) => lost)) return t("Listed again, but no member has the original of {names}", { names });
   return t("Listed again, but no copy is known of {names}", { names });
 }
 

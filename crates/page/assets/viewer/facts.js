@@ -66,7 +66,7 @@ function safety({ local, copies: homes, computers, verdict, lost, holders, vault
   const { places, safe } = verdict ?? { places: copies, safe: copies > 1 };
   const others = holders.map((holder) => holderName(holder, me) + (holder.online ? "" : ` (${ago(holder.confirmed)})`));
   const where = listed(local ? [t("This computer"), ...others] : others);
-  if (lost && verdict?.further_copy) return fact("unsafe", t("On no computer"), [t("A backup, an export or a vault had a copy")]);
+  if (lost && verdict?.further_copy) return fact("unsafe", t("On no computer"), [t("A backup, an export or a vault had a copy. Safety, under Settings, says how to get it back.")]);
   if (lost) return fact("unsafe", t("Lost"), [t("No member has the original")]);
   if (safe) {
     const title = places > copies ? tn(places, "Safe in {n} place", "Safe in {n} places") : tn(copies, "Safe on {n} computer", "Safe on {n} computers");

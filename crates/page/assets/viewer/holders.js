@@ -35,6 +35,7 @@ export const holderName = ({ user, label }, me) => (user === me.user && label ? 
  */
 export async function originText(api, me, image, signal) {
   const known = me.guest ? null : await loadHolders(api, image, signal).catch(() => null);
+  if (known?.lost && known.verdict?.further_copy) return t("A backup, an export or a vault had a copy. Safety, under Settings, says how to get it back.");
   if (known?.lost) return t("No member has it. Add the file again, from a memory card or a backup.");
   const holder = known?.holders[0];
   if (known?.vaults && !holder?.online) return t("It will come from {where} when that is within reach.", { where: known.vaults[0].name });

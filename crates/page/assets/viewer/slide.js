@@ -331,8 +331,10 @@ export class Slide {
   async #sayNotHere(hasPreview, signal) {
     const origin = await originText(this.#api, this.#me, this.tile, signal);
     if (signal.aborted) return;
-    const state = this.tile.lost ? t("Lost") : t("Not downloaded yet");
-    const preview = this.tile.lost ? t("A preview: the original is lost.") : t("A preview: the original is not downloaded yet.");
+    // The tile of a photo that no member has counts a copy if a backup or an export has it.
+    const missing = this.tile.copies ? t("On no computer") : t("Lost");
+    const state = this.tile.lost ? missing : t("Not downloaded yet");
+    const preview = this.tile.lost ? t("A preview: the original is on no computer.") : t("A preview: the original is not downloaded yet.");
     if (hasPreview) this.#say([`${preview} ${origin}`], true);
     else this.#say([icon("cloud"), h("h3", null, state), h("p", null, origin)]);
   }

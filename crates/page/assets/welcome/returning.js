@@ -1,6 +1,5 @@
 // The ways by which an account comes to a new computer.
 
-import { lackingNote } from "../account/backup.js";
 import { EXACT, accountName, newPassword, newPasswordFields, run, wordsField } from "../account/fields.js";
 import { folderField } from "../account/folders.js";
 import { home } from "../core/api.js";
@@ -11,6 +10,7 @@ import { field } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { adviceText } from "../core/wording.js";
 import { uncoveredNotes } from "../household/covered.js";
+import { lackingNote } from "../safety/backup.js";
 import { KINDS, placeFields } from "../storage/kinds.js";
 import { someNames } from "../storage/vault_texts.js";
 import { noteWordsKept } from "./words.js";

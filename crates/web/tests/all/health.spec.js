@@ -1,11 +1,11 @@
-// The card that says whether the photos of all albums are safe.
+// The verdict on whether the photos of all albums are safe.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { MARKUP, checkAccessible, expect, makePhotos, newFolder, shot, test } from "../harness/index.js";
 import { Member } from "../harness/members.js";
 
-test("the albums' page says what is only here, names a broken vault, and says when all is safe", async ({ page, open, bob }, { project }) => {
+test("the page about safety says what is only here, names a broken vault, and says when all is safe", async ({ page, open, bob }, { project }) => {
   const hana = await Member.named(`hana-${project.name}`);
   await hana.run("create-album", MARKUP);
   await hana.run("add-image", ...(await makePhotos([{ name: "a.jpg" }, { name: "b.jpg" }])));
@@ -14,7 +14,7 @@ test("the albums' page says what is only here, names a broken vault, and says wh
   await hana.run("sync");
   rmSync(join(hana.home, "gallery/words-kept"));
 
-  await open(hana, "#/albums");
+  await open(hana, "#/safety");
   const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
   await expect(rows).toHaveCount(2);
   await expect(rows.first()).toContainText(`2 files of ${MARKUP} exist only here`);
@@ -54,14 +54,14 @@ test("a vault on another disk counts in the album's pages too, and the household
     const { albums } = await ines.run("list");
     const { images } = await ines.run("get-images");
 
-    await open(ines, "#/albums");
+    await open(ines, "#/safety");
     const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
     await expect(rows.first()).toHaveText("1 file: on a computer and in a vault");
     await expect(rows.last()).toHaveText(`kim-${project.name}: No photos yet`);
     await shot(page, "health-household");
 
     await open(ines, `#/album/${albums[0].album_id}/storage`);
-    await expect(page.getByRole("heading", { name: "Every photo is safe in two places or more" })).toBeVisible();
+    await expect(page.getByRole("list", { name: "Photos by their number of copies" })).toHaveText(/^In two places\s*1 file$/);
 
     await open(ines, `#/album/${albums[0].album_id}/photo/${images[0].hash}`);
     await page.getByRole("button", { name: "Details" }).click();

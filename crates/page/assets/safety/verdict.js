@@ -1,7 +1,7 @@
-// Whether the photos of all albums are safe, and which background jobs need attention.
+// Whether the photos of all albums are safe, and which background jobs need attention. The node decides that, as it does for `status`.
 
 import { home } from "../core/api.js";
-import { fill, h, icon, useStyle } from "../core/dom.js";
+import { fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { date, dateTime, listed } from "../core/text.js";
@@ -12,6 +12,7 @@ import { date, dateTime, listed } from "../core/text.js";
 /** @typedef {NonNullable<Health["cautions"]>[number]} Caution */
 /** @typedef {NonNullable<Health["household"]>[number]} Person */
 /** @typedef {Health["further_copies"]} FurtherCopies */
+/** @typedef {{level: "safe" | "unsafe" | "warning", title: string, details?: string}} Finding */
 
 /** No news tells of a new copy or of a job's failure, so the page asks again after this time. */
 const ASK_AGAIN_MS = 5000;
@@ -22,11 +23,12 @@ const NAMES_SHOWN = 3;
 /** @param {string[]} names */
 const someOf = (names) => (names.length > NAMES_SHOWN ? `${names.slice(0, NAMES_SHOWN).join(", ")}, …` : listed(names));
 
-/** @param {Health["safety"]} safety */
-function safeText({ photos, computers, in_vault: inVault }) {
+/** @type {(safety: Health["safety"], further: FurtherCopies) => string} */
+function safeText({ photos, computers, in_vault: inVault }, further) {
   if (!photos) return t("No photos yet");
   const values = { computers };
   if (computers === 1 && inVault === photos) return tn(photos, "{n} file: on a computer and in a vault", "{n} files: all on a computer and in a vault");
+  if (computers === 1 && further?.in_backup === photos) return tn(photos, "{n} file: on a computer and in a backup", "{n} files: all on a computer and in a backup");
   if (computers < 2) return tn(photos, "{n} file: in two places", "{n} files: all in two places");
   if (inVault === photos) return tn(photos, "{n} file: on {computers} computers and in a vault", "{n} files: all on {computers} computers and in a vault", values);
   return tn(photos, "{n} file: on {computers} computers", "{n} files: all on {computers} computers", values);
@@ -47,11 +49,20 @@ function riskText({ kind, photos, albums: names }, cautions, further) {
   return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
 }
 
+/** How to get a missing original back from a place of this kind. @param {string} kind */
+function wayBack(kind) {
+  if (kind === "backup") return t("The next backup to that folder copies back what is missing here.");
+  if (kind === "tree") return t("Add the files from that folder to their album again.");
+  return t("Download the originals on that computer.");
+}
+
 /** @type {(risk: Risk, further: FurtherCopies) => string} */
 function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }, further) {
   if (kind === "lost" && further?.recoverable) {
-    const places = new Set(further.missing.flatMap(({ place }) => (place ? [place.name] : [])));
-    return tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where: someOf([...places]) });
+    const places = further.missing.flatMap(({ place }) => (place ? [place] : []));
+    const where = someOf([...new Set(places.map(({ name }) => name))]);
+    const found = tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where });
+    return [found, ...new Set(places.map(({ kind: placeKind }) => wayBack(placeKind)))].join(" ");
   }
   if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
   if (kind === "unlocated") return t("The files arrive when a member who has them is online.");
@@ -59,7 +70,7 @@ function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_o
     photos > 1 && t("Edited versions are counted too."),
     inSeveralHomes > 0 && t("Copies on one computer count as one."),
     onOwnDisk > 0 && t("A vault on the same disk helps only if a sync program copies it away."),
-    kind === "only_here" ? t("A vault or another computer makes a second copy: see the album’s Storage.") : t("Download the originals in the album’s Storage."),
+    kind === "only_here" ? t("If this computer breaks or is stolen, what is only here is lost.") : t("Download the originals in the album’s Storage."),
   ];
   return sentences.filter(Boolean).join(" ");
 }
@@ -103,11 +114,8 @@ function problemsOf(jobs) {
   return [...problems.values()];
 }
 
-/** @type {(level: "safe" | "unsafe" | "warning", title: string, details?: string) => HTMLElement} */
-function row(level, title, details) {
-  const words = h("div", { class: "grows" }, h("strong", { dir: "auto" }, title), details && h("p", { class: "muted", dir: "auto" }, details));
-  return h("li", { class: `is-${level}` }, icon(level), words);
-}
+/** @type {(level: Finding["level"], title: string, details?: string) => Finding} */
+const finding = (level, title, details) => ({ level, title, details });
 
 /**
  * @param {Caution} caution
@@ -138,44 +146,50 @@ function missingTexts(missing) {
 }
 
 /**
- * The rows about another home of the household. Only a browser on the computer itself is told of those.
+ * The findings about another home of the household. Only a bfindingser on the computer itself is told of those.
  * @param {Person} person
  */
-function personRows({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [], further_copies: further }) {
+function findingsOfPerson({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [], further_copies: further }) {
   const about = (/** @type {string} */ text) => `${name}: ${text}`;
-  const rows = (safety?.risks ?? []).map((risk) => row("unsafe", about(riskText(risk, cautions, further))));
-  rows.push(...missingTexts(missing).map((text) => row("warning", about(text))));
+  const findings = (safety?.risks ?? []).map((risk) => finding("unsafe", about(riskText(risk, cautions, further))));
+  findings.push(...missingTexts(missing).map((text) => finding("warning", about(text))));
 
-  if (safety && !rows.length) rows.push(row("safe", about(safeText(safety))));
-  if (error || problems.length) rows.push(row("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
-  return [...rows, ...cautions.map((caution) => row("warning", about(cautionTexts(caution)[0])))];
+  if (safety && !findings.length) findings.push(finding("safe", about(safeText(safety, further))));
+  if (error || problems.length) findings.push(finding("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
+  return [...findings, ...cautions.map((caution) => finding("warning", about(cautionTexts(caution)[0])))];
 }
 
 /**
- * A card that keeps itself current until `signal` is aborted. The view does not wait for its first answer.
- * @param {AbortSignal} signal
- * @returns {Promise<HTMLElement>}
+ * What there is to say, beginning with the verdict on the user's own photos.
+ * @param {Health} health
+ * @returns {Finding[]}
  */
-export async function libraryHealth(signal) {
-  const element = h("ul", { class: "card list health", "aria-label": t("Safety of all albums") });
-  let shown = "";
-  let previousAnswerMs = 0;
-
-  async function load() {
-    const { safety, jobs, cautions = [], household = [], missing_albums: missing = [], further_copies: further } = await home.run("health", {}, null, { signal });
-    const risks = safety.risks.map((risk) => row("unsafe", riskText(risk, cautions, further), riskAdvice(risk, further)));
-    risks.push(...missingTexts(missing).map((text) => row("warning", text)));
-    const problems = problemsOf(jobs).map(({ job, albums }) => row("warning", jobTitle(job, albums), jobDetails(job)));
-    const warnings = cautions.map((caution) => row("warning", ...cautionTexts(caution)));
-    const rows = [...(risks.length ? risks : [row("safe", safeText(safety))]), ...problems, ...warnings, ...household.flatMap(personRows)];
-
-    // Drawing the same text again would end a selection in it.
-    const text = rows.map((item) => item.textContent).join("\n");
-    if (text !== shown) fill(element, rows);
-    shown = text;
+function findingsOf({ safety, jobs, cautions = [], household = [], missing_albums: missing = [], further_copies: further, unlisted_files: unlisted }) {
+  const doubts = safety.risks.map((risk) => finding("unsafe", riskText(risk, cautions, further), riskAdvice(risk, further)));
+  doubts.push(...missingTexts(missing).map((text) => finding("warning", text)));
+  if (unlisted) {
+    const title = tn(unlisted, "{n} stored file is in no album", "{n} stored files are in no album");
+    doubts.push(finding("warning", title, t("This computer may have lost changes to your albums. A backup to the folder of an earlier one can bring them back.")));
   }
 
-  async function keepAsking() {
+  const verdict = doubts.length ? doubts : [finding("safe", safeText(safety, further))];
+  const problems = problemsOf(jobs).map(({ job, albums }) => finding("warning", jobTitle(job, albums), jobDetails(job)));
+  const warnings = cautions.map((caution) => finding("warning", ...cautionTexts(caution)));
+  return [...verdict, ...problems, ...warnings, ...household.flatMap(findingsOfPerson)];
+}
+
+/** @type {(signal: AbortSignal) => Promise<Health>} */
+export const loadHealth = (signal) => home.run("health", {}, null, { signal });
+
+/**
+ * Calls `load` again and again until `signal` is aborted, for the first time after a pause.
+ * @param {() => Promise<unknown>} load
+ * @param {AbortSignal} signal
+ */
+export function keepAsking(load, signal) {
+  let previousAnswerMs = 0;
+
+  async function ask() {
     if (signal.aborted) return;
     const start = performance.now();
     // The page's banner tells when the node is away.
@@ -183,11 +197,47 @@ export async function libraryHealth(signal) {
 
     // A large library makes every answer slow. A single slow one, as while the page loads, must not leave an old verdict standing.
     const answerMs = performance.now() - start;
-    setTimeout(keepAsking, Math.max(ASK_AGAIN_MS, PAUSE_FACTOR * Math.min(answerMs, previousAnswerMs)));
+    setTimeout(ask, Math.max(ASK_AGAIN_MS, PAUSE_FACTOR * Math.min(answerMs, previousAnswerMs)));
     previousAnswerMs = answerMs;
   }
 
-  keepAsking();
-  await useStyle(import.meta.url, "health.css");
+  setTimeout(ask, ASK_AGAIN_MS);
+}
+
+/** @param {Finding} found */
+function row({ level, title, details }) {
+  const words = h("div", { class: "grows" }, h("strong", { dir: "auto" }, title), details && h("p", { class: "muted", dir: "auto" }, details));
+  return h("li", { class: `is-${level}` }, icon(level), words);
+}
+
+/** The list of all findings. */
+export function verdictList() {
+  const element = h("ul", { class: "list health", "aria-label": t("Safety of all albums") });
+  return { element, draw: (/** @type {Health} */ health) => fillList(element, findingsOf(health), row) };
+}
+
+/**
+ * One line with the most urgent finding, which leads to the page about safety. The view does not wait for its first answer.
+ * @param {AbortSignal} signal
+ * @returns {Promise<HTMLElement>}
+ */
+export async function safetyLink(signal) {
+  const element = h("a", { class: "card health safety-link", href: "#/safety" });
+
+  /** @param {Finding} [urgent] */
+  function draw(urgent) {
+    const state = urgent && h("span", { class: `is-${urgent.level}` }, icon(urgent.level));
+    fill(element, state, h("strong", { class: "grows", dir: "auto" }, urgent?.title), h("span", { class: "muted" }, t("Safety")), icon("right"));
+  }
+
+  async function load() {
+    const findings = findingsOf(await loadHealth(signal));
+    draw(findings.find(({ level }) => level !== "safe") ?? findings[0]);
+  }
+
+  draw();
+  load().catch(() => {});
+  keepAsking(load, signal);
+  await useStyle(import.meta.url, "verdict.css");
   return element;
 }

@@ -1,13 +1,12 @@
 // In how many places the album's photos are, and which of them are in one only. The node decides which places count.
+// The verdict on all albums is in safety/.
 
 import { home } from "../core/api.js";
-import { button, fill, fillList, h, icon } from "../core/dom.js";
+import { button, fillList, h, icon } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { machineName } from "../core/people.js";
-import { isAtLeast } from "../core/rights.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { openInvite } from "../members/invite.js";
 import { loadVaults } from "./vaults.js";
 
 /** @typedef {{name: string, hash: string, local: boolean, holders: {user: string, label: string | null, on_this_computer?: boolean}[], vaults?: {name: string}[]}} Held */
@@ -22,38 +21,6 @@ const LEVELS = [
 ];
 /** Their labels in an album with a vault, where not every place is a computer. */
 const PLACE_LABELS = [t("No known copy that counts"), t("In one place only"), t("In two places"), t("In three places or more")];
-
-/**
- * @param {number[]} counts Number of files at each level. A photo with an edited version has two.
- * @param {boolean} areAllHere Whether all photos that are on one machine are known to be on this one.
- * @param {boolean} isComputerShared Whether other members have these photos too, in homes on this computer.
- * @returns {[string, string]} A heading, and what follows from it.
- */
-function verdict([none, one, two, three], areAllHere, isComputerShared) {
-  const once = areAllHere
-    ? tn(one, "{n} file is only on this computer", "{n} files are only on this computer")
-    : tn(one, "{n} file is only on one computer", "{n} files are only on one computer");
-  const twice = three ? t("Every photo is safe on two computers or more") : t("Every photo is safe on two computers");
-  if (none) return [tn(none, "{n} file has no known copy that counts", "{n} files have no known copy that counts"), t("The files arrive when a member who has them is online.")];
-  const shared = two || three ? once : t("Every photo is only on one computer");
-  if (one && isComputerShared) return [shared, t("The members who have a copy share this computer. A second copy needs another computer or a vault.")];
-  if (one) return [once, t("A second copy is made as soon as another member’s computer is online.")];
-  if (two) return [twice, t("One of them can break, and nothing is lost.")];
-  if (three) return [t("Every photo is safe on three computers or more"), t("Two of them can break, and nothing is lost.")];
-  return [t("No photos yet"), t("Each member’s computer keeps a copy of what is added.")];
-}
-
-/**
- * As `verdict`, for an album with a vault, a backup or an export.
- * @param {number[]} counts
- * @returns {[string, string]}
- */
-function verdictWithVaults(counts) {
-  const [none, one, two, three] = counts;
-  if (none || one + two + three === 0) return verdict(counts, false, false);
-  if (one) return [tn(one, "{n} file is in one place only", "{n} files are in one place only"), t("A second copy needs another computer, or a vault on another disk.")];
-  return [t("Every photo is safe in two places or more"), t("One of them can break, and nothing is lost.")];
-}
 
 /** @param {{name: string, online: boolean, here: boolean}} machine */
 const machineChip = ({ name, online, here }) =>
@@ -71,15 +38,20 @@ export function legendRow({ label, colour, text }) {
   return h("li", null, dot, h("bdi", { class: "grows" }, label), h("span", { class: "muted" }, text));
 }
 
+/** @param {{colour: string, share: number}} part */
+export function barPart({ colour, share }) {
+  const element = h("span");
+  Object.assign(element.style, { background: colour, width: `${100 * share}%` });
+  return element;
+}
+
 /** @param {import("../core/types.js").ViewContext} context */
-export function safety(context) {
-  const { api, me, signal } = context;
+export function copies({ api, signal }) {
   let limit = PHOTOS_AT_ONCE;
-  const ring = h("div", { class: "ring" });
-  const [heading, advice] = [h("h2"), h("p", { class: "muted" })];
+  const bar = h("div", { class: "room-bar" });
+  const advice = h("p", { class: "muted" });
   const legend = h("ul", { class: "legend", "aria-label": t("Photos by their number of copies") });
   const machines = h("ul", { class: "machines", "aria-label": t("Computers") });
-  const invite = button({ label: t("Invite somebody"), icon: "invite", kind: "primary", onClick: () => openInvite(context) });
   const atRisk = h("ul", { class: "at-risk", "aria-label": t("Photos without a second copy") });
   const showMore = () => {
     limit *= 4;
@@ -102,8 +74,8 @@ export function safety(context) {
   }
 
   async function load() {
-    /** @type {(copies: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, counts_further_copies?: boolean, gone_on?: unknown[], verdicts?: {in_old_album?: boolean}[]}>} */
-    const atMost = (copies, limit) => api.run("holders", { select: { copies, limit } }, null, { signal });
+    /** @type {(count: number, limit: number) => Promise<{images: Held[], total: number, in_album: number, counts_further_copies?: boolean, gone_on?: unknown[], verdicts?: {in_old_album?: boolean}[]}>} */
+    const atMost = (count, limit) => api.run("holders", { select: { copies: count, limit } }, null, { signal });
     /** @type {Promise<import("../core/types.js").Home>} */
     const asked = home.get("api/home", {}, signal);
     const [none, one, two, known, vaults] = await Promise.all([atMost(0, limit), atMost(1, limit), atMost(2, 0), asked, loadVaults(api, signal)]);
@@ -114,34 +86,33 @@ export function safety(context) {
     const members = known.albums.find(({ id }) => id === api.id)?.members ?? [];
     const all = members.flatMap((member) => member.machines.map((machine) => ({ ...machine, name: machineName(member.name, machine.label) })));
 
-    const levels = LEVELS.map((level, copies) => ({ ...level, label: hasVault ? PLACE_LABELS[copies] : level.label, photos: counts[copies] })).filter(({ photos }) => photos).reverse();
-    let start = 0;
-    const stops = levels.map(({ colour, photos }) => `${colour} ${start / total}turn ${(start += photos) / total}turn`);
-    ring.style.setProperty("--parts", total ? `conic-gradient(${stops.join(", ")})` : "var(--surface)");
-    const share = Math.floor((100 * (counts[2] + counts[3])) / total);
-    fill(ring, icon(one.total ? "unsafe" : "safe"), total > 0 && [h("strong", null, `${share} %`), h("small", { class: "muted" }, t("safe"))]);
-    ring.classList.toggle("is-safe", total > 0 && !one.total);
-    const areAllHere = one.images.every(({ local }) => local) && (one.images.length === one.total || all.length < 2);
-    const isComputerShared = one.images.every(({ holders }) => holders.some((holder) => holder.on_this_computer));
-    [heading.textContent, advice.textContent] = hasVault ? verdictWithVaults(counts) : verdict(counts, areAllHere, isComputerShared);
+    const levels = LEVELS.map((level, count) => ({ ...level, label: hasVault ? PLACE_LABELS[count] : level.label, photos: counts[count] })).filter(({ photos }) => photos).reverse();
+
     const hasOldCopies = [none, one].some(({ verdicts }) => verdicts?.some((image) => image.in_old_album));
-    if (hasOldCopies) advice.textContent = t("Copies in the old album are not counted, because members who stayed there can delete them for good.");
     const haveMembersLeft = one.total > 0 && Boolean(one.gone_on);
-    if (haveMembersLeft) advice.textContent = t("Members who use another album instead may have copies, which are not counted.");
+    const remarks = [
+      total === 0 && t("No photos yet"),
+      hasOldCopies && t("Copies in the old album are not counted, because members who stayed there can delete them for good."),
+      haveMembersLeft && t("Members who use another album instead may have copies, which are not counted."),
+      one.total > 1 && t("Edited versions are counted too."),
+    ];
+    advice.textContent = remarks.filter(Boolean).join(" ");
+    advice.hidden = !advice.textContent;
+
     const mayHaveMoreCopies = hasOldCopies || haveMembersLeft;
-    if (mayHaveMoreCopies && !none.total) heading.textContent = tn(one.total, "{n} file has only one copy that counts", "{n} files have only one copy that counts");
     const singleCopies = levels.find(({ colour }) => colour === LEVELS[1].colour);
     if (mayHaveMoreCopies && singleCopies) singleCopies.label = t("Only one copy that counts");
-    if (one.total > 1) advice.append(" ", t("Edited versions are counted too."));
+
+    fillList(bar, levels.map(({ colour, photos }) => ({ colour, share: photos / total })), barPart);
     fillList(legend, levels.map(({ label, colour, photos }) => ({ label, colour, text: tn(photos, "{n} file", "{n} files") })), legendRow);
     fillList(machines, all, machineChip);
     fillList(atRisk, one.images.map((image, position) => ({ name: image.name, hash: image.hash, place: placeOf(image, one.verdicts?.[position].in_old_album, haveMembersLeft) })), photo);
-    invite.hidden = members.length > 1 || !isAtLeast(me, "curator");
     atRiskPart.hidden = !one.total;
     more.hidden = one.images.length >= one.total;
   }
 
-  const words = h("div", { class: "verdict" }, heading, advice, legend, invite);
-  const element = h("section", { class: "card safety", "aria-label": t("Copies") }, h("div", { class: "safety-head" }, ring, words), machines, atRiskPart);
+  const toSafety = h("a", { class: "button", href: "#/safety" }, icon("safe"), h("span", null, t("Safety of all albums")));
+  const counted = h("div", { class: "column" }, h("div", { class: "row" }, h("h2", { class: "grows" }, t("Copies")), toSafety), bar, legend, advice);
+  const element = h("section", { class: "card copies", "aria-label": t("Copies") }, counted, machines, atRiskPart);
   return { element, load };
 }
