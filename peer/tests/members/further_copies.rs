@@ -278,12 +278,11 @@ fn no_copy_counts_on_the_disk_to_which_the_originals_are_linked() {
     let world = World::new();
     let stick = Stick::new(&world);
     let alice = begin(&world);
+    add_photo(&world, &alice, "a.bmp", 400);
 
     let originals = stick.disk.path().join("originals");
-    fs::create_dir(&originals).unwrap();
-    fs::remove_dir_all(world.path("alice/blobs")).unwrap();
+    assert!(Command::new("mv").arg(world.path("alice/blobs")).arg(&originals).status().unwrap().success());
     std::os::unix::fs::symlink(&originals, world.path("alice/blobs")).unwrap();
-    add_photo(&world, &alice, "a.bmp", 400);
 
     alice.ok(&["backup", "stick/backup"]);
     alice.ok(&["add-vault", "stick/vault", "--all-albums"]);
