@@ -1,5 +1,7 @@
 // The trash.
+import { Album } from "./harness/albums.js";
 import { MARKUP, checkAccessible, expect, shot, test } from "./harness/index.js";
+import { inWorld } from "./harness/world.js";
 
 test("photos are restored, deleted for good and called back; a viewer only looks", async ({ page, open, newPage, alice, carol, newAlbum }) => {
   const names = ["a.jpg", "b.jpg", "c.jpg", `${MARKUP}.jpg`];
@@ -65,4 +67,102 @@ test("the question names what goes from the album, and a photo without any copy 
   await open(alice, `#/album/${album.id}`);
   await expect(page.getByRole("link", { name: /lost: no member has the original/ })).toHaveCount(1);
   await shot(page, "tile-lost");
+});
+
+/** Starts a new member, whose trash has nothing of other tests. */
+async function newMember(newHome) {
+  const member = await newHome();
+  await member.start("--register", "--user", member.name, "--password-file", inWorld("password"));
+  return member;
+}
+
+test("one trash restores the photos of all albums, a deleted album and files that are set aside", async ({ page, open, newHome }) => {
+  test.slow();
+  const user = await newMember(newHome);
+  const make = (name, ...photos) => Album.make(user, { name, photos: photos.map((photo) => ({ name: photo })) });
+  const [lake, rome, winter, attic] = [await make("Lake", "boat.jpg", "pier.jpg", "swan.jpg"), await make("Rome", "forum.jpg"), await make("Winter", "snow.jpg"), await make("Attic", "old.jpg")];
+  await lake.run(user, "--yes", "remove-image", "boat.jpg");
+  await rome.run(user, "--yes", "remove-image", "forum.jpg");
+  await lake.run(user, "move-image", "pier.jpg", "--to", "Rome");
+  await lake.run(user, "filter", "swan.jpg", "sepia+blur:2");
+  await lake.run(user, "undo");
+  for (const album of [winter, attic]) await user.run("--yes", "delete-album", album.id);
+
+  await open(user, "#/trash");
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Leave the album: Attic" }).click();
+  await dialog.getByRole("button", { name: "Leave the album" }).click();
+  await expect(page.getByText("From Attic")).toBeVisible();
+
+  await page.reload();
+  const removed = page.getByRole("list", { name: "Removed photos" }).getByRole("listitem");
+  await expect(removed).toHaveCount(3);
+  await expect(removed.filter({ hasText: "Edit of swan.jpg" })).toContainText("From Lake");
+  await expect(page.getByRole("main")).not.toContainText(/sepia|pier/);
+  await page.getByText("1 photo was moved to another album").click();
+  await expect(page.getByRole("list", { name: "Moved photos" })).toContainText(/pier\.jpg.*Now in Rome/);
+  await checkAccessible(page);
+  await shot(page, "trash-moved");
+  await page.getByRole("heading", { name: "Trash", level: 1 }).scrollIntoViewIfNeeded();
+  await shot(page, "trash-all");
+
+  await page.getByRole("checkbox", { name: /^boat/ }).check();
+  await page.getByRole("checkbox", { name: /^forum/ }).check();
+  await page.getByRole("button", { name: "Restore", exact: true }).click();
+  await expect(page.getByText("Restored 2 photos")).toBeVisible();
+  expect(Object.keys(await rome.hashes()).sort()).toEqual(["forum.jpg", "pier.jpg"]);
+  await page.getByRole("button", { name: "Undo" }).click();
+  await expect(removed).toHaveCount(3);
+
+  await page.getByRole("button", { name: "Restore: Winter" }).click();
+  await expect(page.getByRole("heading", { name: "Deleted albums" })).toBeHidden();
+  expect((await user.run("list")).albums.find(({ name }) => name === "Winter").deleted).toBeFalsy();
+
+  // Enter alone must not send the files to an album.
+  await page.getByRole("button", { name: "Restore: From Attic" }).click();
+  await checkAccessible(page);
+  await shot(page, "trash-set-aside");
+  await page.keyboard.press("Enter");
+  expect(Object.keys(await lake.hashes())).not.toContain("old.jpg");
+  await page.reload();
+
+  await page.getByRole("button", { name: "Restore: From Attic" }).click();
+  await dialog.getByRole("button", { name: "New album" }).click();
+  await dialog.getByRole("button", { name: "Make it" }).click();
+  await expect(page.getByText("Restored 1 photo to Attic")).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Set aside" })).toBeHidden();
+  expect((await user.run("get-images", "--album", "Attic")).images).toMatchObject([{ name: "old.jpg", local: true }]);
+
+  await page.getByLabel("Show the trash of").selectOption("Rome (1)");
+  await expect(removed).toHaveText([/^forum\.jpg/]);
+  await page.getByLabel("Show the trash of").selectOption("All albums");
+  await expect(removed).toHaveCount(3);
+
+  await page.getByRole("button", { name: "Empty the trash" }).click();
+  await expect(dialog).toContainText("They stay in the albums that they were moved to.");
+  await expect(dialog).not.toContainText("sepia");
+  await dialog.getByRole("button", { name: "Delete for good" }).click();
+  await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
+  await expect(page.getByRole("main")).toContainText("An edited photo");
+  expect(Object.keys(await rome.hashes())).toEqual(["pier.jpg"]);
+});
+
+test("files that are set aside are deleted only after a question @desktop", async ({ page, open, newHome }) => {
+  const user = await newMember(newHome);
+  const album = await Album.make(user, { name: "Attic", photos: [{ name: "old.jpg" }] });
+  await user.run("--yes", "delete-album", album.id);
+  await open(user, "#/trash");
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Leave the album: Attic" }).click();
+  await dialog.getByRole("button", { name: "Leave the album" }).click();
+
+  await page.getByRole("button", { name: "Delete for good: From Attic" }).click();
+  await expect(dialog).toContainText("They may be the last copies.");
+  await page.keyboard.press("Enter");
+  expect((await user.run("storage")).set_aside).toHaveLength(1);
+
+  await page.getByRole("button", { name: "Delete for good: From Attic" }).click();
+  await dialog.getByRole("button", { name: "Delete for good" }).click();
+  await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
+  expect((await user.run("storage")).set_aside).toEqual([]);
 });

@@ -6,14 +6,16 @@ import { h } from "../core/dom.js";
 import { change, progress, showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { isAtLeast } from "../core/rights.js";
-import { go } from "../core/router.js";
+import { refreshViews } from "../core/news.js";
+import { addressParts, go } from "../core/router.js";
 import { bytes } from "../core/text.js";
 import { withNameOffer } from "./name_offer.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string, role?: string}, deleted?: boolean}} Target */
 
 const NAMES_SHOWN = 5;
+/** Each of the owner's computers may have deleted an album while they were apart. */
+const DELETIONS_MAX = 8;
 
 /** @param {string[]} names */
 const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.length > NAMES_SHOWN ? ", …" : "");
@@ -31,7 +33,7 @@ export function codeField(value) {
   return [field(t("Code or link"), "code", { ...exact, value, placeholder: "7-carpet-monkey-lamp", on: { input } }), place];
 }
 
-export const askNewAlbum = () => formDialog({ title: t("New album"), fields: nameField(""), yes: t("Make it"), submit: (values) => home.run("create-album", values) });
+export const askNewAlbum = (name = "") => formDialog({ title: t("New album"), fields: nameField(name), yes: t("Make it"), submit: (values) => home.run("create-album", values) });
 
 export async function makeAlbum() {
   const made = await askNewAlbum();
@@ -74,9 +76,35 @@ async function describe({ api }) {
 
 /** @param {Target} target */
 async function deleteAlbum({ api, me }) {
-  const text = t("Nobody can change it or be let in any more. Each member is told, and keeps their copy until they leave the album. So do you.");
+  const effect = t("Nobody can change it or be let in any more. Each member is told, and keeps their copy until they leave the album. So do you.");
+  const text = [h("p", null, effect), h("p", null, t("Until you leave it, you can restore it from the trash."))];
   if (!(await confirm({ title: t("Delete {album}?", { album: me.album }), text, yes: t("Delete the album"), danger: true }))) return;
   if (await change(api, api.run("delete-album"), t("Deleted {album}", { album: me.album }))) go("#/albums");
+}
+
+/**
+ * The id of the command by which the user has deleted an album, if they can take that back.
+ * @param {string | null} albumId
+ */
+async function findDeletion(albumId) {
+  const { albums } = await home.run("whole-trash", { only: albumId, limit: 0 });
+  return albums.find(({ id }) => id === albumId)?.deletion;
+}
+
+/** @param {Target} target */
+export async function restoreAlbum({ api, me }) {
+  async function undoDeletions() {
+    /** @type {string[]} */
+    const commands = [];
+    for (let deletion = await findDeletion(api.id); deletion && commands.length < DELETIONS_MAX; deletion = await findDeletion(api.id)) {
+      const undone = await api.run("undo", { commands: [deletion] });
+      commands.unshift(...undone.commands);
+    }
+    return { commands };
+  }
+
+  await change(api, undoDeletions(), ({ commands }) => (commands.length ? t("Restored {album}", { album: me.album }) : t("Nothing was left to undo")));
+  refreshViews();
 }
 
 /** @param {string[]} names Of the vaults. */
@@ -86,7 +114,7 @@ const onlyInVaultsText = (names) =>
   });
 
 /** @param {Target} target */
-async function quit({ api, me }) {
+export async function quit({ api, me }) {
   const question = await api.run("quit-album").catch(showError);
   if (!question) return;
   /** @type {string[]} */
@@ -99,7 +127,7 @@ async function quit({ api, me }) {
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
-    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them.")),
+    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them."), " ", t("You find them in the trash.")),
   ];
   if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;
   const work = progress(t("Checking the other copies"));
@@ -110,30 +138,28 @@ async function quit({ api, me }) {
   /** @type {{name: string}[]} */
   const aside = report.set_aside;
   const note = aside.length > 0 && t("Set aside: {names}", { names: firstNames(aside.map(({ name }) => name)) });
-  if (await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "))) go("#/albums");
+  await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "));
+  if (addressParts()[0] === "album") go("#/albums");
 }
 
 /** @param {Target} target */
 const handOver = (target) => import("../succession/dialogs.js").then((dialogs) => dialogs.handOver(target)).catch(showError);
-
-/** @param {Target} target */
-const continueAlbum = (target) => import("../succession/dialogs.js").then((dialogs) => dialogs.continueAlbum(target)).catch(showError);
 
 /**
  * The items of an album's menu that the user's role allows. Each `onClick` resolves when it is over.
  * @param {Target} target
  */
 export function albumActions(target) {
-  const mayContinue = isAtLeast(target.me, "viewer") && target.me.role !== "owner";
-  const continuing = mayContinue ? [{ label: t("Become the owner"), icon: "key", run: continueAlbum }] : [];
+  const isOwner = target.me.role === "owner";
+  const restoring = isOwner ? [{ label: t("Restore the album"), icon: "restore", run: restoreAlbum }] : [];
   const items =
-    target.me.role === "owner" && !target.deleted
+    isOwner && !target.deleted
       ? [
           { label: t("Rename"), icon: "pencil", run: rename },
           { label: t("Describe"), icon: "caption", run: describe },
           { label: t("Hand over"), icon: "key", run: handOver },
           { label: t("Delete the album"), icon: "trash", danger: true, run: deleteAlbum },
         ]
-      : [...continuing, { label: t("Leave the album"), icon: "leave", danger: true, run: quit }];
+      : [...restoring, { label: t("Leave the album"), icon: "leave", danger: true, run: quit }];
   return items.map(({ run, ...item }) => ({ ...item, onClick: () => run(target) }));
 }

@@ -16,9 +16,10 @@ const NAMES_MAX = 4;
 /**
  * Offers the albums that the user may add to, and a new one. Resolves to null if they cancel.
  * @param {string | null} exceptId @param {string} title @param {string} [noteText] Stands above the albums.
+ * @param {string} [newName] Is suggested for a new album.
  * @returns {Promise<{id: string, name: string} | null>}
  */
-export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags and comments go along.")) {
+export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags and comments go along."), newName = "") {
   const { albums, user } = await home.get("api/home");
   let [chosen, wantsNew] = [/** @type {import("../core/types.js").Album | null} */ (null), false];
   const offered = albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
@@ -35,7 +36,9 @@ export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags 
   });
   const note = h("p", { class: "muted" }, noteText);
   const element = dialog({ title, body: [note, h("div", null, choices)], buttons: [{ label: t("New album"), icon: "plus", onClick: () => (wantsNew = true) }] });
+  // The members of an album get what goes there, so Enter alone must not choose one.
+  /** @type {HTMLElement | null} */ (element.querySelector(".sheet-buttons button"))?.focus({ preventScroll: true });
   await closed(element);
-  const made = wantsNew && (await askNewAlbum());
+  const made = wantsNew && (await askNewAlbum(newName));
   return made ? { id: made.album_id, name: made.album } : chosen;
 }

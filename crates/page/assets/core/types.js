@@ -70,9 +70,13 @@
  *   "add-library": Rust.AddedLibrary,
  *   "pin": Rust.PinnedImages,
  *   "free-space": Rust.FreedSpace,
- *   "purge": Rust.PurgedImages,
- *   "purges": Rust.PurgeList & Pick<Rust.AddedKeys, "former_vaults" | "successions">,
+ *   "purge": Rust.PurgedImages & Pick<Rust.AddedKeys, "still_shown">,
+ *   "purges": Rust.PurgeList & Pick<Rust.AddedKeys, "former_vaults" | "successions" | "purged_edits">,
  *   "call-back": Rust.RestoredImages,
+ *   "whole-trash": Rust.TrashContents,
+ *   "set-aside": Rust.SetAsideList,
+ *   "restore-set-aside": Rust.ChangeReport,
+ *   "delete-set-aside": Rust.DeletedSetAside,
  *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
  * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
@@ -110,7 +114,6 @@
  *   "api/tiles": Rust.TilePage,
  *   "api/members": Rust.MemberList,
  *   "api/stage": Rust.StageAnswer,
- *   "api/trash": Rust.TrashList,
  *   "api/filters": Rust.FilterList,
  *   "api/download": Rust.PreparedDownload,
  *   "api/guest-links": Rust.GuestLinkList,

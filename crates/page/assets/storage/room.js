@@ -61,10 +61,9 @@ async function freeSpace(api, copies) {
 }
 
 /** @param {SetAside} folder */
-function asideNote({ name, path, files, bytes: size }) {
-  const photos = tn(files.length, "{n} photo", "{n} photos");
-  const what = t("Set aside from {name}: {photos}, {size}. They stay until you delete that folder.", { name, photos, size: bytes(size) });
-  return h("p", { class: "muted" }, what, " ", t("To keep them, add this folder to an album: {path}", { path }));
+function asideNote({ name, files, bytes: size }) {
+  const what = t("Set aside from {name}: {photos}, {size}.", { name, photos: tn(files.length, "{n} photo", "{n} photos"), size: bytes(size) });
+  return h("p", { class: "muted" }, what, " ", h("a", { href: "#/trash" }, t("You find them in the trash.")));
 }
 
 /**

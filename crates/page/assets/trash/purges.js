@@ -1,5 +1,6 @@
 // Deleting for good, and the list of such deletions with how far each has come.
 
+import { albumApi } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { button, fillList, h } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
@@ -10,7 +11,8 @@ import { isAtLeast } from "../core/rights.js";
 import { ago, listed } from "../core/text.js";
 
 /** @typedef {{user: string, label: string | null, state: string}} Device */
-/** @typedef {{id: string, user: string, at: string, images: {name: string}[], seconds_left: number, devices: Device[]}} Purge */
+/** @typedef {import("./view.js").TrashedAlbum} TrashedAlbum */
+/** @typedef {{api: import("../core/api.js").Api, images: import("../core/types.js").ImageId[] | null}} Group Null stands for all of an album's trash. */
 
 const NAMES_SHOWN = 3;
 const IN_ALBUM_SHOWN = 20;
@@ -44,14 +46,76 @@ function outOfReachTexts({ former_vaults: vaults = [], successions = [] }) {
 const problemLine = (text) => h("p", { class: "problem" }, text);
 
 /**
- * Asks, then deletes exactly the files that the question has listed.
- * @param {import("../core/api.js").Api} api
- * @param {import("../core/types.js").ImageId[] | null} images Null for all of the trash.
+ * Asks each album what it would delete, and puts the answers together as if there were one album.
+ * @param {Group[]} groups
  */
-export async function deleteForGood(api, images) {
-  const question = await api.run("purge", {}, images).catch(showError);
-  if (!question) return;
-  if (!question.fingerprint) return toast(t("Nothing here can be deleted by you: others added it, or the album still needs it"));
+async function loadQuestion(groups) {
+  const parts = [];
+  for (const group of groups) {
+    const answer = await group.api.run("purge", {}, group.images);
+    if (answer.fingerprint) parts.push({ ...group, answer });
+  }
+
+  const answers = parts.map(({ answer }) => answer);
+  const question = {
+    images: answers.flatMap((answer) => answer.images),
+    last_copies: answers.reduce((sum, answer) => sum + answer.last_copies, 0),
+    overruled: answers.flatMap((answer) => answer.overruled ?? []),
+    set_aside_by: answers.flatMap((answer) => answer.set_aside_by ?? []),
+    also_in: answers.flatMap((answer) => answer.also_in ?? []),
+    former_vaults: answers.flatMap((answer) => answer.former_vaults ?? []),
+    successions: answers.flatMap((answer) => answer.successions ?? []),
+  };
+  return { parts, question };
+}
+
+/**
+ * Deletes what one question has listed for each album. If an album fails, the others are still done.
+ * @param {(Group & {answer: {fingerprint: string, album: string}})[]} parts
+ */
+async function purgeEach(parts) {
+  /** @type {{left: number, done: number, commands: string[], failed: object[], still_shown: unknown[]}} */
+  const whole = { left: 0, done: 0, commands: [], failed: [], still_shown: [] };
+
+  for (const { api, images, answer } of parts) {
+    try {
+      const reply = await api.run("purge", { consent: { listed: answer.fingerprint } }, images);
+      whole.done += reply.purged.length;
+      whole.left += reply.left;
+      whole.commands.unshift(...reply.commands);
+      whole.still_shown.push(...(reply.still_shown ?? []));
+    } catch (error) {
+      if (parts.length === 1) throw error;
+      const { code, message } = /** @type {import("../core/api.js").ApiError} */ (error);
+      whole.failed.push({ name: answer.album, code, message });
+    }
+  }
+  return whole;
+}
+
+/** @type {(albums: TrashedAlbum[], labels: Map<string, string>) => Promise<unknown>} */
+export function emptyTrash(albums, labels) {
+  const groups = albums.map(({ id }) => ({ api: albumApi(id), images: null }));
+  const hasMoved = albums.some(({ moved }) => moved > 0);
+  return deleteForGood(groups, labels, hasMoved ? t("That includes the traces of moved photos. They stay in the albums that they were moved to.") : "");
+}
+
+/**
+ * Asks, then deletes exactly the files that the question has listed.
+ * @param {Group[]} groups
+ * @param {Map<string, string>} labels What the page calls the photos, by their hashes.
+ * @param {string} [remark] A further line of the question.
+ */
+export async function deleteForGood(groups, labels, remark) {
+  const loaded = await loadQuestion(groups).catch(showError);
+  if (!loaded) return;
+  const { parts, question } = loaded;
+  if (!parts.length) return toast(t("Nothing here can be deleted by you: others added it, or the album still needs it"));
+
+  // What is still in the album keeps the name under which the user finds it there.
+  for (const image of question.images.filter(({ in_album: inAlbum }) => !inAlbum)) {
+    image.name = labels.get(image.hash) ?? (image.is_version ? t("An edited photo") : image.name);
+  }
   const versions = question.images.filter((/** @type {{is_version: boolean}} */ image) => image.is_version).length;
   const inAlbum = question.images.filter((/** @type {{in_album: boolean}} */ image) => image.in_album);
   const names = namesOf(inAlbum, IN_ALBUM_SHOWN);
@@ -61,10 +125,10 @@ export async function deleteForGood(api, images) {
     "{names} are in the album, not in the trash, and will be deleted too.",
     { names },
   );
-  const marked = new Set(question.overruled?.map((work) => work.hash));
+  const marked = new Set(question.overruled.map((work) => work.hash));
   const withWork = question.images.filter((image) => marked.has(image.hash));
   /** @type {{user: string, images: string[], here?: string[], may_delete?: boolean}[]} */
-  const keepers = question.set_aside_by ?? [];
+  const keepers = question.set_aside_by;
   const keptLines = keepers.map(({ user, images: kept, here, may_delete: mayDelete }) => {
     const values = { who: nameOf(user), names: namesOf(kept.map((name) => ({ name }))) };
     const keptHere = here && t("{who} may have no copy of {names}, so this computer sets one aside.", { who: values.who, names: namesOf(here.map((name) => ({ name }))) });
@@ -76,12 +140,13 @@ export async function deleteForGood(api, images) {
   });
   const text = [
     h("p", null, t("{names} will be deleted for all members.", { names: namesOf(question.images) })),
+    remark && h("p", null, remark),
     versions > 0 && h("p", null, tn(versions, "That includes {n} edited version.", "That includes {n} edited versions.")),
     inAlbum.length > 0 && h("p", { class: "problem" }, alsoGoing),
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
     h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
     ...keptLines,
-    ...(question.also_in ?? []).map(({ album, images: shown }) =>
+    ...question.also_in.map(({ album, images: shown }) =>
       problemLine(t("The album {album} still shows {names}.", { album, names: namesOf(shown.map((name) => ({ name }))) })),
     ),
     ...outOfReachTexts(question).map(problemLine),
@@ -89,10 +154,10 @@ export async function deleteForGood(api, images) {
   ];
   const title = tn(question.images.length, "Delete {n} photo for good?", "Delete {n} photos for good?");
   if (!(await confirm({ title, text, yes: t("Delete for good"), danger: true }))) return;
-  const doneText = (/** @type {{purged: unknown[], left: number}} */ { purged, left }) =>
-    tn(purged.length, "Deleted {n} photo for good", "Deleted {n} photos for good") +
+  const doneText = (/** @type {{done: number, left: number}} */ { done, left }) =>
+    tn(done, "Deleted {n} photo for good", "Deleted {n} photos for good") +
     (left ? ` · ${t("{n} left: others added them, or the album still needs them", { n: left })}` : "");
-  await change(api, api.run("purge", { consent: { listed: question.fingerprint } }, images), doneText);
+  await change(parts[0].api, purgeEach(parts), doneText);
 }
 
 /**
@@ -117,35 +182,63 @@ function stateOf(devices) {
 export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who}", { who: nameOf(user) }));
 
 /**
- * @param {import("../core/types.js").ViewContext} context
+ * @param {import("../core/types.js").Me} me
  * @param {() => unknown} onChange
+ * @param {AbortSignal} signal
  */
-export function purgeList({ api, me, signal }, onChange) {
+export function purgeList(me, onChange, signal) {
   const list = h("ul", { class: "card list purges" });
   const outOfReach = h("div");
-  const element = h("section", { class: "column" }, h("h2", null, t("Deleted for good")), outOfReach, list);
-  /** @param {{id: string, text: string, detail: string, mayCallBack: boolean}} purge */
-  const row = ({ id, text, detail, mayCallBack }) => {
+  const element = h("section", { class: "column", hidden: true }, h("h2", null, t("Deleted for good")), outOfReach, list);
+  let lastLoad = 0;
+
+  /** @param {{albumId: string, id: string, text: string, detail: string, mayCallBack: boolean}} purge */
+  const row = ({ albumId, id, text, detail, mayCallBack }) => {
+    const api = albumApi(albumId);
     const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Called back")).then(onChange);
     const words = h("div", { class: "grows" }, h("p", null, text), h("small", { class: "muted" }, detail));
     return h("li", null, words, mayCallBack && button({ label: t("Call back"), onClick }));
   };
-  async function load() {
-    const reply = await api.run("purges", { limit: PURGES_SHOWN }, null, { signal });
-    const warnings = outOfReachTexts(reply);
-    fillList(outOfReach, warnings, problemLine);
-    outOfReach.hidden = !warnings.length;
 
-    /** @type {{purges: Purge[]}} */
-    const { purges } = reply;
-    const rows = purges.map(({ id, user, at, images, seconds_left, devices }) => ({
-      id,
-      text: namesOf(images),
-      detail: `${byText(user, me)}, ${ago(at)} · ${stateOf(devices)}`,
-      mayCallBack: seconds_left > 0 && devices.some(({ state }) => state !== "deleted") && isAtLeast(me, user === me.user ? "contributor" : "curator"),
-    }));
+  /** @type {(album: TrashedAlbum, reply: import("../core/types.js").Commands["purges"], isOnlyAlbum: boolean) => (Parameters<typeof row>[0] & {at: string})[]} */
+  function rowsOf(album, { purges, purged_edits: edits = [] }, isOnlyAlbum) {
+    return purges.map(({ id, user, at, images, seconds_left: secondsLeft, devices }) => {
+      const isUnderWay = secondsLeft > 0 && devices.some(({ state }) => state !== "deleted");
+      return {
+        albumId: album.id,
+        id,
+        at,
+        text: namesOf(images.map(({ hash, name }) => ({ name: edits.includes(hash) ? t("An edited photo") : name }))),
+        detail: [!isOnlyAlbum && album.name, `${byText(user, me)}, ${ago(at)}`, stateOf(devices)].filter(Boolean).join(" · "),
+        mayCallBack: isUnderWay && isAtLeast(album.card, user === me.user ? "contributor" : "curator"),
+      };
+    });
+  }
+
+  /** @type {(albums: TrashedAlbum[], isOnlyAlbum: boolean) => Promise<void>} */
+  async function load(albums, isOnlyAlbum) {
+    const thisLoad = ++lastLoad;
+
+    // Each list asks an album's members, so only the albums with the last deletions are asked.
+    const asked = albums.filter((album) => album.last_purge);
+    asked.sort((one, other) => (other.last_purge ?? "").localeCompare(one.last_purge ?? ""));
+    asked.splice(PURGES_SHOWN);
+
+    const rows = [];
+    const warnings = new Set();
+    for (const album of asked) {
+      const reply = await albumApi(album.id).run("purges", { limit: PURGES_SHOWN }, null, { signal });
+      if (thisLoad !== lastLoad) return;
+      rows.push(...rowsOf(album, reply, isOnlyAlbum));
+      for (const warning of outOfReachTexts(reply)) warnings.add(warning);
+    }
+
+    fillList(outOfReach, [...warnings], problemLine);
+    outOfReach.hidden = !warnings.size;
+    rows.sort((one, other) => other.at.localeCompare(one.at));
     fillList(list, rows, row);
     element.hidden = !rows.length;
   }
+
   return { element, load };
 }

@@ -1,130 +1,130 @@
-// The trash: what was removed, to restore it or to delete it for good.
+// The trash: deleted albums, files that are set aside, and the removed photos of all albums, each with Restore.
+// At `#/trash/ID`, and at `#/album/ID/trash`, it shows only what belongs to that album.
 
-import { button, emptyState, fill, fillList, h, isTyping, useStyle } from "../core/dom.js";
-import { change, showError } from "../core/feedback.js";
-import { number, t, tn, tParts } from "../core/language.js";
-import { nameOf } from "../core/names.js";
-import { isAbout, keepCurrent } from "../core/news.js";
+import { home } from "../core/api.js";
+import { button, emptyState, fill, h, useStyle } from "../core/dom.js";
+import { showError } from "../core/feedback.js";
+import { number, t, tn } from "../core/language.js";
+import { keepCurrent } from "../core/news.js";
 import { isAtLeast } from "../core/rights.js";
-import { ago } from "../core/text.js";
-import { thumbnail } from "../core/thumbnail.js";
-import { byText, deleteForGood, expiryText, purgeList, withoutCopyText } from "./purges.js";
+import { go } from "../core/router.js";
+import { listed } from "../core/text.js";
+import { deletedAlbums } from "./albums.js";
+import { choiceBar } from "./choice.js";
+import { photoGrid } from "./photos.js";
+import { emptyTrash, expiryText, purgeList } from "./purges.js";
+import { setAsideFiles } from "./set_aside.js";
 
-/** @typedef {{name: string, hash: string, author: string, removed_by: string, removed: string | null, workBy?: string}} Removed */
+/** @typedef {import("../../replies.js").TrashOfAlbum & {card: import("../core/types.js").Album}} TrashedAlbum */
 
-/**
- * The images of one answer, each with the member who has worked on it without knowing of its removal.
- * @param {{images: Removed[], overruled?: {hash: string, user: string}[]}} answer
- */
-function markedImages({ images, overruled = [] }) {
-  const users = new Map(overruled.map(({ hash, user }) => [hash, user]));
-  return images.map((image) => ({ ...image, workBy: users.get(image.hash) }));
+/** News that cannot change the trash. */
+const OTHER_NEWS = /^(chat|peer-|stage-|rated|bytes-)/;
+
+/** @param {TrashedAlbum[]} albums Those whose trash has photos. */
+function howLongText(albums) {
+  const periods = new Set(albums.map((album) => album.expires_after));
+  const [period] = periods;
+  if (periods.size === 1) return period ? expiryText(period) : t("Photos stay here until somebody deletes them for good.");
+
+  const names = albums.filter((album) => album.expires_after).map(({ name }) => name);
+  return t("The photos of {albums} are deleted for good after some time.", { albums: listed(names) });
 }
 
-/** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
-export async function show(root, context) {
-  const { api, me, signal } = context;
-  const mayChange = isAtLeast(me, "contributor");
-  /** @type {Removed[]} */
-  let images = [];
-  let pagesWanted = 1;
-  const summary = h("p", { class: "muted" });
-  const grid = h("ul", { class: "trash-grid", "aria-label": t("Removed photos"), on: { change: showChoice } });
-  const none = emptyState({ icon: "trash", title: t("The trash is empty"), text: t("Removed photos wait here, and can be restored.") });
-  const purges = purgeList(context, reload);
+/** @param {TrashedAlbum} album */
+const mayChange = ({ card }) => !card.deleted && isAtLeast(card, "contributor");
 
-  const boxes = () => [...grid.querySelectorAll("input")];
-  const chosen = () => boxes().flatMap((box, index) => (box.checked ? [{ hash: images[index].hash, name: images[index].name }] : []));
-  const chooseAll = (/** @type {boolean} */ checked) => {
-    for (const box of boxes()) box.checked = checked;
-    showChoice();
-  };
-  const restore = async () => {
-    const wanted = chosen();
-    const answer = api.run("restore", { stacks: true }, wanted).then(async (report) => {
-      const held = await api.run("holders", {}, wanted).catch(() => ({ images: [] }));
-      return { ...report, warning: withoutCopyText(held.images) };
-    });
-    await change(api, answer, ({ done, warning }) => warning || tn(done, "Restored {n} photo", "Restored {n} photos"));
-    reload();
-  };
-  const showMore = () => {
-    pagesWanted += 1;
-    reload();
-  };
-  const more = button({ label: t("Show more"), onClick: showMore });
+/** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
+export async function show(root, { api, me, parts, signal }) {
+  const only = api.id ?? parts[0] ?? null;
+  /** The albums whose photos are shown. @type {TrashedAlbum[]} */
+  let shown = [];
+  let isEmptyOfAlbums = true;
+
+  const reload = () => load().catch(showError);
+  const photos = photoGrid({ only, moved: false, label: t("Removed photos"), me, signal }, reload);
+  const moved = photoGrid({ only, moved: true, label: t("Moved photos"), me, signal }, reload);
+  const bar = choiceBar([photos, moved], reload, signal);
+  const albums = deletedAlbums(reload);
+  const setAside = setAsideFiles(reload, signal);
+  const purges = purgeList(me, reload, signal);
+
+  const summary = h("p", { class: "muted" });
+  /** @type {HTMLSelectElement} */
+  const filter = h("select", { "aria-label": t("Show the trash of"), on: { change: () => go(filter.value ? `#/trash/${filter.value}` : "#/trash") } });
+  const empty = () => emptyTrash(shown.filter((album) => album.removed > 0 && mayChange(album)), photos.labels()).then(reload);
   const forAll = h(
     "div",
     { class: "row" },
-    button({ label: t("Choose all"), onClick: () => chooseAll(true) }),
-    button({ label: t("Empty the trash"), kind: "danger", onClick: () => deleteForGood(api, null).then(reload) }),
+    button({ label: t("Choose all"), onClick: bar.chooseAll }),
+    button({ label: t("Empty the trash"), kind: "danger", onClick: empty }),
   );
-  const chosenCount = h("strong", { class: "grows", role: "status" });
-  const bar = h(
-    "div",
-    { class: "trash-bar", role: "group", "aria-label": t("Chosen photos") },
-    button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: () => chooseAll(false) }),
-    chosenCount,
-    button({ label: t("Restore"), kind: "primary", onClick: restore }),
-    button({ label: t("Delete for good"), kind: "danger", onClick: () => deleteForGood(api, chosen()).then(reload) }),
-  );
+  const photosHead = h("header", { class: "page-head" }, h("div", null, h("h2", null, t("Photos")), summary), forAll);
+  const photosSection = h("section", { class: "column" }, photosHead, photos.element);
 
-  function showChoice() {
-    const { length } = chosen();
-    bar.hidden = !length;
-    fill(chosenCount, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));
+  const movedCount = h("summary");
+  const movedText = t("They are not deleted. The members of the album that they have left still see them in its trash, until you delete them for good there.");
+  const movedSection = h("details", { class: "trash-moved", on: { toggle: reload } }, movedCount, h("div", { class: "column" }, h("p", { class: "muted" }, movedText), moved.element));
+
+  const none = emptyState({ icon: "trash", title: t("The trash is empty"), text: t("Deleted photos and albums wait here, and can be restored.") });
+  const showWhetherEmpty = () => (none.hidden = !isEmptyOfAlbums || !setAside.element.hidden);
+
+  /** @param {TrashedAlbum[]} all */
+  function drawFilter(all) {
+    const offered = all.filter((album) => album.id === only || (album.removed > 0 && !album.card.deleted));
+    const options = offered.map(({ id, name, removed }) => h("option", { value: id }, `${name} (${number(removed)})`));
+    fill(filter, h("option", { value: "" }, t("All albums")), options);
+    filter.value = only ?? "";
+    filter.hidden = !only && offered.length < 2;
   }
 
-  /** @param {Removed} image */
-  const tile = (image) =>
-    h(
-      "li",
-      null,
-      h(
-        "label",
-        null,
-        mayChange && h("input", { type: "checkbox" }),
-        thumbnail(api, image),
-        h("bdi", null, image.name),
-        h("small", { class: "muted" }, byText(image.removed_by, me), image.removed && `, ${ago(image.removed)}`),
-        image.workBy && h("small", { class: "trash-work" }, t("Meanwhile {who} worked on it", { who: nameOf(image.workBy) })),
-      ),
-    );
+  function drawPhotos() {
+    const filled = shown.filter((album) => album.removed > 0);
+    const total = filled.reduce((sum, album) => sum + album.removed, 0);
+    const isChangeable = filled.some(mayChange);
+    const rights = isChangeable ? "" : t("Only members who can add and edit can restore them.");
+    fill(summary, total > 0 && `${tn(total, "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
+    photosSection.hidden = !total;
+    forAll.hidden = !isChangeable;
+    photos.draw(total, shown);
+
+    const movedTotal = shown.reduce((sum, album) => sum + album.moved, 0);
+    fill(movedCount, tn(movedTotal, "{n} photo was moved to another album", "{n} photos were moved to other albums"));
+    movedSection.hidden = !movedTotal;
+    moved.draw(movedTotal, shown);
+    bar.update();
+  }
+
+  let lastLoad = 0;
 
   async function load() {
-    const first = await api.get("api/trash", {}, signal);
-    /** @type {Removed[]} */
-    const loaded = markedImages(first);
-    for (let page = 1; page < pagesWanted && loaded.length < first.total; page++) {
-      loaded.push(...markedImages(await api.get("api/trash", { offset: loaded.length }, signal)));
-    }
-    images = loaded;
-    fillList(grid, images, tile);
-    const stays = first.expires_after ? expiryText(first.expires_after) : t("Photos stay here until somebody deletes them for good.");
-    const rights = mayChange ? "" : t("Only members who can add and edit can restore them.");
-    fill(summary, h("bdi", null, me.album), first.total > 0 && ` · ${tn(first.total, "{n} photo", "{n} photos")} · ${stays} ${rights}`);
-    more.hidden = images.length >= first.total;
-    none.hidden = first.total > 0;
-    forAll.hidden = !first.total || !mayChange;
-    showChoice();
-    await purges.load();
+    const thisLoad = ++lastLoad;
+    const [trashes, known] = await Promise.all([photos.load(), home.get("api/home", {}, signal), movedSection.open ? moved.load() : moved.clear()]);
+    if (thisLoad !== lastLoad) return;
+
+    const cards = new Map(known.albums.map((card) => [card.id, card]));
+    const all = trashes.flatMap((album) => {
+      const card = cards.get(album.id);
+      return card ? [{ ...album, card }] : [];
+    });
+    const wanted = all.filter((album) => !only || album.id === only);
+    shown = wanted.filter((album) => only || !album.card.deleted);
+
+    drawFilter(all);
+    drawPhotos();
+    albums.draw(wanted.filter((album) => album.card.deleted));
+    isEmptyOfAlbums = photosSection.hidden && albums.element.hidden;
+
+    // The photos do not wait for these two: one may read files, and the other asks the members.
+    const loadedSetAside = only ? Promise.resolve() : setAside.load(known.local);
+    if (!isEmptyOfAlbums) showWhetherEmpty();
+    loadedSetAside.then(showWhetherEmpty);
+    purges.load(shown, Boolean(only)).catch(showError);
   }
 
-  function reload() {
-    load().catch(showError);
-  }
-
+  none.hidden = true;
   await Promise.all([useStyle(import.meta.url, "trash.css"), load()]);
-  const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Trash")), summary), forAll);
+  const head = h("header", { class: "page-head" }, h("h1", null, t("Trash")), filter);
   root.classList.add("scrolls");
-  root.append(h("div", { class: "page trash", tabindex: mayChange ? null : 0 }, head, none, grid, more, purges.element, bar));
-  const keydown = (/** @type {KeyboardEvent} */ event) => {
-    if (isTyping(event)) return;
-    if (event.key === "Escape") chooseAll(false);
-    else if (event.key === "a" && (event.ctrlKey || event.metaKey)) chooseAll(true);
-    else return;
-    event.preventDefault();
-  };
-  addEventListener("keydown", keydown, { signal });
-  keepCurrent(load, (notice) => isAbout(notice, context) && !/^(chat|peer-|stage-|rated|noted)/.test(notice.kind), signal);
+  root.append(h("div", { class: "page trash", tabindex: 0 }, head, none, albums.element, setAside.element, photosSection, movedSection, purges.element, bar.element));
+  keepCurrent(load, ({ kind, album_id: id }) => !OTHER_NEWS.test(kind) && (!only || !id || id === only), signal);
 }
