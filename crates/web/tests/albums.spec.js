@@ -51,7 +51,7 @@ test("albums have covers; one is made, renamed, described, deleted and quit", as
   expect(await winter()).toBeUndefined();
 });
 
-test("somebody who is let in opens the album, and may only continue or quit it", async ({ page, open, alice, carol, newAlbum }) => {
+test("somebody who is let in opens the album, and may only quit it", async ({ page, open, alice, carol, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   await album.run(alice, "add-user", "carol", "--role", "viewer");
   await open(carol, "#/albums");
@@ -59,7 +59,7 @@ test("somebody who is let in opens the album, and may only continue or quit it",
   await expect(page.getByRole("link", { name: /^photo-1\.jpg/ })).toBeVisible();
   await page.getByRole("link", { name: "Albums" }).click();
   await page.getByRole("button", { name: `More for ${album.name}` }).click();
-  await expect(page.getByRole("menuitem")).toHaveText(["Become the owner", "Leave the album"]);
+  await expect(page.getByRole("menuitem")).toHaveText(["Leave the album"]);
   await page.keyboard.press("End");
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Leave the album" }).click();

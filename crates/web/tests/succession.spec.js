@@ -53,13 +53,15 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await heir.stop();
   const thirds = await newPage();
   await open(third, `#/album/${lake.id}`, thirds);
-  await thirds.getByRole("button", { name: "More", exact: true }).click();
-  await thirds.getByRole("menuitem", { name: "Become the owner" }).click();
+  await expect(thirds).not.toHaveURL(new RegExp(lake.id));
+  await thirds.goto(`${thirds.url()}/members`);
+  await expect(thirds.getByText(`${heir.name} was last online: `)).toBeVisible();
+  await thirds.getByRole("button", { name: "Become the owner" }).click();
   await thirds.getByRole("checkbox", { name: heir.name, exact: true }).uncheck();
   await thirds.getByLabel(`All albums of ${heir.name}`).check();
   await checkAccessible(thirds);
   await shot(thirds, "succession-continue");
-  await thirds.getByRole("button", { name: "Become the owner" }).click();
+  await thirds.getByRole("dialog").getByRole("button", { name: "Become the owner" }).click();
 
   await expect(page.getByRole("main").getByText(`${third.name} has continued Lake and Rome.`)).toBeVisible();
 
@@ -197,4 +199,66 @@ test("a follower hears that the owner has named another heir, and changes over @
   await page.getByRole("button", { name: "Go along" }).click();
   await expect(page).toHaveURL(new RegExp(ofNamed.album_id));
   await expect(warning).toHaveCount(0);
+});
+
+test("a takeover says that the owner is here, both sides see the split, and going back keeps the new photo", async ({ page, open, newPage, newHome }) => {
+  test.slow();
+  const [owner, member] = [await newHome(), await newHome()];
+  const album = await shareLake([owner, member]);
+  const owners = await newPage();
+  await open(owner, `#/album/${album.id}/members`, owners);
+
+  await open(member, `#/album/${album.id}/members`);
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Become the owner" }).scrollIntoViewIfNeeded();
+  await shot(page, "takeover-members");
+  await page.getByRole("button", { name: "Become the owner" }).click();
+  await expect(dialog).toContainText(`${owner.name} is here now.`);
+  await shot(page, "takeover-question");
+  await dialog.getByRole("button", { name: "Become the owner" }).click();
+
+  await expect(page.getByRole("heading", { name: "Only you use this album" })).toBeVisible();
+  for (const [shown, other] of [[page, owner], [owners, member]]) {
+    await expect(shown.getByRole("listitem").filter({ hasText: "Uses another album" })).toContainText(other.name);
+    await expect(shown.getByText("2 members, 1 here now")).toBeVisible();
+    await expect(shown.getByText(`You and ${other.name} no longer get each other’s new photos.`).first()).toBeVisible();
+    await checkAccessible(shown);
+  }
+  await shot(page, "takeover-alone");
+  await shot(owners, "takeover-owner");
+
+  await member.run("--no-sync", "add-image", ...(await makePhotos([{ name: "meanwhile.jpg" }])), "--album", "Lake");
+  await page.goto(page.url().replace("/members", ""));
+  await page.reload();
+  await expect(page.getByText("Only you use Lake.")).toBeVisible();
+  await shot(page, "takeover-note");
+  await page.getByRole("button", { name: "Go back" }).click();
+  await dialog.getByRole("button", { name: "Go back" }).click();
+
+  await expect(page).toHaveURL(new RegExp(album.id));
+  await expect(page.locator(".tile")).toHaveCount(3);
+  await expect.poll(async () => Object.keys(await album.hashes())).toContain("meanwhile.jpg");
+  await expect(owners.getByText("2 members, 2 here now")).toBeVisible();
+  await expect(owners.getByText("has continued")).toHaveCount(0);
+});
+
+test("going back keeps the photos that a viewer cannot take along @desktop", async ({ page, open, newHome }) => {
+  const [owner, viewer] = [await newHome(), await newHome()];
+  const album = await shareLake([owner, viewer]);
+  await album.run(owner, "--no-sync", "--yes", "set-role", viewer.name, "viewer");
+  await album.sync();
+  const { albums: [successor] } = await album.run(viewer, "continue-album");
+  await viewer.run("--no-sync", "add-image", ...(await makePhotos([{ name: "mine.jpg" }])), "--album", successor.album_id);
+
+  await open(viewer, `#/album/${successor.album_id}/members`);
+  await page.getByRole("button", { name: "Go back" }).click();
+  await expect(page.getByRole("checkbox", { name: "Keep it in a new album of my own" })).toBeChecked();
+  await shot(page, "takeover-keep");
+  await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+  await expect(page).toHaveURL(new RegExp(album.id));
+  await expect(page.getByText("The other photos are in Lake 2")).toBeVisible();
+
+  const kept = (await viewer.run("list")).albums.find(({ name }) => name.startsWith("Lake 2"));
+  expect((await viewer.run("get-images", "--album", kept.album_id)).images).toMatchObject([{ name: "mine.jpg", local: true }]);
+  expect(Object.keys(await album.hashes())).not.toContain("mine.jpg");
 });

@@ -9,16 +9,19 @@ import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { nodeText } from "../core/wording.js";
 import { publicationLine } from "../sharing/link_rows.js";
+import { successionNotes } from "../succession/notes.js";
+import { followSuccessions } from "../succession/splits.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
 import { askName } from "./name.js";
+import { ownership } from "./ownership.js";
 import { removeMember } from "./remove.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/types.js").ViewContext} ViewContext */
-/** @typedef {{user: string, name: string, role: string, online: boolean, images: number, machines: string[], isChangeable: boolean}} Row */
+/** @typedef {{user: string, name: string, role: string, online: boolean, images: number, machines: string[], isChangeable: boolean, isApart: boolean}} Row */
 
 /** @type {(member: Row, context: ViewContext, reload: () => unknown) => HTMLElement} */
-function memberRow({ user, name, role, online, images, machines, isChangeable }, { api, me }, reload) {
+function memberRow({ user, name, role, online, images, machines, isChangeable, isApart }, { api, me }, reload) {
   const setRole = async (/** @type {{target: HTMLSelectElement}} */ { target }) => {
     if (!(await change(api, api.run("set-role", { user, role: target.value }), `${name} · ${ROLES[target.value].label}`))) target.value = role;
     reload();
@@ -33,6 +36,7 @@ function memberRow({ user, name, role, online, images, machines, isChangeable },
     : h("span", { class: "chip" }, ROLES[role]?.label ?? role);
   const rename = button({ label: t("Change your name"), icon: "pencil", iconOnly: true, kind: "plain", onClick: () => askName().then(reload) });
   const facts = [name !== user && t("Account: {user}", { user }), images > 0 && tn(images, "{n} photo", "{n} photos"), ...machines].filter(Boolean).map((fact) => ` · ${fact}`);
+  const presence = isApart ? h("span", { class: "is-apart" }, t("Uses another album")) : h("span", { class: online ? "is-here" : null }, online ? t("Here now") : t("Away"));
   return h(
     "li",
     { class: "member" },
@@ -41,7 +45,7 @@ function memberRow({ user, name, role, online, images, machines, isChangeable },
       "div",
       { class: "grows" },
       h("p", null, h("strong", null, h("bdi", null, name)), user === me.user && h("span", { class: "muted" }, " ", t("(you)"))),
-      h("small", { class: "muted" }, h("span", { class: online ? "is-here" : null }, online ? t("Here now") : t("Away")), facts),
+      h("small", { class: "muted" }, presence, facts),
     ),
     h("div", { class: "member-controls" }, user === me.user && rename, controls),
   );
@@ -57,6 +61,7 @@ export async function show(root, context) {
   const codesSection = h("section", { class: "column" }, h("h2", null, t("Open codes")), codes);
   const invite = button({ label: t("Invite"), icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
   const reload = () => load().catch(showError);
+  const owning = ownership(context);
 
   /** @param {import("../../replies.js").InviteEntry} code */
   const codeRow = (code) =>
@@ -77,17 +82,24 @@ export async function show(root, context) {
   }
 
   async function load() {
-    const [list, known] = await Promise.all([api.get("api/members", {}, signal), home.get("api/home", {}, signal)]);
+    const [list, known, successions] = await Promise.all([api.get("api/members", {}, signal), home.get("api/home", {}, signal), home.get("api/successions", {}, signal)]);
+    const split = successions.splits?.find(({ album_id: id }) => id === api.id);
     const album = known.albums.find(({ id }) => id === api.id);
     const changeable = album?.deleted ? [] : rolesToGive(me);
     const rows = list.members.map(({ user, role, online, images }) => {
       const machines = album?.members.find(({ name }) => name === user)?.machines.filter(({ label }) => label) ?? [];
-      return { user, name: nameOf(user), role, online, images, machines: machines.map(({ label }) => machineName(user, label)), isChangeable: changeable.includes(role) };
+      const labels = machines.map(({ label }) => machineName(user, label));
+
+      // Somebody who uses another album is not here, even if their computer is connected.
+      const isApart = Boolean(split?.apart.includes(user));
+      return { user, name: nameOf(user), role, online: online && !isApart, images, machines: labels, isChangeable: changeable.includes(role), isApart };
     });
     fillList(members, rows, (row) => memberRow(row, context, reload));
     fill(published, list.published?.map(publicationLine));
     const here = rows.filter(({ online }) => online).length;
     fill(summary, h("bdi", null, me.album), " · ", tn(rows.length, "{n} member, {here} here now", "{n} members, {here} here now", { here }));
+    owning.drawSplit(split);
+    owning.drawTakeOver(album, successions);
     invite.hidden = !changeable.length;
     if (changeable.length) loadCodes();
   }
@@ -102,11 +114,21 @@ export async function show(root, context) {
       { class: "page narrow" },
       h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Members")), summary), invite),
       me.why && h("p", { class: "problem" }, isEnglish ? nodeText(me.why) : t("You can no longer change this album.")),
+      owning.splitSlot,
+      successionNotes({ albumId: api.id, isAbovePhotos: false, signal }),
       members,
       published,
       codesSection,
       h("section", { class: "column", tabindex: 0, "aria-label": t("Roles") }, h("h2", null, t("Roles")), h("dl", { class: "roles" }, explained)),
+      owning.takeOverSlot,
     ),
   );
   keepCurrent(load, ({ kind }) => /^(member-|role-|peer-|code-|album-|more-changes)/.test(kind), signal);
+
+  let lastSplits = "[]";
+  followSuccessions(({ splits = [] }) => {
+    const hasChanged = JSON.stringify(splits) !== lastSplits;
+    lastSplits = JSON.stringify(splits);
+    return hasChanged && load();
+  }, signal);
 }

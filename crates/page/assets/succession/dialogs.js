@@ -6,12 +6,14 @@ import { dialog } from "../core/dialogs.js";
 import { h, useStyle } from "../core/dom.js";
 import { toast, withProgress } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
-import { t } from "../core/language.js";
+import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { refreshViews } from "../core/news.js";
 import { date, listed } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { ROLES } from "../members/roles.js";
+import { photoKeeper } from "./left_behind.js";
+import { presenceText } from "./splits.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string}}} Target */
 /** @typedef {import("../core/types.js").Questions["follow-albums"]["albums"][number]} Offer */
@@ -96,20 +98,26 @@ export async function takeBack(albumIds) {
 export async function continueAlbum({ api, me }) {
   const title = t("Continue {album} as its owner", { album: me.album });
   const { known, others } = await loadOthers(api);
-  const owner = others.find(({ role }) => role === "owner")?.user ?? "";
+  const { user: owner = "", online = false } = others.find(({ role }) => role === "owner") ?? {};
 
-  const { notes } = await home.get("api/successions");
+  const successions = await home.get("api/successions");
+  const { notes } = successions;
   const handedOver = notes.filter(({ kind }) => kind === "handed-over");
   const isHandedOver = handedOver.some(({ album_id }) => album_id === api.id);
   const allChoice = isHandedOver
     ? handedOver.length > 1 && checkbox("all", t("All albums that were handed over to me"), true)
     : known.albums.length > 1 && checkbox("all", t("All albums of {who}", { who: nameOf(owner) }), false);
-  const whoFollows = isHandedOver ? t("The others’ computers follow by themselves.") : t("Do this if the owner is gone. Each member is asked whether to go along.");
+  const presence = presenceText({ user: owner, online }, successions);
+  const warnings = [
+    online ? h("p", { class: "problem" }, presence, " ", t("Better ask them to hand the album over.")) : h("p", null, h("strong", null, presence)),
+    h("p", null, t("Do this if the owner is gone. Each member is asked whether to go along.")),
+    h("p", null, t("Until they do, you and they do not get each other’s new photos. You can go back under Members.")),
+  ];
 
   const answer = await formDialog({
     title,
     fields: [
-      h("p", null, whoFollows),
+      isHandedOver ? h("p", null, t("The others’ computers follow by themselves.")) : warnings,
       whatComesAlong(),
       h("fieldset", { class: "succession-members" }, h("legend", null, t("Members")), others.map(({ user }, position) => checkbox(`member-${position}`, nameOf(user), true))),
       allChoice,
@@ -128,6 +136,9 @@ export async function continueAlbum({ api, me }) {
   showFailures(answer.failed);
 }
 
+/** @param {string} albumId */
+const keepField = (albumId) => `keep-${albumId}`;
+
 /** @type {(offer: Offer, isChoice: boolean) => HTMLElement} */
 function offerCard(offer, isChoice) {
   const formerOwner = nameOf(offer.former_owner);
@@ -141,6 +152,7 @@ function offerCard(offer, isChoice) {
     !offer.handed_over && !offer.goes_back && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
+    offer.left_behind && checkbox(keepField(offer.album_id), tn(offer.left_behind.length, "Keep it in a new album of my own", "Keep them in a new album of my own"), true),
     offer.removes && h("p", { class: "problem" }, t("Your removals come along, and take these photos out of it: {names}", { names: offer.removes.join(", ") })),
     offer.new.length > 0 && h("p", { class: "problem" }, t("New members: {names}", { names: namesOf(offer.new) })),
     h("p", { class: "muted" }, t("Your role: {role}", { role: ROLES[offer.role]?.label ?? offer.role })),
@@ -162,13 +174,19 @@ export async function goAlong(albumIds) {
   const promise = lacksPhotos ? whatComesAlong(t("The missing photos stay in the old album. Everything else comes along.")) : whatComesAlong();
 
   const goesBack = question.albums.every((offer) => offer.goes_back);
+  const backPromise = whatComesAlong(lacksPhotos ? t("Everything else that you have added comes along.") : t("What you have added comes along."));
+
+  const keepPhotos = photoKeeper();
+  /** @type {string[]} */
+  let keptIn = [];
   const answer = await formDialog({
     title: goesBack ? t("Go back") : t("Go along?"),
-    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), goesBack ? whatComesAlong(t("What you have added comes along.")) : promise],
+    fields: [question.albums.map((offer) => offerCard(offer, isChoice)), goesBack ? backPromise : promise],
     yes: goesBack ? t("Go back") : t("Go along"),
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.
       const albums = question.albums.map(({ album_id }) => album_id).filter((id) => !isChoice || values[id]);
+      keptIn = await keepPhotos(albums.filter((id) => values[keepField(id)]), options);
       return albums.length ? home.run("follow-albums", { albums, consent: "yes" }, null, options) : null;
     },
   });
@@ -176,5 +194,9 @@ export async function goAlong(albumIds) {
 
   refreshViews();
   showFailures(answer.failed);
-  if (answer.albums.length) toast(t("You have gone along with {albums}.", { albums: listed(answer.albums.map(({ album }) => album)) }));
+  if (!answer.albums.length) return;
+
+  const albums = listed(answer.albums.map(({ album }) => album));
+  const done = goesBack ? t("You are back in {albums}.", { albums }) : t("You have gone along with {albums}.", { albums });
+  toast(keptIn.length ? `${done} ${t("The other photos are in {albums}.", { albums: listed(keptIn) })}` : done);
 }

@@ -1,26 +1,46 @@
 // Tells the user of hand-overs and of albums that somebody has continued, each with the button for the next step.
 
-import { albumApi, home } from "../core/api.js";
+import { albumApi } from "../core/api.js";
 import { button, fillList, h, useStyle } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
 import { nameOf } from "../core/names.js";
-import { keepCurrent } from "../core/news.js";
 import { go } from "../core/router.js";
 import { listed } from "../core/text.js";
+import { apartText, followSuccessions } from "./splits.js";
 
-/** @typedef {import("../../replies.js").SuccessionNote} Note */
+/** @typedef {import("../../replies.js").SuccessionNote} NodeNote */
+/** @typedef {Pick<NodeNote, "album" | "album_id" | "user" | "next_id" | "text"> & {kind: NodeNote["kind"] | "alone", apart: string[]}} Note */
 
 const ALBUMS_NAMED_MAX = 3;
 
 /** A rival is an offer against which the user has decided already, and a namesake explains an invitation. */
 const ONLY_WITH_ALBUMS = ["rival", "namesake"];
 
+/** The notes about an album that somebody has continued. */
+const OFFERS = ["offered", "rival", "left-out"];
+
 const dialogs = () => import("./dialogs.js");
 
 /** @param {Note} note */
 const closedKey = ({ kind, album_id, next_id, user }) => `closed.${kind}.${next_id ?? album_id}.${user}`;
+
+/**
+ * The node's notes, each with the members who use another album, and a note for each album that only the user uses after a takeover.
+ * @type {(known: import("./splits.js").Successions) => Note[]}
+ */
+function notesOf({ notes, splits = [] }) {
+  const apartIn = new Map(splits.map((split) => [split.album_id, split.apart]));
+
+  // An offer stays in the album after its heir has gone back. It is of no interest while nobody uses that album.
+  const current = notes.filter(({ kind, followers }) => !OFFERS.includes(kind) || followers > 0);
+  const alone = splits.filter((split) => split.was_taken_over && split.way_back && !split.together);
+  return [
+    ...alone.map(({ album, album_id, way_back, apart }) => ({ kind: /** @type {const} */ ("alone"), album, album_id, user: "", next_id: way_back, text: "", apart })),
+    ...current.map((note) => ({ ...note, apart: apartIn.get(note.album_id) ?? [] })),
+  ];
+}
 
 /**
  * Puts together the notes that differ only in their album, since somebody may inherit thirty.
@@ -47,16 +67,21 @@ function describe(group) {
   const target = { api: albumApi(first.album_id), me: { album: first.album } };
   const goAlong = async () => (await dialogs()).goAlong(group.flatMap(({ next_id }) => next_id ?? []));
 
+  const apart = [...new Set(group.flatMap((note) => note.apart))];
+  const withApart = (/** @type {string} */ text) => (apart.length ? `${text} ${apartText(apart)}` : text);
+
   switch (first.kind) {
+    case "alone":
+      return { text: withApart(t("Only you use {albums}.", { albums })), label: t("Go back"), run: goAlong };
     case "handed-over":
       return { text: t("{who} has handed {albums} over to you.", { who, albums }), label: t("Become the owner"), run: async () => (await dialogs()).continueAlbum(target) };
     case "awaits-heir":
       return { text: t("{who} has yet to accept {albums}.", { who, albums }), label: t("Stay the owner"), run: async () => (await dialogs()).takeBack(group.map(({ album_id }) => album_id)) };
     case "offered":
     case "rival":
-      return { text: t("{who} has continued {albums}.", { who, albums }), label: t("See the offer"), run: goAlong };
+      return { text: withApart(t("{who} has continued {albums}.", { who, albums })), label: t("See the offer"), run: goAlong };
     case "left-out":
-      return { text: t("{who} has continued {albums} without you. Your photos stay.", { who, albums }) };
+      return { text: withApart(t("{who} has continued {albums} without you. Your photos stay.", { who, albums })) };
     case "namesake":
       return { text: t("{who} is no longer a member of {albums}. The invitation below is to another album of that name.", { who, albums }) };
     case "heir-removed":
@@ -92,9 +117,16 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
     );
   }
 
-  async function load() {
-    const { notes } = await home.get("api/successions", {}, signal);
-    const wanted = notes.filter((note) => !isAbovePhotos || (!ONLY_WITH_ALBUMS.includes(note.kind) && !recall(closedKey(note))));
+  /** @param {Note} note */
+  function isWanted(note) {
+    // After a real takeover the user may stay alone for good. Then it is enough that Members says so.
+    if (!isAbovePhotos) return note.kind !== "alone";
+    return !ONLY_WITH_ALBUMS.includes(note.kind) && !recall(closedKey(note));
+  }
+
+  /** @param {import("./splits.js").Successions} known */
+  async function draw(known) {
+    const wanted = notesOf(known).filter(isWanted);
     const groups = grouped(wanted).filter((group) => !albumId || group.some((note) => note.album_id === albumId));
     // A button that acts on one album takes the first of its group.
     for (const group of groups) group.sort((one, other) => Number(other.album_id === albumId) - Number(one.album_id === albumId));
@@ -104,9 +136,6 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
     list.hidden = !groups.length;
   }
 
-  // An offer or a hand-over comes with a line of chat, and following with a warning.
-  keepCurrent(load, ({ kind }) => /^(chat|warning|invited|member-|more-)/.test(kind), signal);
-  // If this fails, the next news or the reconnection loads it.
-  load().catch(() => {});
+  const load = followSuccessions(draw, signal);
   return list;
 }
