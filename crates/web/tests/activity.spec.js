@@ -34,6 +34,7 @@ test("the chat is live, and one's own deeds can be undone", async ({ page, open,
   const removeButtons = page.getByRole("button", { name: "Remove this message" });
   await expect(removeButtons).toHaveCount(2);
   await removeButtons.first().click();
+  await page.getByRole("dialog", { name: "Remove this message?" }).getByRole("button", { name: "Remove" }).click();
   await expect(page.getByRole("log").locator("li p")).toHaveText(["Which one do you like?", "No, both", "Good"]);
   await expect.poll(async () => (await album.run(alice, "chat")).lines.length).toBe(3);
   consoleErrors.allow(/status of 4\d\d .*api\/command/);

@@ -1,5 +1,6 @@
 // The album's chat.
 
+import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, fillList, h } from "../core/dom.js";
 import { keepDraft } from "../core/drafts.js";
 import { showError, toast } from "../core/feedback.js";
@@ -24,7 +25,7 @@ function timeOf(at) {
 
 /**
  * @param {Line & {isMine: boolean, isFirst: boolean}} line
- * @param {((click: MouseEvent) => unknown) | null} onRemove `null` if the user may not remove the line.
+ * @param {(() => unknown) | null} onRemove `null` if the user may not remove the line.
  */
 const bubble = ({ user, at, text, isMine, isFirst }, onRemove) =>
   h(
@@ -53,10 +54,9 @@ export async function chat(context) {
   const earlier = button({ label: t("Earlier messages"), onClick: showEarlier });
   const log = h("div", { class: "scrolls lines", role: "log", "aria-label": t("Messages"), tabindex: 0 }, h("div", null, earlier, none, list));
 
-  /** @type {(line: Line, click: MouseEvent) => Promise<void>} */
-  async function remove({ text, at }, click) {
-    // The second click of a double click would hit the line that has moved into this one's place.
-    if (click.detail > 1) return;
+  /** @param {Line} line */
+  async function remove({ text, at }) {
+    if (!(await confirm({ title: t("Remove this message?"), text: h("p", { dir: "auto" }, text), yes: t("Remove"), danger: true }))) return;
 
     await api.run("remove-chat", { text, at });
     toast(t("Message removed. It stays in the album's history on the members' computers."));
@@ -71,7 +71,7 @@ export async function chat(context) {
       return { user, at, text, isMine: user === me.user, isFirst: before?.user !== user || Date.parse(at) - Date.parse(before.at) > PAUSE_MS };
     });
     const mayWrite = isAtLeast(me, "viewer");
-    fillList(list, marked, (line) => bubble(line, line.isMine && mayWrite ? (click) => remove(line, click).catch(showError) : null));
+    fillList(list, marked, (line) => bubble(line, line.isMine && mayWrite ? () => remove(line).catch(showError) : null));
     earlier.hidden = total <= lines.length;
     none.hidden = total > 0;
   }

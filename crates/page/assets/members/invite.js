@@ -1,6 +1,6 @@
 // Makes a code or a link that lets somebody into the album, and shows it.
 
-import { closed, dialog } from "../core/dialogs.js";
+import { closed, confirm, dialog } from "../core/dialogs.js";
 import { button, fill, h, icon, useStyle } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
@@ -33,9 +33,16 @@ function reachOf({ closed, addresses, internet }) {
   return t("It works in your local network, while calotype runs here.");
 }
 
-/** @type {(api: Api, invite: {number: number, code?: string | null}) => Promise<unknown>} */
-export const cancelInvite = (api, { number, code }) =>
-  change(api, api.run("cancel-invite", { number }), code ? t("The code works no more") : t("The link works no more"));
+/**
+ * A new code is quickly made, but a link may have been sent to many people, so that asks first.
+ * @type {(api: Api, invite: {number: number, code?: string | null}) => Promise<unknown>}
+ */
+export async function cancelInvite(api, { number, code }) {
+  const text = t("Whoever has not used it yet needs a new link.");
+  if (!code && !(await confirm({ title: t("End this link?"), text, yes: t("End the link"), danger: true }))) return null;
+
+  return change(api, api.run("cancel-invite", { number }), code ? t("The code works no more") : t("The link works no more"));
+}
 
 /** @type {(api: Api, invite: import("../../replies.js").MadeLink, vaults: import("../../replies.js").VaultStatus[]) => Promise<unknown>} */
 function showLink(api, invite, vaults) {
