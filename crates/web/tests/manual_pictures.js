@@ -110,7 +110,7 @@ const SCENES = {
   },
   async trash() {
     run("remove-image", OSPREY, WREN, "--yes");
-    await open("#/trash");
+    await open("trash");
     await page.getByRole("checkbox").first().check();
   },
   async activity() {

@@ -88,7 +88,8 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await lake.run(user, "undo");
   for (const album of [winter, attic]) await user.run("--yes", "delete-album", album.id);
 
-  await open(user, "#/trash");
+  await open(user, "#/albums");
+  await page.getByRole("link", { name: "Trash" }).click();
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Leave the album: Attic" }).click();
   await dialog.getByRole("button", { name: "Leave the album" }).click();
@@ -105,6 +106,10 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await shot(page, "trash-moved");
   await page.getByRole("heading", { name: "Trash", level: 1 }).scrollIntoViewIfNeeded();
   await shot(page, "trash-all");
+
+  await page.getByRole("checkbox", { name: /^boat/ }).check();
+  await page.goBack();
+  await expect(page.getByRole("checkbox", { name: /^boat/ })).not.toBeChecked();
 
   await page.getByRole("checkbox", { name: /^boat/ }).check();
   await page.getByRole("checkbox", { name: /^forum/ }).check();
@@ -151,6 +156,14 @@ test("files that are set aside are deleted only after a question @desktop", asyn
   const user = await newMember(newHome);
   const album = await Album.make(user, { name: "Attic", photos: [{ name: "old.jpg" }] });
   await user.run("--yes", "delete-album", album.id);
+
+  // The album's own menu restores it too.
+  await open(user, `#/album/${album.id}`);
+  await page.getByRole("button", { name: "More", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Restore the album" }).click();
+  await expect(page.getByText("This album was deleted.")).toHaveCount(0);
+  await user.run("--yes", "delete-album", album.id);
+
   await open(user, "#/trash");
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Leave the album: Attic" }).click();

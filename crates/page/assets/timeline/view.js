@@ -34,9 +34,14 @@ export async function show(root, context) {
   const showLinks = () => import("../sharing/link_rows.js").then(({ openLinks }) => openLinks({ api, me })).catch(showError);
   const publicMark = h("button", { type: "button", class: "chip public-mark", hidden: true, on: { click: showLinks } });
 
+  /** @type {import("../albums/actions.js").Target} */
+  let target = { api, me };
+
   /** @param {import("../core/types.js").Album | undefined} album */
   function showAlbum(album) {
     if (!album) return;
+    // In a deleted album nobody's role counts, but its owner may restore it.
+    target = album.deleted ? { api, me: { album: album.name, role: album.role }, deleted: true } : { api, me };
     fill(head.title, album.name);
     fill(head.about, album.description);
     head.about.title = album.description ?? "";
@@ -61,7 +66,7 @@ export async function show(root, context) {
   const openMenu = async () => {
     const [{ albumActions }, { listActions }] = await Promise.all([import("../albums/actions.js"), import("./list_actions.js")]);
     const choose = { label: t("Choose photos"), icon: "select", onClick: () => choice?.begin() };
-    menu(more, [choose, ...listActions({ api, me }, timeline), ...(wide.offsetWidth ? [] : sharing), ...albumActions({ api, me })]);
+    menu(more, [choose, ...listActions({ api, me }, timeline), ...(wide.offsetWidth ? [] : sharing), ...albumActions(target)]);
   };
   const more = button({ label: t("More"), icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
   head.tools.firstElementChild?.after(wide);

@@ -4,6 +4,7 @@ import { byAlbum, inEach } from "../all/albums.js";
 import { button, fill, h, isTyping } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { number, t, tn, tParts } from "../core/language.js";
+import { closedByBack } from "../core/router.js";
 import { deleteForGood, withoutCopyText } from "./purges.js";
 
 /** @typedef {import("./photos.js").Photo} Photo */
@@ -38,6 +39,9 @@ export function choiceBar(grids, reload, signal) {
   const chosen = () => grids.flatMap((grid) => grid.chosen());
   const labels = () => new Map(grids.flatMap((grid) => [...grid.labels()]));
 
+  const setChoosing = closedByBack(end);
+  signal.addEventListener("abort", () => setChoosing(false));
+
   const count = h("strong", { class: "grows", role: "status" });
   const element = h(
     "div",
@@ -51,6 +55,7 @@ export function choiceBar(grids, reload, signal) {
   function update() {
     const { length } = chosen();
     element.hidden = !length;
+    setChoosing(length > 0 && !signal.aborted);
     fill(count, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));
   }
 
