@@ -84,6 +84,7 @@ test("a vault and a backup on the computer's own disk are not called safe @deskt
   await shot(page, "safety-own-disk");
   await press(page, "Keep the copy here");
   await expect(verdict(page)).toContainText("A vault on the same disk helps only if");
+  await expect(page.getByRole("status").filter({ hasText: "It will hold 2 albums" })).toContainText("on the same disk as your photos");
 
   await press(page, "Choose a drive or folder");
   await page.getByRole("textbox").fill(folder);

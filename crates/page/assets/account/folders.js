@@ -13,6 +13,8 @@ const LOOK_AGAIN_MS = 2000;
 
 export const lastPart = (/** @type {string} */ path) => path.split(/[\\/]/).filter(Boolean).at(-1) ?? path;
 
+export const ownDiskText = () => t("This folder is on the same disk as your photos. If that disk breaks, the copy is lost with them.");
+
 /** For an empty path: the drives, and then the user's own folder. @type {(folder: string) => Promise<FolderList>} */
 const listFolders = (folder) => home.post("api/computer/folders", { folder });
 
@@ -21,8 +23,8 @@ const listFolders = (folder) => home.post("api/computer/folders", { folder });
  * @param {Record<string, string>} values
  */
 export async function chosenFolder({ folder }) {
-  await listFolders(folder);
-  return { folder };
+  const { on_own_disk: isOnOwnDisk } = await listFolders(folder);
+  return { folder, isOnOwnDisk };
 }
 
 /**
@@ -40,8 +42,7 @@ export function folderField({ isForCopy = false } = {}) {
   /** @param {FolderList} known */
   function advise({ drives, on_own_disk: isOnOwnDisk }) {
     if (!isForCopy) return;
-    const ownDisk = t("This folder is on the same disk as your photos. If that disk breaks, the copy is lost with them.");
-    const text = isOnOwnDisk ? ownDisk : drives?.length === 0 ? t("No drive was found. Plug one in, and it appears here.") : "";
+    const text = isOnOwnDisk ? ownDiskText() : drives?.length === 0 ? t("No drive was found. Plug one in, and it appears here.") : "";
 
     if (advice.textContent !== text) advice.textContent = text;
     advice.classList.toggle("problem", Boolean(isOnOwnDisk));

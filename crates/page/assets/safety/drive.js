@@ -1,6 +1,6 @@
 // The main button of Safety, which makes a vault for all albums on a drive.
 
-import { chosenFolder, folderField, lastPart } from "../account/folders.js";
+import { chosenFolder, folderField, lastPart, ownDiskText } from "../account/folders.js";
 import { home } from "../core/api.js";
 import { button, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
@@ -40,22 +40,24 @@ function vaultIn(folder, known) {
 export function driveAction(me, reload) {
   const note = h("div", { class: "safety-note", role: "status" });
 
-  /** @type {(values: Record<string, string>, options: import("../core/api.js").PostOptions) => Promise<{fields: object, added: import("../../replies.js").AddedLibrary}>} */
+  /** @type {(values: Record<string, string>, options: import("../core/api.js").PostOptions) => Promise<{fields: object, isOnOwnDisk?: boolean, added: import("../../replies.js").AddedLibrary}>} */
   async function addVault(values, options) {
-    const [{ folder }, known] = await Promise.all([chosenFolder(values), loadVaultPlaces(me)]);
+    const [{ folder, isOnOwnDisk }, known] = await Promise.all([chosenFolder(values), loadVaultPlaces(me)]);
     const fields = { ...vaultIn(folder, known), previews_only: false };
-    return { fields, added: await home.run("add-library", fields, null, options) };
+    return { fields, isOnOwnDisk, added: await home.run("add-library", fields, null, options) };
   }
 
   async function keepCopy() {
     const sent = await formDialog({ title: t("Keep a copy on a drive"), fields: folderField({ isForCopy: true }), yes: t("Keep the copy here"), submit: addVault });
     if (!sent) return;
 
-    const { fields, added } = sent;
+    const { fields, isOnOwnDisk, added } = sent;
     const closedCount = added.closed > 0 ? await openClosedFiles(home, { command: "add-library", fields }, added.closed) : 0;
 
     // This does not say that the photos are safe. The verdict does, once they have arrived on another disk.
-    fill(note, closedCount > 0 && h("p", { class: "problem" }, closedText(closedCount)), libraryNotes(added));
+    const problems = [isOnOwnDisk && ownDiskText(), closedCount > 0 && closedText(closedCount)];
+    fill(note, problems.map((text) => text && h("p", { class: "problem" }, text)), libraryNotes(added));
+    about.hidden = true;
     await reload();
   }
 

@@ -67,10 +67,10 @@ function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_o
   if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
   if (kind === "unlocated") return t("The files arrive when a member who has them is online.");
   const sentences = [
-    photos > 1 && t("Edited versions are counted too."),
     inSeveralHomes > 0 && t("Copies on one computer count as one."),
     onOwnDisk > 0 && t("A vault on the same disk helps only if a sync program copies it away."),
     kind === "only_here" ? t("If this computer breaks or is stolen, what is only here is lost.") : t("Download the originals in the album’s Storage."),
+    photos > 1 && t("Edited versions are counted too."),
   ];
   return sentences.filter(Boolean).join(" ");
 }
