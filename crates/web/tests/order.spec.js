@@ -1,5 +1,5 @@
 // Oldest first, the slideshow and the download in an album's menu, and the note that stands for the tiles' marks.
-import { checkAccessible, expect, fromAlbumMenu, goByBar, shot, test } from "./harness/index.js";
+import { checkAccessible, expect, fromAlbumMenu, goByBar, makePhotos, shot, test } from "./harness/index.js";
 
 /** @param {import("@playwright/test").Page} page */
 const names = (page) => page.locator(".tile").evaluateAll((tiles) => tiles.map((it) => it.ariaLabel.split(".")[0]));
@@ -47,7 +47,7 @@ test("a holiday is played in order with five clicks, and the album remembers its
   await expect.poll(() => names(page)).toEqual(NEWEST_FIRST);
 });
 
-test("if all photos are only on this computer, that is said once", async ({ page, open, alice, newAlbum }) => {
+test("if all photos are only on this computer, that is said once", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: 3 });
   await album.run(alice, "describe-album", "Three days by the sea");
   const [note, marks] = [page.getByRole("link", { name: "Only here" }), page.locator(".tile-safety:visible")];
@@ -58,13 +58,17 @@ test("if all photos are only on this computer, that is said once", async ({ page
   await checkAccessible(page);
   await shot(page, "only-here");
 
-  // A photo whose original is not on this computer does not have the mark, so the others get theirs back.
-  await page.route(/api\/tiles/, async (route) => {
-    const json = await (await route.fetch()).json();
-    if (json.tiles.length > 0) json.tiles[0].local = false;
-    await route.fulfill({ json });
-  });
-  await page.reload();
-  await expect(marks).toHaveCount(2);
-  await expect(note).toBeHidden();
+  // Bob takes a copy of these, and is away when one more is added.
+  await album.run(alice, "add-user", "bob");
+  await expect.poll(async () => (await bob.attempt("enter-album", album.id)).code).toBe(0);
+  album.members.push(bob);
+  await album.sync();
+  await bob.stop();
+  try {
+    await album.run(alice, "--no-sync", "add-image", ...(await makePhotos([{ name: "late.jpg", picture: 20 }])));
+    await expect(marks).toHaveCount(1);
+    await expect(note).toBeHidden();
+  } finally {
+    await bob.start();
+  }
 });

@@ -69,11 +69,10 @@ export function showAlbumTabs(albumId, name, placeName) {
     main.prepend(albumFrame);
   }
 
-  fill(albumName, name);
-  // The timeline has a bar of its own, with the name and its tools.
-  main.dataset.frame = placeName ? "name" : "tabs";
-
   const place = ALBUM_PLACES.find((other) => other.name === placeName) ?? ALBUM_PLACES[0];
+  fill(albumName, name);
+  main.dataset.frame = place.showsName ? "tabs" : "name";
+
   for (const tab of tabs.querySelectorAll("a")) tab.setAttribute("aria-current", tab.hash === addressOf(place, albumId) ? "page" : "false");
   tabs.querySelector("button")?.setAttribute("aria-current", String(Boolean(place.isInMenu)));
   drawUnread();

@@ -10,6 +10,7 @@ import { t } from "./language.js";
  * @property {string} [icon]
  * @property {string} [under] The name of the place in the bar that is marked while this one is shown.
  * @property {boolean} [isInMenu] It is not a tab of its own, but in the menu at the end of the tabs.
+ * @property {boolean} [showsName] Its view has a bar with the album's name.
  */
 
 /** At `#/NAME`. @type {Place[]} */
@@ -29,7 +30,7 @@ export const HOME_PLACES = [
 
 /** At `#/album/ID/NAME`. The first takes all other addresses in an album. @type {Place[]} */
 export const ALBUM_PLACES = [
-  { name: "", folder: "timeline", label: t("Photos") },
+  { name: "", folder: "timeline", label: t("Photos"), showsName: true },
   { name: "activity", folder: "activity", label: t("Activity") },
   { name: "people", folder: "people", label: t("People") },
   { name: "members", folder: "members", label: t("Members") },
@@ -38,8 +39,8 @@ export const ALBUM_PLACES = [
   { name: "storage", folder: "storage", label: t("Storage"), icon: "safe", isInMenu: true },
   { name: "trash", folder: "trash", label: t("Trash"), icon: "trash", isInMenu: true },
   { name: "stage", folder: "stage" },
-  { name: "waiting", folder: "waiting" },
-  { name: "visitor", folder: "visitor" },
+  { name: "waiting", folder: "waiting", showsName: true },
+  { name: "visitor", folder: "visitor", showsName: true },
 ];
 
 /** @type {(place: Place, albumId: string | null) => string} */
