@@ -2,6 +2,8 @@
 //!
 //! It stretches all channels alike, and then lifts the shadows as far as the photo needs it. Black is measured in each pixel's
 //! smallest channel and white in its largest, so a strong colour is not clipped.
+//!
+//! `enhance:N` mixes N percent of that result with the source, for photos in which the whole effect flattens a face.
 
 use crate::filter::*;
 use crate::thumbnail::{Color, LEVEL, Thumbnail, WHITE, quantile};
@@ -18,7 +20,10 @@ const WHITE_MIN: i64 = 128 * LEVEL;
 
 /// Better light, by what is measured in the picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Enhance;
+pub struct Enhance {
+    /// How much of the effect it gives.
+    percent: u32,
+}
 
 pub(crate) struct EnhanceTables {
     /// The stretched value of each sample.
@@ -30,17 +35,25 @@ pub(crate) struct EnhanceTables {
 impl Filter for Enhance {
     const INFO: FilterInfo = FilterInfo {
         name: "enhance",
-        parameters: "",
+        parameters: "[N (0-100 percent of the effect)], 100 if left out",
         example: "enhance",
         description: "improves a dark or hazy photo by itself",
     };
-    const GOLDEN: &'static [Golden] =
-        &[("enhance", [0xfab4_e03b_192c_274e, 0x2e12_4c14_c53f_4737, 0x5dab_a971_c46e_fd34])];
+    const GOLDEN: &'static [Golden] = &[
+        ("enhance", [0xfab4_e03b_192c_274e, 0x2e12_4c14_c53f_4737, 0x5dab_a971_c46e_fd34]),
+        ("enhance:40", [0xea74_f9b4_c727_58a7, 0x1de0_708a_128c_c0bf, 0xe770_17fb_5a98_b0f3]),
+    ];
     /// `None` if the picture stays as it is.
     type Tables = Option<EnhanceTables>;
 
     fn from_parameters(parameters: &Parameters<'_>) -> Result<Self, RecipeError> {
-        parameters.expect_none().map(|()| Self)
+        parameters.expect_count("at most one parameter, N", 0..=1)?;
+        let percent = parameters.optional(0, 100, |parameters| parameters.whole(0, "n", 0, 100))?;
+        Ok(Self { percent })
+    }
+
+    fn parameters_text(&self) -> String {
+        if self.percent == 100 { String::new() } else { self.percent.to_string() }
     }
 
     fn new_survey(&self, picture: &Picture) -> Option<Survey> {
@@ -65,7 +78,17 @@ impl Filter for Enhance {
             let lift = |sample: u32| T::clamp(((sample * gain + 32_768) >> 16) as i32);
             [lift(r), lift(g), lift(b)]
         };
-        tone::look_up_colors(source.shape.channels, enhanced, source.rows(rows), out);
+        let samples = source.rows(rows);
+        tone::look_up_colors(source.shape.channels, enhanced, samples, out);
+
+        // Alpha is the same in both, so mixing keeps it.
+        if self.percent < 100 {
+            let percent = self.percent as i32;
+            for (result, sample) in out.iter_mut().zip(samples) {
+                *result =
+                    T::clamp((result.signed() * percent + sample.signed() * (100 - percent) + 50) / 100);
+            }
+        }
     }
 }
 
