@@ -7,6 +7,7 @@
 //! The crate is pure: it uses no file and no clock. It starts no thread, but spreads its work over the threads of the
 //! rayon pool that it is called in. Each filter has a file in `filter/` (its `mod.rs` has the trait, `step.rs` the list).
 //! `recipe.rs` applies a recipe, through `pipeline/`: `chain.rs`, `stripes.rs` (the threads) and `bands.rs` (one thread's rows).
+//! `vocabulary/` reads recipes as people type them.
 //!
 //! | term | meaning |
 //! |---|---|
@@ -60,6 +61,8 @@ mod recipe;
 mod sample;
 mod step;
 mod step_macro;
+#[doc(hidden)]
+pub mod vocabulary;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
 use filter::{

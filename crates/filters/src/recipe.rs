@@ -139,6 +139,11 @@ impl Recipe {
         }
     }
 
+    /// The recipe with this text, which keeps the picture of the background.
+    pub(crate) fn with_other_steps(&self, text: &str) -> Result<Recipe, RecipeError> {
+        Recipe::new(parse_steps(text, Step::parse)?, self.background.clone())
+    }
+
     /// The steps, in the order they are applied.
     pub fn steps(&self) -> &[Step] {
         &self.steps
@@ -295,6 +300,7 @@ mod tests {
             "transfer: 60.50,-2.0,5,20,3.125,0 + transfer:0,-0,0,0,0,0",
             Ok("transfer:60.5,-2,5,20,3.125,0+transfer:0,0,0,0,0,0"),
         );
+        check("enhance:100+enhance:050", Ok("enhance+enhance:50"));
         check("posterize:04", Ok("posterize:4"));
         check("autolevels:0.5+autolevels:0.50", Ok("autolevels+autolevels"));
         check("AutoLevels:1.50", Ok("autolevels:1.5"));
@@ -394,6 +400,7 @@ mod tests {
         check("threshold:0+threshold:255", Ok("threshold:0+threshold:255"));
         check("threshold:256", Err("threshold: t 256 is out of range 0-255"));
         check("vignette:0+vignette:100", Ok("vignette:0+vignette:100"));
+        check("enhance:101", Err("enhance: n 101 is out of range 0-100"));
         check("vignette:101", Err("vignette: amount 101 is out of range 0-100"));
         check("pixelate:2+pixelate:1000", Ok("pixelate:2+pixelate:1000"));
         check("pixelate:1", Err("pixelate: n 1 is out of range 2-1000"));

@@ -1,0 +1,310 @@
+//! Writes the step that a part of a typed recipe stands for.
+
+use super::lengths::{self, Length};
+use super::parts::{Head, Part};
+use super::tokens::NAMING_FILTERS;
+use super::words::{Meaning, Name, Qualifier, meaning_of, nearest_phrase};
+use super::{Lengths, Misread};
+use crate::decimal;
+use crate::error::RecipeError;
+use crate::limits::LENGTH_MAX;
+use crate::step::{CATALOG, Step};
+
+/// Their examples fit no particular photo, so they have no default.
+const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
+/// In `crop 4x6` the numbers are proportions. Larger ones are pixels.
+const RATIO_MAX: u32 = 32;
+
+/// A weak, a usual and a strong value.
+type Amounts = [&'static str; 3];
+
+/// The values for more of a filter, and for less of it if it can go both ways.
+const AMOUNTS: &[(&str, Amounts, Option<Amounts>)] = &[
+    ("brightness", ["10", "20", "40"], Some(["-10", "-20", "-40"])),
+    ("contrast", ["8", "15", "30"], Some(["-8", "-15", "-30"])),
+    ("saturation", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
+    ("warmth", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
+    ("shadows", ["20", "40", "70"], Some(["-20", "-40", "-70"])),
+    ("highlights", ["20", "40", "70"], Some(["-20", "-40", "-70"])),
+    ("exposure", ["0.3", "0.7", "1.5"], Some(["-0.3", "-0.7", "-1.5"])),
+    ("gamma", ["1.2", "1.4", "1.8"], Some(["0.85", "0.7", "0.5"])),
+    ("vignette", ["25", "50", "80"], None),
+    ("enhance", ["50", "100", "100"], None),
+    ("sharpen", ["0.5", "1", "2"], None),
+];
+
+/// One step, or the steps of a look.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct StepWording {
+    /// Without the values that were left out, and without `backdrop:`.
+    short_text: String,
+    is_behind: bool,
+    /// Whether it is a style that was called by its name in the editor, and so gets the smaller photo that the editor gives it.
+    pub wants_small_photo: bool,
+}
+
+impl StepWording {
+    pub(super) fn text(&self, lengths: Lengths) -> String {
+        let prefix = if self.is_behind { "backdrop:" } else { "" };
+
+        let write_step = |step: &str| {
+            let step = match lengths {
+                Lengths::LeftOut if self.wants_small_photo => step.trim_start_matches("style:").to_owned(),
+                Lengths::LeftOut => step.to_owned(),
+                Lengths::Fixed => with_default(step),
+                Lengths::Growing => lengths::with_auto(step).unwrap_or_else(|| with_default(step)),
+            };
+            format!("{prefix}{step}")
+        };
+        self.short_text.split('+').map(write_step).collect::<Vec<_>>().join("+")
+    }
+}
+
+/// The filter's example, for a name that is no step by itself.
+fn with_default(step: &str) -> String {
+    match CATALOG.iter().find(|filter| filter.name == step) {
+        Some(filter) if !WITHOUT_DEFAULT.contains(&step) && Step::parse(step).is_err() => {
+            filter.example.to_owned()
+        }
+        _ => step.to_owned(),
+    }
+}
+
+pub(super) fn write(part: Part) -> Result<StepWording, Box<Misread>> {
+    let filter = match &part.head {
+        Some(Head::Name(Name::Filter(filter) | Name::Directed(filter, _))) => Some(*filter),
+        _ => None,
+    };
+    check_words(&part, filter)?;
+
+    let short_text = match &part.head {
+        Some(Head::Name(Name::Filter(filter))) => filter_step(filter, None, &part),
+        Some(Head::Name(Name::Directed(filter, direction))) => filter_step(filter, Some(*direction), &part),
+        Some(Head::Name(Name::Style(style))) => format!("style:{style}"),
+        Some(Head::Name(Name::Look(look))) => look.recipe.to_owned(),
+        Some(Head::Step(step)) => step.clone(),
+        None => return Err(Box::new(RecipeError::Empty.into())),
+    };
+    Ok(StepWording {
+        short_text,
+        is_behind: part.has(Qualifier::Behind),
+        wants_small_photo: matches!(part.head, Some(Head::Name(Name::Style(_)))),
+    })
+}
+
+/// Fails for a word that has no place in this step, since ignoring it could give another picture than was meant.
+fn check_words(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misread>> {
+    let takes_name = filter.is_some_and(|filter| NAMING_FILTERS.contains(&filter));
+    if let Some(word) = part.words.first().filter(|_| !takes_name) {
+        return Err(Box::new(unknown_word(word, part, filter)));
+    }
+
+    let is_misplaced = |qualifier: Qualifier| match qualifier {
+        _ if part.head.is_none() => true,
+        Qualifier::Left | Qualifier::Right => !matches!(filter, Some("rotate" | "straighten" | "flip")),
+        Qualifier::Horizontal | Qualifier::Vertical => filter != Some("flip"),
+        Qualifier::UpsideDown => !matches!(filter, Some("rotate" | "flip")),
+        Qualifier::Size | Qualifier::Times => !matches!(filter, Some("resize" | "crop" | "pixelate")),
+        Qualifier::Width | Qualifier::Height => filter != Some("resize"),
+        Qualifier::Ratio => filter != Some("crop"),
+        _ => false,
+    };
+    let qualifier =
+        part.qualifiers.iter().find(|(qualifier, _)| is_misplaced(*qualifier)).map(|(_, word)| word);
+    let Some(word) = qualifier.or(part.numbers.first().filter(|_| filter.is_none())) else {
+        return Ok(());
+    };
+
+    let error = match (filter, &part.head) {
+        (Some(filter), _) => misplaced_value(filter, word),
+        (None, Some(Head::Name(Name::Style(_)))) => misplaced_value("style", word),
+        (None, _) => RecipeError::UnknownFilter { name: word.clone(), suggestion: None },
+    };
+    Err(Box::new(error.into()))
+}
+
+fn misplaced_value(filter: &'static str, word: &str) -> RecipeError {
+    RecipeError::NotANumber {
+        filter,
+        parameter: "value",
+        wanted: "one that it takes",
+        found: word.to_owned(),
+    }
+}
+
+/// An unknown word is a mistyped filter or a wrong value of the filter before it.
+fn unknown_word(word: &str, part: &Part, filter: Option<&'static str>) -> Misread {
+    let meant_word = nearest_phrase(word).filter(|_| meaning_of(word).is_none());
+    let means_name = matches!(meant_word.and_then(meaning_of), Some(Meaning::Name(_)));
+
+    let lacks_value = |filter: &&str| {
+        part.numbers.is_empty()
+            && CATALOG.iter().any(|info| info.name == *filter && !info.parameters.is_empty())
+    };
+    let error = match filter.filter(lacks_value) {
+        Some(filter) if !means_name => {
+            Step::parse(&format!("{filter}:{word}")).err().unwrap_or_else(|| misplaced_value(filter, word))
+        }
+        _ => RecipeError::UnknownFilter { name: word.to_owned(), suggestion: meant_word },
+    };
+    Misread { error, meant_word, meant_recipe: None }
+}
+
+/// `direction` is that of a name such as `darker`.
+fn filter_step(filter: &str, direction: Option<Qualifier>, part: &Part) -> String {
+    let values = match filter {
+        _ if !part.words.is_empty() => part.words.join(" ").trim_start_matches('#').to_owned(),
+        "backdrop" => return backdrop_step(part),
+        "rotate" | "straighten" => angle(filter, part),
+        "flip" => flip_direction(part),
+        "crop" => crop_values(part),
+        "resize" => resize_value(direction, part),
+        _ => return step_with_amount(filter, direction, part),
+    };
+    step_text(filter, &values)
+}
+
+fn step_text(filter: &str, values: &str) -> String {
+    if values.is_empty() { filter.to_owned() } else { format!("{filter}:{values}") }
+}
+
+/// `backdrop` without another filter blurs.
+fn backdrop_step(part: &Part) -> String {
+    match step_with_amount("blur", None, part) {
+        step if step == "blur" => "backdrop".to_owned(),
+        step => format!("backdrop:{step}"),
+    }
+}
+
+fn angle(filter: &str, part: &Part) -> String {
+    let is_left = part.has(Qualifier::Left);
+
+    match &part.numbers[..] {
+        [degrees] if is_left => format!("-{}", degrees.trim_start_matches('-')),
+        [] if filter == "rotate" && is_left => "270".to_owned(),
+        [] if part.has(Qualifier::UpsideDown) => "180".to_owned(),
+        numbers => numbers.join(","),
+    }
+}
+
+fn flip_direction(part: &Part) -> String {
+    let is_vertical = [Qualifier::Vertical, Qualifier::UpsideDown, Qualifier::Up, Qualifier::Down]
+        .into_iter()
+        .any(|qualifier| part.has(qualifier));
+
+    match &part.numbers[..] {
+        [] if is_vertical => "v".to_owned(),
+        [] => "h".to_owned(),
+        numbers => numbers.join(","),
+    }
+}
+
+fn crop_values(part: &Part) -> String {
+    let is_small = |number: &String| number.parse::<u32>().is_ok_and(|number| number <= RATIO_MAX);
+
+    match &part.numbers[..] {
+        [width, height] if part.has(Qualifier::Ratio) || part.numbers.iter().all(is_small) => {
+            format!("{width}:{height}")
+        }
+        [width, height] => format!("{width}x{height}"),
+        [share] if part.has(Qualifier::Percent) => format!("{share}%"),
+        numbers => numbers.join(","),
+    }
+}
+
+fn resize_value(direction: Option<Qualifier>, part: &Part) -> String {
+    let [number] = &part.numbers[..] else {
+        return match direction {
+            Some(Qualifier::Up) if part.numbers.is_empty() => "200%".to_owned(),
+            Some(_) if part.numbers.is_empty() => "50%".to_owned(),
+            _ => part.numbers.join("x"),
+        };
+    };
+
+    let is_factor = part.has(Qualifier::Times) || number.starts_with("0.");
+    let is_percent = part.has(Qualifier::Percent);
+
+    match (decimal::parse(number), direction) {
+        // `25% smaller` and `25% larger`
+        (Ok(share @ ..100_000), Some(Qualifier::Down)) if is_percent => format!("{}%", 100 - share / 1000),
+        (Ok(share @ ..100_000), Some(Qualifier::Up)) if is_percent => format!("{}%", 100 + share / 1000),
+        _ if is_percent => format!("{number}%"),
+        (Ok(factor @ 1..), Some(Qualifier::Down)) if part.has(Qualifier::Times) => {
+            format!("{}%", 100_000 / factor)
+        }
+        (Ok(factor), _) if is_factor => format!("{}%", factor / 10),
+        _ if part.has(Qualifier::Width) => format!("{number}x{LENGTH_MAX}"),
+        _ if part.has(Qualifier::Height) => format!("{LENGTH_MAX}x{number}"),
+        _ => number.clone(),
+    }
+}
+
+/// For the filters that can be stronger or weaker.
+fn step_with_amount(filter: &str, direction: Option<Qualifier>, part: &Part) -> String {
+    // `less dark` is lighter.
+    let is_less = part.has(Qualifier::Less) || part.has(Qualifier::Down);
+    let goes_down = is_less != (direction == Some(Qualifier::Down));
+
+    match &part.numbers[..] {
+        [] => step_text(filter, amount_in_words(filter, direction, goes_down, part)),
+        [number] => step_with_number(filter, direction, goes_down, number, part),
+        [block, _] if part.has(Qualifier::Size) => step_text(filter, block),
+        numbers => step_text(filter, &numbers.join(",")),
+    }
+}
+
+/// Empty if the words say nothing about the amount.
+fn amount_in_words(filter: &str, direction: Option<Qualifier>, goes_down: bool, part: &Part) -> &'static str {
+    let is_more = part.has(Qualifier::More) || part.has(Qualifier::Up);
+    let strength = match (part.has(Qualifier::Weak), part.has(Qualifier::Strong)) {
+        (true, _) => 0,
+        (false, false) => 1,
+        (false, true) => 2,
+    };
+
+    let (more, less) = match AMOUNTS.iter().find(|(name, ..)| *name == filter) {
+        Some((_, more, less)) => (*more, *less),
+        None if Length::of(filter).is_some() => (["50%", "", "200%"], None),
+        None => return "",
+    };
+    match less {
+        Some(less) if goes_down => less[strength],
+        Some(_) if is_more || direction.is_some() => more[strength],
+        // A filter that goes only one way can only be made weaker or stronger.
+        None if goes_down => more[0],
+        None if is_more && strength == 1 => more[2],
+        _ if strength == 1 => "",
+        _ => more[strength],
+    }
+}
+
+fn step_with_number(
+    filter: &str,
+    direction: Option<Qualifier>,
+    goes_down: bool,
+    number: &str,
+    part: &Part,
+) -> String {
+    let is_percent = part.has(Qualifier::Percent);
+    let thousandths = decimal::parse(number.trim_start_matches('-')).unwrap_or_default();
+
+    // `darker 20%` counts levels, and `darker 1` counts stops.
+    let filter = match filter {
+        "gamma" | "exposure" if direction.is_some() && (is_percent || thousandths > 3000) => "brightness",
+        "gamma" if direction.is_some() => "exposure",
+        "exposure" if is_percent => "brightness",
+        _ => filter,
+    };
+    let is_signed =
+        filter != "gamma" && AMOUNTS.iter().any(|(name, _, less)| *name == filter && less.is_some());
+
+    let value = match filter {
+        _ if is_signed && goes_down => format!("-{}", number.trim_start_matches('-')),
+        _ if !is_percent || number.starts_with('-') => number.to_owned(),
+        "threshold" => ((u64::from(thousandths) * 255 + 50_000) / 100_000).to_string(),
+        "sharpen" => decimal::Thousandths(thousandths / 100).to_string(),
+        _ if is_signed || matches!(filter, "vignette" | "enhance" | "autolevels") => number.to_owned(),
+        _ => format!("{number}%"),
+    };
+    step_text(filter, &value)
+}

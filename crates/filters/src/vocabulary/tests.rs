@@ -1,0 +1,198 @@
+//! Typed recipes, and what they become.
+
+use super::*;
+use crate::Recipe;
+
+const PHONE: PhotoSize = PhotoSize::new(4000, 3000);
+
+fn stored(typed: &str, lengths: Lengths, photo: PhotoSize) -> String {
+    let wording = read(&[typed]).unwrap_or_else(|misread| panic!("{typed}: {misread:?}"));
+    let words: Vec<&str> = typed.split(' ').collect();
+    assert_eq!(read(&words).as_ref(), Ok(&wording), "{typed} as several words");
+
+    let again = read(&[&wording.text(Lengths::LeftOut)]).unwrap();
+    assert_eq!(again.text(lengths), wording.text(lengths), "{typed} read twice");
+
+    let text = complete(&wording.text(lengths), photo);
+    text.parse::<Recipe>().map_or(text, |recipe| recipe.to_string())
+}
+
+fn check_all(lengths: Lengths, photo: PhotoSize, rows: &[(&str, &str)]) {
+    for (typed, expected) in rows {
+        assert_eq!(stored(typed, lengths, photo), *expected, "{typed}");
+    }
+}
+
+#[test]
+fn first_guesses_are_understood() {
+    let rows = [
+        ("sepia + vignette", "sepia+vignette:50"),
+        ("sepia blur", "sepia+blur:2"),
+        ("sepia, blur 3 and then invert", "sepia+blur:3+invert"),
+        ("brightness +20", "brightness:20"),
+        ("brightness + 20", "brightness:20"),
+        ("brightness - 20", "brightness:-20"),
+        ("exposure:+1+brightness-20", "exposure:1+brightness:-20"),
+        ("contrast 20%", "contrast:20"),
+        ("blur=3", "blur:3"),
+        ("blur(3px)", "blur:3"),
+        ("rotate left", "rotate:270"),
+        ("turn 90° counter-clockwise", "rotate:270"),
+        ("rotate by 180 degrees", "rotate:180"),
+        ("upside down", "rotate:180"),
+        ("straighten 1.5 degrees left", "straighten:-1.5"),
+        ("flip horizontal", "flip:h"),
+        ("mirror vertically", "flip:v"),
+        ("white balance", "balance"),
+        ("make it black and white", "grayscale"),
+        ("B&W", "grayscale"),
+        ("greyscale", "grayscale"),
+        ("grey", "grayscale"),
+        ("equalise", "equalize"),
+        ("sketch", "pencil"),
+        ("vivid", "shadows:20+contrast:8+saturation:30"),
+        ("watercolour", "style:watercolor"),
+        ("style ink, sepia", "style:ink+sepia"),
+        ("style:starry and vignette", "style:starry+vignette:50"),
+        ("darker", "gamma:0.7"),
+        ("a bit brighter", "exposure:0.3"),
+        ("20% darker", "brightness:-20"),
+        ("sepia more contrast", "sepia+contrast:15"),
+        ("contrast up saturation down", "contrast:15+saturation:-30"),
+        ("reduce highlights by 30", "highlights:-30"),
+        ("cooler", "warmth:-30"),
+        ("enhance 50%", "enhance:50"),
+        ("threshold 50%", "threshold:128"),
+        ("strong blur", "blur:16"),
+        ("crop square", "crop:500,0,3000,3000"),
+        ("crop to 16:9", "crop:0,375,4000,2250"),
+        ("crop 800x600", "crop:1600,1200,800,600"),
+        ("crop 1 2 30 40 sepia", "crop:1,2,30,40+sepia"),
+        ("resize 50%", "resize:2000"),
+        ("resize 800 x 600", "resize:800x600"),
+        ("half size", "resize:2000"),
+        ("rotate right, crop 3:2, scale 50%", "rotate:90+crop:0,1000,3000,2000+resize:1500"),
+        ("blur the background", "backdrop:blur:8"),
+        ("pencil behind", "backdrop:pencil"),
+        ("backdrop:blur", "backdrop:blur:2"),
+        ("remove background", "background:none"),
+        ("blur grey background", "blur:2+background:gray"),
+        ("blur background white", "blur:2+background:white"),
+        ("colours of Sun-set.JPG", "transfer:Sun-set.JPG"),
+    ];
+    check_all(Lengths::Fixed, PHONE, &rows);
+}
+
+#[test]
+fn every_name_of_the_editor_can_be_typed() {
+    for filter in crate::catalog() {
+        let label = FILTER_LABELS.iter().find(|(name, _)| *name == filter.name).map(|(_, label)| *label);
+        assert_eq!(label.is_none(), filter.name == "backdrop", "{}", filter.name);
+
+        let label = label.and_then(|label| label.split('|').next()).unwrap_or(filter.name);
+        let values = filter.example.split_once(':').map_or("", |(_, values)| values);
+        assert_eq!(stored(format!("{label} {values}").trim(), Lengths::Fixed, PHONE), filter.example);
+
+        for choice in filter.choices().iter().filter(|choice| choice.name != "none") {
+            let (_, label) = CHOICE_LABELS.iter().find(|(name, _)| *name == choice.name).unwrap();
+            let typed =
+                if filter.name == "style" { (*label).to_owned() } else { format!("Background: {label}") };
+            assert_eq!(stored(&typed, Lengths::Fixed, PHONE), format!("{}:{}", filter.name, choice.name));
+        }
+    }
+
+    for look in LOOKS {
+        assert_eq!(stored(look.label, Lengths::Growing, PHONE), look.recipe);
+    }
+    check_all(
+        Lengths::Fixed,
+        PHONE,
+        &[("No background", "background:none"), ("Ink behind", "backdrop:style:ink")],
+    );
+}
+
+#[test]
+fn stored_recipes_and_names_of_pictures_stay_as_they_are() {
+    let golden = crate::golden::GOLDEN.iter().chain(crate::golden::GOLDEN_LATE).map(|(recipe, _)| *recipe);
+    let described = format!("backdrop:style:{}", "aB".repeat(50));
+    let others = [
+        "transfer:60.5,-2,5,20,3.125,0",
+        "sepia+transfer:sunset at 5,30.jpg+blur:2",
+        "background:black and white.jpg",
+        "background:dream:a beach, 16:9+sepia",
+        "like:my photo",
+        described.as_str(),
+    ];
+
+    for text in golden {
+        assert_eq!(read(&[text]).unwrap().text(Lengths::Fixed), text);
+    }
+    for text in others {
+        assert_eq!(read(&[text]).unwrap().text(Lengths::Fixed), text);
+    }
+}
+
+#[test]
+fn a_length_that_was_left_out_grows_with_the_photo() {
+    let rows = [
+        ("blur", "blur:8"),
+        ("blur 3", "blur:3"),
+        ("sharpen 2", "sharpen:2,4"),
+        ("cartoon+oil+pencil", "cartoon:20+oil:16+pencil:20"),
+        ("resize 2000 blur", "resize:2000+blur:4"),
+        ("backdrop", "backdrop:blur:32"),
+        ("starry", "resize:1500+style:starry"),
+        ("style:starry", "style:starry"),
+        ("starry hide 1 2 3 4", "style:starry+hide:1,2,3,4"),
+    ];
+    check_all(Lengths::Growing, PHONE, &rows);
+    check_all(Lengths::Growing, PhotoSize::new(9000, 10), &[("oil", "oil:20")]);
+    check_all(Lengths::Growing, PHONE.turned(90), &[("crop 3:2", "crop:1000,0,2000,3000")]);
+
+    // A small picture gets what a script gets.
+    let small = PhotoSize::new(640, 480);
+    for typed in LENGTHS.iter().map(|length| length.filter).chain(["backdrop", "starry"]) {
+        assert_eq!(stored(typed, Lengths::Growing, small), stored(typed, Lengths::Fixed, small));
+        stored(typed, Lengths::Growing, PhotoSize::new(1_000_000, 1)).parse::<Recipe>().unwrap();
+    }
+}
+
+#[test]
+fn a_faint_effect_has_a_stronger_recipe() {
+    let stronger_of =
+        |text: &str, photo: PhotoSize| stronger(text, photo).map(|it| complete(&it.recipe, photo));
+
+    assert_eq!(stronger_of("sepia+blur:2", PHONE).unwrap(), "sepia+blur:8");
+    assert_eq!(stronger_of("sharpen", PHONE).unwrap(), "sharpen:1,4");
+    assert_eq!(stronger_of("style:a.jpg", PHONE).unwrap(), "resize:1500+style:a.jpg");
+    for text in ["blur:8", "blur:auto", "sepia", "resize:1500+style:ink", "style:ink+hide:1,2,3,4"] {
+        assert_eq!(stronger_of(text, PHONE), None, "{text}");
+    }
+    assert_eq!(stronger_of("blur:2+style:ink", PhotoSize::new(1999, 1000)), None);
+}
+
+#[test]
+fn an_error_names_the_step_that_is_wrong() {
+    for (typed, message, meant) in [
+        ("sepia brightness 999 blur x", "brightness: n 999 is out of range -255 to 255", None),
+        ("rotate sideways", "rotate: angle \"sideways\" is not a number like 2 or 0.5", None),
+        ("sepia vertical", "sepia: value \"vertical\" is not one that it takes", None),
+        ("blur:x", "blur: sigma \"x\" is not a number like 2 or 0.5", None),
+        ("sepia++invert", "step 2 of the recipe is empty", None),
+        ("please", "the recipe is empty", None),
+        ("hologram", "unknown filter \"hologram\"", None),
+        ("sepai and vignete 30", "unknown filter \"sepai\"", Some("sepia+vignette:30")),
+        ("flip verticl", "flip: \"verticl\" is not h (left and right) or v (top and bottom)", Some("flip:v")),
+    ] {
+        let misread = read(&[typed]).unwrap_err();
+        assert_eq!((misread.error.to_string().as_str(), misread.meant_recipe.as_deref()), (message, meant));
+    }
+}
+
+#[test]
+fn the_typed_text_is_limited() {
+    let padded = |bytes: usize| format!("{:bytes$}", "sepia");
+
+    assert!(read(&[&padded(TYPED_BYTES_MAX)]).is_ok());
+    assert!(read(&[&padded(TYPED_BYTES_MAX + 1)]).is_err());
+}
