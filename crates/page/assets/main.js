@@ -8,12 +8,13 @@ import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
 import { t } from "./core/language.js";
-import { beforeLeaving, recall, recallInTab, remember, rememberInTab } from "./core/memory.js";
+import { recall, remember } from "./core/memory.js";
 import { hideAlbumTabs, showAlbumTabs, showNavigation } from "./core/navigation.js";
 import { followNews, isAbout, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
 import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
 import { addressParts, go } from "./core/router.js";
+import { keepScrollPosition } from "./core/scroll_position.js";
 import { clean } from "./core/text.js";
 import { show as showTimeline } from "./timeline/view.js";
 
@@ -65,19 +66,6 @@ const loadView = async (folder) => FIRST_VIEWS.get(folder) ?? import(`./${folder
  * @param {string} albumId
  */
 const goOnIn = (albumId) => go(["#", "album", albumId, ...addressParts().slice(2)].join("/"), { replace: true });
-
-/**
- * Scrolls a view to where it was left, and notes where it is left this time. A timeline does that by itself.
- * @type {(root: HTMLElement, address: string, signal: AbortSignal) => void}
- */
-function keepScrollPosition(root, address, signal) {
-  if (signal.aborted || !root.classList.contains("scrolls")) return;
-
-  const key = `scroll.${address}`;
-  // The view may have scrolled to a part of its own.
-  root.scrollTop ||= recallInTab(key) ?? 0;
-  beforeLeaving(() => rememberInTab(key, root.scrollTop || null), signal);
-}
 
 /**
  * Keeps `me` current, and shows the view anew when the user's role changes.

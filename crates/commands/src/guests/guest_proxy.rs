@@ -183,7 +183,7 @@ impl Show for ProxyState {
         };
         let mut out = format!("{what} begin with {url}; the proxy passes them on to {upstream}\n");
         if self.browsers {
-            out += "paired phones may come too: at home, each opens Browsers in its page, then Use away from home\n";
+            out += "paired phones may come too: at home, each opens Settings in its page, then Phones and browsers, then Use away from home\n";
         }
         Page { out, notes: notes.to_owned(), next: Some(next.to_owned()) }
     }
