@@ -27,6 +27,7 @@ ROUNDS = {
     "damaged homes": "add back_up damage_database back_up restore_backup rot check_home",
     "moving trees": "add export_tree rot change_date export_tree remove export_tree purge export_tree",
     "changing albums": "change_current_album take_photo add export_tree add_pictures_folder export_into_pictures set_watch_folder",
+    "exports among pictures": "add export_into_pictures add_pictures_folder add export_into_pictures meet add_pictures_folder",
 }
 JUMP_CHANCE = 0.25
 THEMES = (*TOPICS, *ROUNDS)

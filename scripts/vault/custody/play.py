@@ -38,6 +38,7 @@ OPENINGS = {
     "damaged homes": [],
     "moving trees": [],
     "changing albums": ["create_album", "new_member", "set_watch_folder"],
+    "exports among pictures": ["create_album", "new_member"],
 }
 
 
