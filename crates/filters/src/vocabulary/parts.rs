@@ -103,7 +103,8 @@ impl Part {
                 self.words.push((*style).to_owned());
             }
             (Some(Head::Name(Name::Style(_) | Name::Look(_))), _) if next.is_only("style") => {}
-            _ if blurs_background => self.head = Some(Head::Name(Name::Filter("backdrop"))),
+            // Unlike the bare name `backdrop`, this does not take in the filter after it.
+            _ if blurs_background => self.head = Some(Head::Name(Name::Directed("backdrop", Qualifier::Up))),
             _ if self.is_only("backdrop") => {
                 self.head = next.head.take();
                 self.qualifiers.push(behind);

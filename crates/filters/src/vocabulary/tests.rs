@@ -73,6 +73,7 @@ fn first_guesses_are_understood() {
         ("half size", "resize:2000"),
         ("rotate right, crop 3:2, scale 50%", "rotate:90+crop:0,1000,3000,2000+resize:1500"),
         ("blur the background", "backdrop:blur:8"),
+        ("blur background sepia", "backdrop:blur:8+sepia"),
         ("pencil behind", "backdrop:pencil"),
         ("backdrop:blur", "backdrop:blur:2"),
         ("remove background", "background:none"),

@@ -109,7 +109,6 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("rotate", "rotated, rotation, rot"),
     ("crop", "cropped, trim, cut"),
     ("resize", "scale, rescale, size, shrink, downscale, downsize, scale down, fit, thumbnail"),
-    ("backdrop", "bokeh, portrait mode"),
     ("background", "bg, replace background, change background"),
     ("like", "like, same as"),
 ];
@@ -128,6 +127,7 @@ const DIRECTED: &[(&str, &str, &str)] = &[
     ("warmth", "warm, warmer", "cool, cooler, cold, colder"),
     ("shadows", "brighten shadows, lighten shadows, recover shadows, open shadows", "darken shadows"),
     ("highlights", "brighten highlights", "darken highlights, recover highlights"),
+    ("backdrop", "bokeh, portrait mode", ""),
     ("resize", "bigger, larger, enlarge, upscale, scale up", "smaller"),
 ];
 

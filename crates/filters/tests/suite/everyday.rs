@@ -51,6 +51,19 @@ fn enhance_improves_what_is_hazy_or_dark_and_spares_the_rest() {
 }
 
 #[test]
+fn a_part_of_enhance_lies_between_the_source_and_the_whole_effect() {
+    let whole = row("enhance", Channels::Gray, 60..=200);
+
+    for (recipe, percent) in [("enhance:0", 0), ("enhance:30", 30), ("enhance:100", 100)] {
+        let mix = |(source, enhanced): (u32, &u8)| {
+            ((source * (100 - percent) + u32::from(*enhanced) * percent + 50) / 100) as u8
+        };
+        let expected: Vec<u8> = (60..=200).zip(&whole).map(mix).collect();
+        assert_eq!(row(recipe, Channels::Gray, 60..=200), expected);
+    }
+}
+
+#[test]
 fn balance_makes_the_light_gray_and_keeps_a_lamp_white() {
     for [r, g, b] in [[200, 160, 110], [230, 150, 70], [120, 150, 115], [90, 120, 170]] {
         let balanced = row(&format!("balance:{r},{g},{b}"), Channels::Rgb, [r, g, b, 255, 255, 255, 0, 0, 0]);
