@@ -2,6 +2,7 @@
 //! `-F filter=background:beach.jpg -F background=@beach.jpg`. The stored recipe names it by its hash, by which workers fetch it.
 
 use axum::http::header::HeaderMap;
+use filters::vocabulary::{self, Lengths};
 use filters::{Draft, Recipe, RecipeError};
 use messages::Code;
 
@@ -21,7 +22,10 @@ pub fn form_content(headers: &HeaderMap) -> FormContent {
 /// If the form's recipe has a picture as its background, stores the form's file, and returns it with the recipe
 /// that names it. `None` for all other recipes.
 pub async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(String, Background)>> {
-    let Some(Ok(mut draft)) = form.get("filter").map(str::parse::<Draft>) else { return Ok(None) };
+    let Some(Ok(wording)) = form.get("filter").map(|text| vocabulary::read(&[text])) else {
+        return Ok(None);
+    };
+    let Ok(mut draft) = wording.text(Lengths::Fixed).parse::<Draft>() else { return Ok(None) };
     let Some(file) = form.file.take() else { return Ok(None) };
     let hash: [u8; 32] = blake3::hash(&file.bytes).into();
     let no_pixels = None;

@@ -4,6 +4,7 @@
 
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
+use filters::vocabulary::{self, Lengths};
 use filters::{Recipe, RecipeError};
 use lab_client::{AlgorithmCall, File, WorkloadStatus};
 use messages::Code;
@@ -137,15 +138,21 @@ pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
         return Ok(AlgorithmCall::parse(text)?.to_string());
     }
     background::refuse_picture(text)?;
-    let wrong = match parse_recipe(text) {
-        Ok(recipe) => return Ok(recipe),
-        Err(wrong) => wrong,
-    };
+    if let Ok(recipe) = text.parse::<Recipe>() {
+        return Ok(recipe.to_string());
+    }
+
+    // An algorithm that is called `sketch` comes before that word of the vocabulary.
     let algorithms = lab.algorithms().await?;
     if algorithms.contains(&text.split(':').next().unwrap_or_default().trim().to_ascii_lowercase()) {
         return Ok(AlgorithmCall::parse(text)?.to_string());
     }
-    let hint = match &wrong {
+
+    let wrong = match vocabulary::read(&[text]) {
+        Ok(wording) => return stored_form(&wording.text(Lengths::Fixed)),
+        Err(wrong) => wrong,
+    };
+    let hint = match &wrong.error {
         RecipeError::UnknownFilter { name, .. } if !algorithms.is_empty() => {
             let algorithms = Vec::from_iter(algorithms);
             let advice = match terminal::nearest(name, &algorithms) {
@@ -156,19 +163,29 @@ pub async fn read_recipe(lab: &Lab, text: Option<&str>) -> Result<String> {
         }
         _ => wrong.hint(),
     };
-    Err(error::new(Code::Usage, wrong.to_string(), hint))
+    Err(error::new(Code::Usage, wrong.error.to_string(), hint))
 }
 
-/// Capitals matter only in the letters after `style:` that encode a picture's style. `blur` without a radius means `blur:2`, as
-/// older clients send it.
-fn parse_recipe(text: &str) -> std::result::Result<String, RecipeError> {
-    let text = if text.eq_ignore_ascii_case("blur") { "blur:2" } else { text };
-    Ok(text.parse::<Recipe>()?.to_string())
+/// Capitals matter only in the letters after `style:` that encode a picture's style.
+fn stored_form(text: &str) -> Result<String> {
+    if vocabulary::is_open(text) {
+        let why = format!("{text} depends on the size of a picture, and a workload has one recipe for all");
+        return Err(error::new(Code::Usage, why, "give pixels, as in resize:1500 or crop:0,0,800,600"));
+    }
+    background::refuse_picture(text)?;
+
+    let recipe =
+        text.parse::<Recipe>().map_err(|wrong| error::new(Code::Usage, wrong.to_string(), wrong.hint()))?;
+    Ok(recipe.to_string())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn parse_recipe(text: &str) -> Result<String> {
+        stored_form(&vocabulary::read(&[text]).unwrap().text(Lengths::Fixed))
+    }
 
     #[test]
     fn capitals_matter_only_in_a_described_style() {
