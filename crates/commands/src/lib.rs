@@ -113,9 +113,9 @@ pub use {
 pub use arguments::check::did_you_mean;
 pub use arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
-pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 #[doc(hidden)]
-pub use cli::parse::{parse_line_with_flags, parse_shell_with_flags};
+pub use cli::parse::{parse_interactive_line, parse_line_with_flags, parse_shell_with_flags};
+pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 #[doc(hidden)]
 pub use cli::properties::commands_asking_for_password;
 pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};

@@ -58,6 +58,7 @@ mod pictures;
 mod progress;
 mod queries;
 mod ranges;
+mod recipe_words;
 mod refusal_page;
 mod responses;
 mod routes;

@@ -52,6 +52,8 @@ fn table(gallery: &Gallery) -> PageRoutes {
         .route(&path("api/stage"), Anywhere, get(queries::show_stage))
         .route(&path("api/trash"), Anywhere, get(queries::list_trash))
         .route(&path("api/filters"), Anywhere, get(queries::list_filters))
+        .route(&path("api/recipe-words"), Anywhere, get(super::recipe_words::list_words))
+        .route(&path("api/recipe"), Anywhere, get(super::recipe_words::read_typed_recipe))
         .route(&path("api/act"), AtHome, post(changes::handle_change))
         .route(&path("api/upload"), Anywhere, post(uploads::upload))
         .route(&path("api/download"), Anywhere, post(downloads::prepare))

@@ -68,7 +68,12 @@ impl<'a> Place<'a> {
         tokio::time::timeout(START_WAIT, Box::pin(Host::open(settings))).await.ok()?.ok()
     }
 
-    fn parse(&self, words: &[String], spelling: Spelling) -> Option<(Result<DoorTask>, ParsedLine)> {
+    fn parse(
+        &self,
+        words: &[String],
+        spelling: Spelling,
+        is_interactive: bool,
+    ) -> Option<(Result<DoorTask>, ParsedLine)> {
         let (command, own_flags, parsed_line) = match spelling {
             Spelling::Shell => {
                 let (cli, parsed_line) = commands::parse_shell_with_flags(with_program_name(words)).ok()?;
@@ -76,7 +81,11 @@ impl<'a> Place<'a> {
                 (command, cli.flags, parsed_line)
             }
             Spelling::Slash => {
-                let (line, parsed_line) = commands::parse_line_with_flags(words).ok()?;
+                let parsed = match is_interactive {
+                    true => commands::parse_interactive_line(words),
+                    false => commands::parse_line_with_flags(words),
+                };
+                let (line, parsed_line) = parsed.ok()?;
                 let PromptCommand::Common(command) = line.command else { return None };
                 (command, line.flags, parsed_line)
             }
@@ -149,10 +158,18 @@ pub async fn next_try(
     let Some(Err(CommandError::Failure(failure))) = result else { return None };
 
     let spelling = if parsed_line.is_from_shell() { Spelling::Shell } else { Spelling::Slash };
+
+    // A node of an earlier release gets the line as a script would send it, with lengths that do not grow.
+    if parsed_line.is_interactive() && commands::apply::is_refusal_of_auto(failure) {
+        let is_interactive = false;
+        let (task, parsed_line) = place.parse(parsed_line.typed_words(), spelling, is_interactive)?;
+        return Some((task.ok()?, parsed_line));
+    }
+
     let line = RefusedLine::new(parsed_line.typed_words(), spelling, failure)?.after_sending();
 
     let better_failure = match place.resolve(line, (**failure).clone()).await {
-        Ok(words) => match place.parse(&words, spelling)? {
+        Ok(words) => match place.parse(&words, spelling, parsed_line.is_interactive())? {
             (Ok(task), parsed_line) => return Some((task, parsed_line)),
             (Err(failure), _) => failure,
         },

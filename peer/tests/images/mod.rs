@@ -25,6 +25,7 @@ pub mod open;
 mod other_programs;
 mod purging;
 pub mod read_back;
+mod recipe_words;
 mod restoring;
 pub mod stacks;
 mod stage;

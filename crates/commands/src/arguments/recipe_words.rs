@@ -1,94 +1,90 @@
-//! Reads recipes as people first try them: `blur` is `blur:2`, the filter's example, and `blur 3` is `blur:3`.
+//! Finds the recipes among the words of a command, and rewrites them with `filters::vocabulary`: `blur 3` becomes `blur:3`.
 //!
-//! The typed words are rewritten before they are parsed, since the parser would take `3` for another argument and `-20` for flags.
-//! So the node, the albums and other members only ever see the strict form.
+//! This happens before the words are parsed, since the parser would take `3` for another argument and `-20` for flags. Only the last
+//! step and its values are found here, because an image may be called `sepia`. If the node then knows no such image, `resolver`
+//! finds where the recipe begins.
 
 use std::ffi::OsString;
 
-use filters::{Draft, FilterInfo};
+use filters::vocabulary::{self, Lengths, Misread};
+use filters::{Draft, FilterInfo, RecipeError};
+use messages::{Code, Failure};
 
-/// Their examples fit no particular photo, so they have no default.
-const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
+use super::spaced_names::{NAME_WORDS_MAX, file_extension};
+
+/// The commands that take recipes.
+const COMMANDS: [&str; 4] = ["filter", "preview", "apply", "stage"];
 
 /// Rewrites the recipes among the words of a command. `parser` gives the parser of these words, which knows the flags.
-pub(crate) fn spell_out(words: &mut Vec<OsString>, parser: impl FnOnce() -> &'static clap::Command) {
+pub(crate) fn spell_out(
+    words: &mut Vec<OsString>,
+    lengths: Lengths,
+    parser: impl FnOnce() -> &'static clap::Command,
+) {
     let texts: Vec<String> = words.iter().map(|word| word.to_str().unwrap_or_default().to_owned()).collect();
+    let has_word = |wanted: &str| texts.iter().any(|text| text == wanted);
+    if !COMMANDS.into_iter().any(has_word) {
+        return;
+    }
+
+    let has_lab = texts.iter().any(|text| text == "--lab" || text.starts_with("--lab="));
+    let lengths = if has_lab { Lengths::Fixed } else { lengths };
 
     // Building the parser takes longer than most commands, so first see whether there can be anything to do.
-    let has_short_form = texts.iter().any(|text| strict_form(text) != *text);
-    if !has_short_form && !texts.windows(2).any(|pair| with_value(&pair[0], &pair[1]).is_some()) {
+    let is_file_or_flag =
+        |text: &str| text.starts_with("--") || (file_extension(text).is_some() && !text.contains([' ', '+']));
+    let has_short_form = texts.iter().any(|text| !is_file_or_flag(text) && spelled(text, lengths) != *text);
+    let has_value = texts.windows(2).any(|pair| with_value(&pair[0], &pair[1]).is_some());
+    if !has_short_form && !has_value && !has_word("stage") {
         return;
     }
 
     let positions = argument_positions(&texts, parser());
     let arguments: Vec<&str> = positions.iter().map(|position| texts[*position].as_str()).collect();
-    let has_all_flag = texts.iter().any(|text| text == "--all");
 
     // From the end, so that removing words leaves the earlier positions right.
-    for recipe in find_recipes(&arguments, has_all_flag).into_iter().rev() {
+    for recipe in find_recipes(&arguments, has_word("--all")).into_iter().rev() {
         for position in positions[recipe.start + 1..recipe.end].iter().rev() {
             words.remove(*position);
         }
-        if !recipe.text.is_empty() {
-            words[positions[recipe.start]] = strict_form(&recipe.text).into();
+
+        // A job service may have an algorithm that is called `sketch`, and only the node can ask it.
+        let may_be_algorithm = (has_lab || arguments.starts_with(&["stage", "vote"]))
+            && recipe.end == recipe.start + 1
+            && first_filter(&recipe.text).is_none();
+        if !recipe.text.is_empty() && !may_be_algorithm {
+            words[positions[recipe.start]] = spelled(&recipe.text, lengths).into();
         }
     }
 }
 
-/// A recipe with a colon before each value, and defaults for filters without one. What is no recipe of filters stays as it is.
-pub(crate) fn strict_form(recipe: &str) -> String {
-    // The text for an algorithm may have a `+` too.
-    if first_filter(recipe).is_none() && liked_name(recipe).is_none() {
-        return recipe.to_owned();
-    }
-
-    without_plus_signs(recipe).split('+').map(strict_step).collect::<Vec<_>>().join("+")
+/// What is no recipe stays as it is, for the command to refuse.
+fn spelled(recipe: &str, lengths: Lengths) -> String {
+    vocabulary::read(&[recipe]).map_or_else(|_| recipe.to_owned(), |wording| wording.text(lengths))
 }
 
-/// Drops each `+` that is the sign of a number, as in `exposure:+1`. The others separate steps.
-fn without_plus_signs(recipe: &str) -> String {
-    let is_sign = |position: usize| {
-        recipe[..position].ends_with([':', ','])
-            && recipe[position + 1..].starts_with(|c: char| c.is_ascii_digit() || c == '.')
+/// A typed recipe in the open form, in which only names of pictures and the size of the photo are left to look up.
+pub(crate) fn open_form(recipe: &str) -> Result<String, Failure> {
+    let wording = vocabulary::read(&[recipe]).map_err(|misread| failure_of(&misread))?;
+    Ok(wording.text(Lengths::Fixed))
+}
+
+pub(crate) fn failure_of(misread: &Misread) -> Failure {
+    let hint = match misread.error {
+        RecipeError::UnknownFilter { .. } if misread.meant_word.is_none() => {
+            "/filters lists the filters, styles and looks".to_owned()
+        }
+        _ => misread.hint(),
     };
-    let kept = recipe.char_indices().filter(|(position, c)| *c != '+' || !is_sign(*position));
-    kept.map(|(_, c)| c).collect()
-}
-
-/// The name in a step `like:NAME`, which is empty if it was left out. `None` for any other step.
-pub(crate) fn liked_name(step: &str) -> Option<&str> {
-    let (filter, name) = step.split_once(':').unwrap_or((step, ""));
-    filter.trim().eq_ignore_ascii_case("like").then(|| name.trim())
-}
-
-/// Checks the form of a recipe without its album. Only the node knows the steps of `like:NAME`, so one that needs the whole picture
-/// stands in for them.
-pub(crate) fn outline(recipe: &str) -> Result<Draft, filters::RecipeError> {
-    let steps = recipe.split('+').map(|step| if liked_name(step).is_some() { "blur:1" } else { step });
-    steps.collect::<Vec<_>>().join("+").parse()
-}
-
-fn strict_step(step: &str) -> String {
-    let filter = match first_filter(step) {
-        Some(filter) if step.parse::<Draft>().is_err() => filter,
-        _ => return step.to_owned(),
-    };
-    let rest = step.trim()[filter.name.len()..].trim_start();
-
-    match rest.strip_prefix(':') {
-        Some(inner_step) if filter.name == "backdrop" => format!("backdrop:{}", strict_step(inner_step)),
-        Some(_) => step.to_owned(),
-        None if !rest.is_empty() => strict_step(&format!("{}:{rest}", filter.name)),
-        None if WITHOUT_DEFAULT.contains(&filter.name) => step.to_owned(),
-        None => filter.example.to_owned(),
-    }
+    Failure::new(Code::Usage, misread.error.to_string(), hint)
 }
 
 fn filter_named(name: &str) -> Option<&'static FilterInfo> {
     filters::catalog().iter().find(|filter| filter.name.eq_ignore_ascii_case(name))
 }
 
-fn first_filter(recipe: &str) -> Option<&'static FilterInfo> {
+/// The filter with whose own name a recipe begins.
+pub(crate) fn first_filter(recipe: &str) -> Option<&'static FilterInfo> {
     filter_named(recipe.trim().split([':', '+', ' ']).next()?)
 }
 
@@ -134,27 +130,46 @@ impl TypedRecipe {
         }
         Some(TypedRecipe { text, start, end })
     }
+
+    /// As [`TypedRecipe::read`], where further recipes may follow. Words such as `black and white` or `sepia + blur` are one recipe,
+    /// and `sepia blur` are two.
+    fn read_one_of_several(arguments: &[&str], start: usize) -> Option<TypedRecipe> {
+        let short = TypedRecipe::read(arguments, start)?;
+
+        let read_until = |end: usize| {
+            let words = &arguments[start..end];
+            let are_all_filters = words.iter().all(|word| first_filter(word).is_some());
+            let wording =
+                vocabulary::read(words).ok().filter(|wording| wording.is_joined() && !are_all_filters)?;
+
+            // In `sepia more contrast`, the word `more` belongs to the next recipe.
+            let next_word = arguments.get(end..=end).unwrap_or_default();
+            let with_next = vocabulary::read(&[words, next_word].concat());
+            let apart = vocabulary::read(&[words, &["+"], next_word].concat());
+            if let (Ok(with_next), Ok(apart)) = (with_next, apart)
+                && with_next.text(Lengths::LeftOut) != apart.text(Lengths::LeftOut)
+            {
+                return None;
+            }
+            Some(TypedRecipe { text: wording.text(Lengths::LeftOut), start, end })
+        };
+        let last_end = arguments.len().min(start + NAME_WORDS_MAX);
+
+        (short.end + 1..=last_end).rev().find_map(read_until).or(Some(short))
+    }
 }
 
-/// Reads words such as `sepia blur 3` as the steps `sepia` and `blur:3`. `None` if one of them belongs to no filter.
-pub(crate) fn typed_steps(words: &[&str]) -> Option<Vec<String>> {
-    let mut steps = Vec::new();
-    let mut start = 0;
-
-    while let Some(step) = TypedRecipe::read(words, start) {
-        first_filter(&step.text)?;
-        steps.push(strict_form(&step.text));
-        start = step.end;
-    }
-    Some(steps)
+/// Whether [`spell_out`] takes all of these words as one recipe.
+pub(crate) fn is_read_as_one(words: &[&str]) -> bool {
+    TypedRecipe::read(words, 0).is_some_and(|recipe| recipe.end == words.len())
 }
 
 /// `arguments` begin with the command's name.
 fn find_recipes(arguments: &[&str], has_all_flag: bool) -> Vec<TypedRecipe> {
     let earliest_start = match arguments {
         ["stage", "propose" | "vote", ..] => {
-            let next = |before: &TypedRecipe| TypedRecipe::read(arguments, before.end);
-            return std::iter::successors(TypedRecipe::read(arguments, 2), next).collect();
+            let next = |before: &TypedRecipe| TypedRecipe::read_one_of_several(arguments, before.end);
+            return std::iter::successors(TypedRecipe::read_one_of_several(arguments, 2), next).collect();
         }
         ["filter", ..] if has_all_flag => 1,
         ["filter" | "preview", ..] => 2,
@@ -204,7 +219,7 @@ mod tests {
 
     fn spelled_out(line: &str) -> String {
         let mut words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-        spell_out(&mut words, || parser_for(Spelling::Shell));
+        spell_out(&mut words, Lengths::Fixed, || parser_for(Spelling::Shell));
         words.iter().map(|word| word.to_str().unwrap()).collect::<Vec<_>>().join(" ")
     }
 
@@ -226,10 +241,16 @@ mod tests {
                 "stage propose blur:3 style:starry sepia style:ink",
             ),
             ("stage vote sharpen 2", "stage vote sharpen:2"),
+            ("filter a.jpg greyscale", "filter a.jpg grayscale"),
+            (
+                "stage propose black and white sepia + vignette rotate left more contrast",
+                "stage propose grayscale sepia+vignette:50 rotate:270 contrast:15",
+            ),
+            ("stage propose blur background", "stage propose blur:2 background:white"),
         ] {
             assert_eq!(spelled_out(typed), strict);
         }
-        assert_eq!(strict_form("blur 3 + backdrop oil"), "blur:3+backdrop:oil:4");
+        assert_eq!(open_form("blur 3 + backdrop oil").unwrap(), "blur:3+backdrop:oil:4");
     }
 
     #[test]
@@ -239,6 +260,7 @@ mod tests {
             "filter a.jpg background sepia",
             "filter a.jpg sharpen+clahe",
             "filter a.jpg background dream:fog+blur --lab blur",
+            "filter a.jpg sketch --lab here",
             "stage open blur",
             "get-images --filter blur",
             "say filter a.jpg blur 3",
@@ -249,8 +271,11 @@ mod tests {
 
     #[test]
     fn a_bare_name_gives_a_recipe() {
+        // Their examples fit no particular photo.
+        const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
+
         for filter in filters::catalog() {
-            let is_recipe = strict_form(filter.name).parse::<filters::Recipe>().is_ok();
+            let is_recipe = spelled(filter.name, Lengths::Fixed).parse::<filters::Recipe>().is_ok();
             assert_eq!(is_recipe, !WITHOUT_DEFAULT.contains(&filter.name), "{}", filter.name);
         }
     }

@@ -5,6 +5,7 @@
 use std::sync::{LazyLock, Mutex, PoisonError};
 
 use clap::{CommandFactory, FromArgMatches};
+use filters::vocabulary::Lengths;
 
 use super::aliases::{self, with_aliases};
 use crate::arguments::dashed_words;
@@ -34,7 +35,7 @@ where
     let mut arguments = words.split_off(words.len().min(1));
     let typed_words = arguments.clone();
     dashed_words::protect(&mut arguments, Cli::command);
-    crate::arguments::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
+    crate::arguments::recipe_words::spell_out(&mut arguments, Lengths::Fixed, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
 
     // Only errors need the whole parser, which takes longer to build than most commands to run.
@@ -73,12 +74,25 @@ where
     I: IntoIterator<Item = T>,
     T: Into<std::ffi::OsString> + Clone,
 {
+    parse_words(words.into_iter().map(Into::into).collect(), Lengths::Fixed)
+}
+
+/// As [`parse_line_with_flags`], for a person at the prompt. A length that a recipe leaves out then grows with the photo.
+#[doc(hidden)]
+pub fn parse_interactive_line(words: &[String]) -> Result<(PromptLine, ParsedLine), clap::Error> {
+    let (parsed, line) = parse_words(words.iter().map(std::ffi::OsString::from).collect(), Lengths::Growing)?;
+    Ok((parsed, line.typed_interactively()))
+}
+
+fn parse_words(
+    mut words: Vec<std::ffi::OsString>,
+    lengths: Lengths,
+) -> Result<(PromptLine, ParsedLine), clap::Error> {
     // Making a parser for each line of a script would take longer than the line's command.
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
-    let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let typed_words = words.clone();
-    crate::arguments::recipe_words::spell_out(&mut words, built_prompt_parser);
+    crate::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);
     let matches = parser.try_get_matches_from_mut(words)?;

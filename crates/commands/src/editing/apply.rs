@@ -2,11 +2,13 @@
 //! `peer/src/doors/apply` does the work.
 
 use clap::value_parser;
+use filters::vocabulary::{self, Lengths, PhotoSize, liked_name};
 use filters::{PictureFeature, Recipe};
 
-use crate::arguments::recipe_words::{liked_name, outline};
+use crate::arguments::recipe_words::{failure_of, open_form};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::nobody::NobodyFound;
+use crate::editing::versions::sizing::offer_stronger;
 use crate::prelude::*;
 #[doc(hidden)]
 pub use versions::person_search::finds_nobody;
@@ -27,6 +29,7 @@ pub const THREADS_MAX: u32 = 256;
 #[command(after_help = "Example:
   calotype apply sunset.jpg old.jpg sepia
   calotype apply scan.tif small.webp 'grayscale+resize:1024' --json
+  calotype apply sunset.jpg square.jpg black and white, crop square
   calotype apply wide.png soft.png blur:20 --threads 1 --tile 64
   calotype apply dance.gif painted.gif style:starry
   calotype apply beach.mp4 small.webp resize:480+sepia")]
@@ -112,18 +115,71 @@ impl Show for ApplyReport {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: NobodyFound = keys.read()?;
+        let nobody: NobodyFound = keys.read()?;
+        let ApplyKeys { hint } = keys.read()?;
         let mut page = self.page(paint, columns);
 
-        page.notes.extend(keys.line());
+        page.notes.extend(nobody.line());
+        page.notes.extend(hint.map(|hint| format!("{hint}\n")));
         Ok(page)
+    }
+}
+
+/// The added keys of `apply`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[doc(hidden)]
+pub struct ApplyKeys {
+    /// Offers a stronger recipe, if this one hardly shows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hint: Option<String>,
+}
+
+impl ReplyKeys for ApplyKeys {}
+
+impl ApplyKeys {
+    /// For the line `typed`, of which this is the report.
+    pub fn new(typed: &Apply, report: &ApplyReport) -> ApplyKeys {
+        let (from, to) = (typed.from.display().to_string(), typed.to.display().to_string());
+        let size = PhotoSize::new(report.width, report.height);
+
+        // The offered line writes the same file again, so it must not bring the location back.
+        let flags = Vec::from_iter(typed.strip_gps.then(|| "--strip-gps".to_owned()));
+        ApplyKeys {
+            hint: offer_stronger(
+                &typed.recipe,
+                size,
+                "calotype apply",
+                &[from.as_str(), to.as_str()],
+                &flags,
+            ),
+        }
     }
 }
 
 /// Checks the form of a recipe for an album, which the node reads in full.
 #[doc(hidden)]
 pub fn check_recipe_form(recipe: &str) -> Result<()> {
-    outline(recipe).map(drop).map_err(|error| Failure::new(Code::Usage, error.to_string(), error.hint()))
+    open_form(recipe).map(drop)
+}
+
+/// A typed recipe in the open form of `filters::vocabulary`.
+#[doc(hidden)]
+pub fn spell_recipe(recipe: &str) -> Result<String> {
+    open_form(recipe)
+}
+
+/// The steps that a text stands for in the gallery's editor, where lengths grow with the photo.
+#[doc(hidden)]
+pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
+    let wording = vocabulary::read(&[recipe]).map_err(|misread| failure_of(&misread))?;
+    Ok(vocabulary::complete(&wording.text(Lengths::Growing), photo))
+}
+
+/// Whether a node has refused a recipe because it is of a release that does not know `blur:auto`.
+#[doc(hidden)]
+pub fn is_refusal_of_auto(failure: &Failure) -> bool {
+    failure.code == Code::Usage && failure.message.contains(&format!("{:?} is not", vocabulary::AUTO))
 }
 
 /// Refuses `like:NAME`, which means nothing without an album.

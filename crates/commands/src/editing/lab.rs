@@ -77,7 +77,22 @@ impl std::fmt::Display for Order {
 /// Whether a typed recipe can only mean an algorithm, as it does not begin with the name of a filter.
 pub fn names_algorithm(text: &str) -> bool {
     let first_name = text.split([':', '+']).next().unwrap_or_default();
-    matches!(crate::arguments::recipe_words::outline(first_name), Err(RecipeError::UnknownFilter { .. }))
+    matches!(filters::vocabulary::outline(first_name), Err(RecipeError::UnknownFilter { .. }))
+}
+
+/// A typed recipe in the open form. It stays as it is if it is no recipe, or if the lab has an algorithm of that name, which comes
+/// before a word such as `sketch`.
+pub(crate) async fn spell_for_lab(node: &Handle, album: AlbumId, url: &str, typed: &str) -> String {
+    let Ok(recipe) = crate::arguments::recipe_words::open_form(typed) else { return typed.to_owned() };
+
+    if names_algorithm(typed)
+        && let Ok(call) = AlgorithmCall::parse(typed)
+        && let Ok(lab) = Box::pin(Lab::open(node, album, url, Order::Algorithm(call))).await
+    {
+        lab.leave().await;
+        return typed.to_owned();
+    }
+    recipe
 }
 
 /// A workload of this command at a job service: the images that it sends there, all for the same recipe of filters.

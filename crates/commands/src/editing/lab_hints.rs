@@ -4,7 +4,7 @@ use filters::Draft;
 use lab_client::AlgorithmCall;
 use messages::wording::{ALGORITHM_REFUSES, TEXT_FOR_ALGORITHM};
 
-use crate::arguments::recipe_words::strict_form;
+use crate::arguments::recipe_words::open_form;
 use crate::prelude::*;
 
 /// The hint for a job that has failed. The service gives no code for it, only the worker's message.
@@ -33,7 +33,7 @@ pub(super) fn ask_for_text(failure: Failure, recipe: &str) -> Failure {
 pub(super) fn warn_of_filter_in_text(recipe: &str) -> Option<String> {
     let call = AlgorithmCall::parse(recipe).ok().filter(|_| AlgorithmCall::is_in(recipe))?;
     let (_, last_step) = call.text.rsplit_once('+')?;
-    strict_form(last_step).parse::<Draft>().ok()?;
+    open_form(last_step).ok()?;
 
     let step = shorten(last_step, RECIPE_COLUMNS);
     Some(format!(

@@ -14,6 +14,8 @@ pub struct ParsedLine {
     /// The words after the program's name or the slash, for `resolver`.
     typed_words: Arc<[String]>,
     is_from_shell: bool,
+    /// Whether a person typed it at the prompt, and it is not a line of a script.
+    is_interactive: bool,
 }
 
 // `Control` holds a line, and was released with these two traits. clap's matches lack them only because the types of their values
@@ -31,6 +33,15 @@ impl ParsedLine {
     pub(crate) fn typed_as(self, words: &[OsString], is_from_shell: bool) -> Self {
         let typed_words = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
         ParsedLine { typed_words, is_from_shell, ..self }
+    }
+
+    pub(crate) fn typed_interactively(self) -> Self {
+        ParsedLine { is_interactive: true, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn is_interactive(&self) -> bool {
+        self.is_interactive
     }
 
     pub fn typed_words(&self) -> &[String] {

@@ -10,6 +10,7 @@
 //! | `/rateImage my photo.jpg 4` | the words `rateImage`, `my photo.jpg` and `4`, which the door then carries out |
 //! | `/removeImage my photo.jpg` | the line with quotes is offered, because the command deletes or the words have two readings |
 //! | `/getImages trip`, `/rateImage 4 a.jpg` | the line that was probably meant is offered |
+//! | `/filter a.jpg sepai and blur` | the failure names the step that is wrong, and offers the corrected line |
 //! | anything else | the failure stays as it is |
 //!
 //! A failure keeps its code in all cases. The few commands that would do something wrong with a line, instead of refusing it, ask
@@ -17,12 +18,14 @@
 //!
 //! `line.rs` tells the arguments from the flags, `grammar.rs` says what the arguments of each command are, `knowledge.rs` looks the
 //! words up, `readings.rs` fits them to the grammar, and `advice.rs` writes the hints for words that do not fit.
+//! `recipes.rs` explains a recipe that is wrong.
 
 mod advice;
 mod grammar;
 mod knowledge;
 mod line;
 mod readings;
+mod recipes;
 
 use self::advice::Adviser;
 use self::grammar::{Grammar, Slot, Thing};
@@ -130,17 +133,24 @@ impl RefusedLine {
             return Some(with_hint(hint));
         }
 
+        let wrong_recipe =
+            || recipes::explain_wrong_recipe(line, &self.grammar, knowledge, failure).map(Verdict::Refuse);
+
         if let Some(best) = best.filter(|reading| reading.is_certain()) {
             let rival = readings.get(1).filter(|other| best.is_rivalled_by(other));
             let is_as_typed = !best.joins_words() && rival.is_none();
-            return (!is_as_typed).then(|| self.judge_readings(line, best, rival, failure));
+            return if is_as_typed {
+                wrong_recipe()
+            } else {
+                Some(self.judge_readings(line, best, rival, failure))
+            };
         }
 
         // If the value of a flag names nothing, the failure is probably about that, and advice about the arguments would not fit it.
         if self.has_unknown_flag_value(knowledge) {
             return None;
         }
-        adviser.hint(best).map(with_hint)
+        wrong_recipe().or_else(|| adviser.hint(best).map(with_hint))
     }
 
     fn has_unknown_flag_value(&self, knowledge: &Knowledge) -> bool {

@@ -3,6 +3,8 @@
 //! A *reading* divides the words into *groups* of neighbours, one for each argument. `my photo.jpg 4` has the reading `my photo.jpg`
 //! and `4`, and also the reading `my`, `photo.jpg` and `4`. The reading whose groups name things most exactly is the best.
 
+use filters::vocabulary::{self, Lengths};
+
 use super::grammar::{Slot, Thing};
 use super::knowledge::Knowledge;
 use super::line::Line;
@@ -159,6 +161,10 @@ impl<'a> Reader<'a> {
         let words = self.line.words_at(positions);
         let is_single = words.len() == 1;
 
+        if thing == Thing::Recipe && !is_single {
+            return self.recipe_of_words(positions, &words);
+        }
+
         // These commands join their words themselves.
         let takes_all_words = matches!(thing, Thing::Text | Thing::Album);
         let text = if takes_all_words { words.join(" ") } else { self.line.joined(positions)? };
@@ -183,17 +189,33 @@ impl<'a> Reader<'a> {
             return Some(group);
         }
 
-        if thing == Thing::Recipe
-            && let Some(steps) = recipe_words::typed_steps(&words)
-        {
-            group.is_joined = steps.len() > 1;
-            group.value = steps.join("+");
-            return Some(group);
-        }
-
         group.fit =
             if is_single { self.fit_of_word(thing, &text)? } else { self.fit_of_words(thing, &words)? };
         Some(group)
+    }
+
+    /// Several words as one recipe.
+    fn recipe_of_words(&self, positions: &[usize], words: &[&str]) -> Option<Group> {
+        // In `/filter a.jpg wave blur`, the word `wave` is a style only if the album has no such image.
+        let first_word = *words.first()?;
+        let is_further_image = self.line.name == "filter"
+            && !self.line.has_flag("all")
+            && self.knowledge.meaning(first_word, NamedKind::Image).is_some()
+            && recipe_words::first_filter(first_word).is_none();
+
+        // A long list of files is not read as a recipe from each of its words on.
+        if is_further_image || (file_extension(first_word).is_some() && !first_word.contains(':')) {
+            return None;
+        }
+
+        Some(Group {
+            positions: positions.to_vec(),
+            value: vocabulary::read(words).ok()?.text(Lengths::LeftOut),
+            thing: Thing::Recipe,
+            fit: Fit::Exact,
+            is_joined: !recipe_words::is_read_as_one(words),
+            removed_image: None,
+        })
     }
 
     /// For one word that names nothing of the argument's kind.
@@ -207,7 +229,9 @@ impl<'a> Reader<'a> {
             Thing::Degrees => crate::notes::turn::quarter_turns(word).map(|_| Fit::Exact),
             Thing::Role => is_one_of(&["viewer", "contributor", "curator", "owner"]),
             // Only a job service knows its algorithms.
-            Thing::Recipe if word.contains([':', '+']) => Some(Fit::Exact),
+            Thing::Recipe if word.contains([':', '+']) || vocabulary::read(&[word]).is_ok() => {
+                Some(Fit::Exact)
+            }
             Thing::NewMember if names(NamedKind::Album) => Some(Fit::Unknown),
             _ if thing.may_be_new() && !self.is_whole_name_of_image(word) => Some(Fit::Exact),
             _ if thing.is_image() && looks_like_pattern(word) => Some(Fit::Exact),

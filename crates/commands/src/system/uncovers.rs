@@ -10,7 +10,7 @@ use node::loading::{AlbumUse, OneAlbum};
 use node::stacks::{self, Reach, Stacks};
 
 use crate::editing::filter::EditKind;
-use crate::editing::versions::read_recipe;
+use crate::editing::versions::read_open_recipe;
 use crate::history::undo::Undo;
 use crate::images::remove_image::Removal;
 use crate::outsiders::cuts::Edits;
@@ -184,7 +184,7 @@ async fn by_editor(
         return Ok(Vec::new());
     }
 
-    let Ok(recipe) = read_recipe(node, album_label.as_deref(), &recipe).await else {
+    let Ok(recipe) = read_open_recipe(node, album_label.as_deref(), &recipe).await else {
         return Ok(Vec::new());
     };
     let recipe = recipe.to_string();

@@ -3,7 +3,8 @@
 use crdt::ImageView;
 
 use super::show::{FileChoice, ShownImage, picture_file};
-use crate::editing::versions::read_recipe;
+use crate::editing::versions::read_open_recipe;
+use crate::editing::versions::sizing::recipe_for;
 use crate::editing::versions::upright::{Wording, upright};
 use crate::prelude::*;
 use crate::selection::image_choice::view_of_removed;
@@ -25,7 +26,7 @@ impl Command for PictureOf {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let recipe = match &self.recipe {
-            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?),
+            Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
             None => None,
         };
         let find_image = move |node: &Snapshot| {
@@ -35,6 +36,7 @@ impl Command for PictureOf {
                 let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
+            let recipe = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
             let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Editor));
             let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
             Ok::<_, Failure>((album.name().to_owned(), album.turn(&view.image.hash), view, recipe))

@@ -3,7 +3,11 @@
 
 use std::ffi::OsString;
 
+use filters::vocabulary::{self, PhotoSize};
+
+use crate::arguments::recipe_words::open_form;
 use crate::editing::nobody::NobodyFound;
+use crate::editing::versions::sizing::offer_stronger;
 use crate::prelude::*;
 use crate::viewing::show::Picture;
 
@@ -39,7 +43,7 @@ pub struct Preview {
 impl Preview {
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Checked here too, so that a wrong recipe is refused at once.
-        let parsed_recipe = crate::arguments::recipe_words::outline(&self.recipe);
+        let parsed_recipe = vocabulary::outline(&open_form(&self.recipe)?);
         let recipe =
             parsed_recipe.map_err(|wrong| Failure::new(Code::Usage, wrong.to_string(), wrong.hint()))?;
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
@@ -82,9 +86,15 @@ impl Show for PreviewReport {
             _ if self.small => format!("{recipe} of {source}, shown on its small preview\n"),
             _ => format!("{recipe} of {source}, {pixels}\n"),
         };
+
+        let size = PhotoSize::new(self.width, self.height);
+        let hint = offer_stronger(&self.recipe, size, "/preview", &[self.source.as_str()], &[]);
+        let mut notes = damage_note(&self.source, self.damaged.as_deref());
+        notes.extend(hint.map(|hint| format!("{hint}\n")));
+
         Page {
             out,
-            notes: damage_note(&self.source, self.damaged.as_deref()),
+            notes,
             // `/filter` takes no name that begins with `-`, not even after `--`.
             next: (self.path.is_none() && !self.source.starts_with('-')).then(|| {
                 // Whole, as they are meant to be typed.

@@ -9,7 +9,8 @@ use node::blobs::discard_if_damaged;
 use node::find::index::renewed_preview;
 
 use crate::common::transfers;
-use crate::editing::versions::read_recipe;
+use crate::editing::versions::read_open_recipe;
+use crate::editing::versions::sizing::recipe_for;
 use crate::editing::versions::upright::{Wording, upright};
 use crate::images::files::lend_copy;
 use crate::prelude::*;
@@ -124,7 +125,7 @@ impl Command for Picture {
             FileChoice { whole: file_choice.whole || has_detail, ..file_choice }
         };
         let recipe = match &self.recipe {
-            Some(text) => Some(read_recipe(node, self.album.as_deref(), text).await?),
+            Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
             None => None,
         };
         let find_images = move |node: &Snapshot| {
@@ -141,6 +142,7 @@ impl Command for Picture {
             };
             let turn_of = |view: &ImageView| album.turn(&view.image.hash);
             let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
+            let recipe = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
             let recipe = recipe.map(|recipe| upright(album, &view.image.hash, &recipe, Wording::Typed));
             let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
             Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))

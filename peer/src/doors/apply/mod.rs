@@ -7,6 +7,7 @@
 mod clip;
 mod clip_source;
 mod in_rows;
+mod sizing;
 mod still;
 
 use std::path::{Path, PathBuf};
@@ -23,7 +24,7 @@ use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
 use commands::NobodyFound;
 use commands::api::{self, ApplyReport, Code, Failure, Reply, Result};
-use commands::apply::{Apply, explain_missing_background, explain_missing_style};
+use commands::apply::{Apply, ApplyKeys, explain_missing_background, explain_missing_style};
 use commands::paths;
 use commands::ui::Ui;
 use decoder::Decoder;
@@ -79,14 +80,16 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     let Some(Applied { mut report, found_nobody }) = applied else { return Ok(CANCELLED) };
 
     if !ui.json
-        && let Ok(draft) = flags.recipe.parse::<Draft>()
+        && let Ok(draft) = filters::vocabulary::outline(&flags.recipe)
         && let Some(path) = draft.background_name()
     {
         report.recipe = api::with_background_name(&report.recipe, path);
     }
 
     let nobody_found = Vec::from_iter(found_nobody.then(|| flags.from.display().to_string()));
-    Ok(exit_code_of_output(ui.print_reply(&Reply::Applied(report).with_keys(&NobodyFound { nobody_found }))))
+    let keys = ApplyKeys::new(flags, &report);
+    let reply = Reply::Applied(report).with_keys(&NobodyFound { nobody_found }).with_keys(&keys);
+    Ok(exit_code_of_output(ui.print_reply(&reply)))
 }
 
 /// Applies the recipe and writes the file. Returns `None` if it was cancelled.
@@ -98,11 +101,13 @@ async fn apply(
 ) -> Result<Option<Applied>> {
     let Options { from, to, strip_gps, recipe, tile } = options;
     let (strip_gps, tile) = (*strip_gps, *tile);
-    commands::apply::refuse_looks(recipe)?;
-    let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
+    let recipe = commands::apply::spell_recipe(recipe)?;
+    commands::apply::refuse_looks(&recipe)?;
     let clip_kind = ClipKind::of(to);
     let still_media = still_format(from, to, clip_kind)?;
     let decoder = Decoder::own();
+    let recipe = Box::pin(sizing::fit_to_file(recipe, from, &decoder, stop)).await?;
+    let draft: Draft = recipe.parse().map_err(|error: RecipeError| error.failure())?;
     let Some(recipe) = complete_recipe(draft, &decoder, stop).await? else { return Ok(None) };
     let pool = Arc::new(pool);
     // A WebP can hold a still picture or a clip, so there the source decides.

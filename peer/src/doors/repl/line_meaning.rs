@@ -42,7 +42,7 @@ impl Prompt<'_> {
     }
 
     pub(super) fn read_command(&self, words: &[String]) -> Result<LineMeaning> {
-        let (parsed, parsed_line) = match commands::parse_line_with_flags(words) {
+        let (parsed, parsed_line) = match commands::parse_interactive_line(words) {
             Ok(parsed) => parsed,
             // clap reports `--help` as an error.
             Err(error) if commands::usage::is_answer(&error) => {

@@ -46,6 +46,8 @@ away    api/status
 away    api/stage
 away    api/trash
 away    api/filters
+away    api/recipe-words
+away    api/recipe
 visitor api/qr
 visitor api/browsers
 away    api/upload?name=b.bmp {}

@@ -21,16 +21,19 @@ mod report;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::FilterError;
+use filters::vocabulary;
 use node::together::{SharedWork, load_background};
 
 use self::flags::EditSwitches;
 use self::making::{VersionMaker, filter_images, filter_one};
-use self::plan::plan;
-use crate::arguments::recipe_words::{outline, strict_form};
+use self::plan::{Planned, Wanted, plan};
+use crate::arguments::offered_line::flag_with_value;
+use crate::arguments::recipe_words::open_form;
 use crate::editing::generated_background::BackgroundWish;
-use crate::editing::lab::{Lab, Order, names_algorithm};
+use crate::editing::lab::{Lab, Order, names_algorithm, spell_for_lab};
 use crate::editing::nobody::{NobodyFound, source_without_person, sources_without_person};
 use crate::editing::together;
+use crate::editing::versions::sizing::{offer_stronger, read_size};
 use crate::editing::versions::upright::{Wording, read_upright};
 use crate::editing::versions::{make_version, progress_reporter, read_recipe};
 use crate::images::adding::{
@@ -52,8 +55,11 @@ pub use crate::editing::together::Share;
 /// Add filtered versions of images; the originals do not change
 ///
 /// A recipe is one filter, written as FILTER[:parameters], or several filters joined with +. /filters lists the filters,
-/// and /preview shows the result without adding anything. `blur 3` means blur:3, and `blur` alone uses the value that
-/// /filters shows.
+/// and /preview shows the result without adding anything. Everyday words work too: `blur 3`, `black and white`,
+/// `rotate left`, `crop square`, `resize 50%`, and all names of the gallery's editor.
+///
+/// At the interactive prompt, a length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels.
+/// In scripts, in single commands and with --lab it is the value that /filters shows, and blur:auto asks for one that grows.
 ///
 /// Give the names of one or more images, or patterns such as 'IMG*'. With --all, the recipe is applied to every image that
 /// matches the selection flags. Patterns and --all select only originals, unless you use --filter. Images that already have
@@ -63,7 +69,8 @@ pub use crate::editing::together::Share;
 /// If you press Ctrl-C, the finished versions are kept. One /undo reverts the whole command.
 ///
 /// --show edits the photos. It appends the recipe to each photo's current edit, applies all the steps to the original, and
-/// makes the album show the result. An earlier crop is therefore kept. --separate adds the result as a separate photo, for
+/// makes the album show the result. An earlier crop is therefore kept. Among many photos, it skips those that would not
+/// change. --separate adds the result as a separate photo, for
 /// example to cut each print out of a scan. The step like:NAME copies the look of another photo.
 ///
 /// With --lab, a job service does the work (see docs/lab.md). As a check, this computer also computes one of the versions.
@@ -87,6 +94,7 @@ pub use crate::editing::together::Share;
   calotype filter anna.jpg 'background:dream:a beach' --lab http://studio:8480
   calotype filter --all style:starry --together
   /filter sunset.jpg sepia
+  /filter sunset.jpg black and white, then crop square
   /filter moon.jpg 'IMG_00*' auto
   /filter --all resize:1024 --by bob --name 'IMG*'")]
 pub struct Arguments {
@@ -166,7 +174,7 @@ impl Arguments {
         if self.lab.is_some() && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some()) {
             return Ok(());
         }
-        let Err(error) = outline(&strict_form(recipe)) else { return Ok(()) };
+        let Err(wrong_recipe) = open_form(recipe) else { return Ok(()) };
 
         // The last word is often no misspelt filter but the name of an image: the filter was forgotten, or came first.
         let looks_like_image =
@@ -178,7 +186,7 @@ impl Arguments {
             let hint = format!("it comes last, as in /filter {name} sepia; /filters lists them");
             Failure::new(Code::Usage, format!("no filter is named for {name}"), hint)
         } else {
-            Failure::new(Code::Usage, error.to_string(), error.hint())
+            wrong_recipe
         };
         Err(failure)
     }
@@ -236,7 +244,9 @@ impl Filter {
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
         let id = require_right_to_add(node, self.album.clone()).await?;
-        let recipe = read_recipe(node, self.album.as_deref(), &self.recipe).await?;
+        let text = open_form(&self.recipe)?;
+        let size = read_size(node, id, &self.name).await?;
+        let recipe = read_recipe(node, self.album.as_deref(), &vocabulary::complete(&text, size)).await?;
         let new_name = self.new_name.as_deref().map(check_image_name).transpose()?;
         let (source_name, source) = find_source(node, id, self.name, progress_sender).await?;
         let recipe = read_upright(node, id, source.hash, recipe, wording).await?;
@@ -255,7 +265,10 @@ impl Filter {
             }
         };
         let version = version.ok_or_else(|| FilterError::Cancelled.failure())?;
-        add_version(node, id, source_name, version, new_name).await
+
+        let hint = offer_stronger(&text, size, "/filter", &[source_name.as_str()], &[]);
+        let keys = FilterKeys { hint: hint.filter(|_| wording == Wording::Typed), ..FilterKeys::default() };
+        Ok(add_version(node, id, source_name, version, new_name).await?.with_keys(&keys))
     }
 }
 
@@ -279,6 +292,15 @@ impl FilterAtLab {
         let id = require_right_to_add(node, album.clone()).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
 
+        let mut recipe = Box::pin(spell_for_lab(node, id, &lab, &recipe)).await;
+        let mut hint = None;
+        if !names_algorithm(&recipe) && wording != Wording::Final {
+            let size = read_size(node, id, &name).await?;
+            hint =
+                offer_stronger(&recipe, size, "/filter", &[name.as_str()], &[flag_with_value("lab", &lab)]);
+            recipe = vocabulary::complete(&recipe, size);
+        }
+
         let (order, (source_name, source)) = match BackgroundWish::read(node, id, &recipe).await? {
             Some(wish) => {
                 let (source_name, source) = find_source(node, id, name, progress_sender).await?;
@@ -298,7 +320,7 @@ impl FilterAtLab {
         let lab = Lab::open(node, id, &lab, order).await?;
         let maker = VersionMaker::Lab(lab.clone());
         let version = filter_one(node, (source_name.clone(), source), progress_sender, &maker).await;
-        let lab_keys = FilterKeys { lab_notes: lab.notes(), ..FilterKeys::default() };
+        let lab_keys = FilterKeys { lab_notes: lab.notes(), hint, ..FilterKeys::default() };
         lab.leave().await;
 
         let version = version?.ok_or_else(|| FilterError::Cancelled.failure())?;
@@ -368,6 +390,9 @@ impl Command for FilterMany {
         // The current album may change while this command runs.
         self.album = Some(id.hex());
 
+        if let Some(lab) = &self.lab {
+            self.recipe = Box::pin(spell_for_lab(node, id, lab, &self.recipe)).await;
+        }
         if let Some(lab) = &self.lab
             && let Some(wish) = BackgroundWish::read(node, id, &self.recipe).await?
         {
@@ -381,14 +406,15 @@ impl Command for FilterMany {
         }
 
         let show = false;
-        let AddedVersions { report, lab_notes, .. } =
+        let AddedVersions { report, lab_notes, hint, .. } =
             self.add_versions(node, progress_sender, Wording::Typed, show).await?;
         let nobody_found = tokio::select! {
             names = sources_without_person(node, id, &report.made) => names,
             () = progress_sender.closed() => Vec::new(),
         };
 
-        let keys = FilterKeys { nobody: NobodyFound { nobody_found }, lab_notes, ..FilterKeys::default() };
+        let keys =
+            FilterKeys { nobody: NobodyFound { nobody_found }, lab_notes, hint, ..FilterKeys::default() };
         keys.add_to(report.into_result())
     }
 }
@@ -400,6 +426,8 @@ pub(crate) struct AddedVersions {
     pub command: Option<CommandId>,
     /// What a job service says about its results.
     pub lab_notes: Vec<String>,
+    /// Offers a stronger recipe, if this one hardly shows.
+    pub hint: Option<String>,
 }
 
 impl FilterMany {
@@ -426,14 +454,10 @@ impl FilterMany {
         show: bool,
     ) -> Result<AddedVersions> {
         let id = require_right_to_add(node, self.album.clone()).await?;
-        let order = match self.lab {
-            Some(_) => Order::read(node, self.album.as_deref(), &self.recipe).await?,
-            None => Order::Filters(read_recipe(node, self.album.as_deref(), &self.recipe).await?),
-        };
-        let order = order.with_background(node, id).await?;
+        let wanted = Wanted::read(node, self.album.as_deref(), &self.recipe, self.lab.is_some()).await?;
         let select = self.select;
-        let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &order, wording);
-        let (mut report, batches) = node.read_snapshot(find_images).await??;
+        let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &wanted, wording);
+        let Planned { mut report, batches, hint } = node.read_snapshot(find_images).await??;
 
         let mut versions = Vec::new();
         let mut lab_notes = Vec::new();
@@ -485,7 +509,7 @@ impl FilterMany {
         }));
         let read_entries = move |node: &mut Node| {
             report.made = entries_of(node, album_here(node, id)?, &outcome.added);
-            Ok::<_, Failure>(AddedVersions { report, command: outcome.command, lab_notes })
+            Ok::<_, Failure>(AddedVersions { report, command: outcome.command, lab_notes, hint })
         };
         node.with(read_entries).await?
     }

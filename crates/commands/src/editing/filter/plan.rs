@@ -2,25 +2,69 @@
 //! (the result of this recipe) already, and those that are not downloaded.
 
 use crdt::ImageView;
+use crdt::fact::Image;
+use filters::vocabulary::OpenRecipe;
+use lab_client::AlgorithmCall;
 
 use super::making::NamedImages;
 use super::{FailedVersion, FilteredImages, KnownVersion};
-use crate::editing::lab::Order;
+use crate::editing::lab::{Order, names_algorithm};
+use crate::editing::lab_hints::ask_for_text;
+use crate::editing::versions::read_open_recipe;
+use crate::editing::versions::sizing::{advise_stronger, recipe_for, size_of_photo, text_for_report};
 use crate::editing::versions::upright::Wording;
 use crate::prelude::*;
 use crate::selection::select::SelectFlags;
 
-/// Images that get the same order. Photos that are turned differently may need different ones.
+/// Images that get the same order. Photos of another size or with another turn may need different ones.
 type Batch = (Order, NamedImages);
+
+/// What is to be done with all images, before it is fitted to each.
+pub(super) enum Wanted {
+    Filters(OpenRecipe),
+    Algorithm(AlgorithmCall),
+}
+
+impl Wanted {
+    pub(super) async fn read(
+        node: &Handle,
+        album: Option<&str>,
+        text: &str,
+        has_lab: bool,
+    ) -> Result<Wanted> {
+        if has_lab && names_algorithm(text) {
+            return AlgorithmCall::parse(text).map(Wanted::Algorithm);
+        }
+
+        let recipe = read_open_recipe(node, album, text).await;
+        recipe
+            .map(Wanted::Filters)
+            .map_err(|failure| if has_lab { ask_for_text(failure, text) } else { failure })
+    }
+
+    fn order_for(&self, album: &Album, image: &Image) -> Result<Order> {
+        match self {
+            Wanted::Filters(recipe) => recipe_for(album, image, recipe).map(Order::Filters),
+            Wanted::Algorithm(call) => Ok(Order::Algorithm(call.clone())),
+        }
+    }
+}
+
+pub(super) struct Planned {
+    pub report: FilteredImages,
+    pub batches: Vec<Batch>,
+    /// Offers a stronger recipe, if this one hardly shows.
+    pub hint: Option<String>,
+}
 
 /// Finds the images that the command means, and returns those that are still to be filtered. The report has the others.
 pub(super) fn plan(
     node: &Snapshot,
     album: &Album,
     select: &SelectFlags,
-    order: &Order,
+    wanted: &Wanted,
     wording: Wording,
-) -> Result<(FilteredImages, Vec<Batch>)> {
+) -> Result<Planned> {
     let selected = select.find(node, album)?.views;
     // The source and the recipe of a version, with its name and hash. A version that was found to be wrong does not count.
     let known_version = |view: ImageView| {
@@ -31,12 +75,21 @@ pub(super) fn plan(
     let known_versions: BTreeMap<(BlobHash, String), (String, BlobHash)> =
         album.images().filter_map(known_version).collect();
     let (name, total) = (album.name().to_owned(), selected.len() as u64);
-    let recipe = order.to_string();
+    let (recipe, hint) = match wanted {
+        Wanted::Algorithm(call) => (call.to_string(), None),
+        Wanted::Filters(recipe) => {
+            let images = || selected.iter().map(|view| &view.image);
+            let hint =
+                advise_stronger(&recipe.to_string(), images().map(|image| size_of_photo(album, image)));
+            (text_for_report(album, images(), recipe), hint)
+        }
+    };
     let mut report = FilteredImages { album: name, recipe, total, ..FilteredImages::default() };
     let mut hashes = BTreeSet::new();
     let mut batches: BTreeMap<String, Batch> = BTreeMap::new();
     for view in selected {
-        let own_order = match order.upright(album, &view.image.hash, wording) {
+        let order = wanted.order_for(album, &view.image);
+        let own_order = match order.and_then(|order| order.upright(album, &view.image.hash, wording)) {
             Ok(own_order) => own_order,
             Err(Failure { code, message, hint, .. }) => {
                 report.failed.push(FailedVersion { source: view.name, code, message, hint });
@@ -64,5 +117,5 @@ pub(super) fn plan(
             report.total -= 1;
         }
     }
-    Ok((report, batches.into_values().collect()))
+    Ok(Planned { report, batches: batches.into_values().collect(), hint })
 }

@@ -74,6 +74,12 @@ pub(crate) struct FilterKeys {
     /// With `--lab`: what the job service says about its results, such as that an animation became a still picture.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lab_notes: Vec<String>,
+    /// With `--show` and many photos: those that were skipped because the recipe does not change them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unchanged: Vec<String>,
+    /// Offers a stronger recipe, if this one hardly shows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hint: Option<String>,
 }
 
 impl ReplyKeys for FilterKeys {}
@@ -88,6 +94,7 @@ impl FilterKeys {
             let links = self.public_links.join(", ");
             warnings.push(format!("new photos may be seen by whoever has {}", clean(&links)));
         }
+        warnings.extend(self.hint.clone());
         warnings
     }
 
@@ -96,14 +103,25 @@ impl FilterKeys {
         match result {
             Ok(reply) => Ok(reply.with_keys(self)),
             Err(mut failure) => {
+                failure.hint.extend(self.unchanged_text().map(|text| format!("; {text}")));
                 failure.hint.extend(self.warnings().iter().map(|warning| format!("; {warning}")));
                 Err(failure)
             }
         }
     }
 
+    fn unchanged_text(&self) -> Option<String> {
+        match self.unchanged.len() {
+            0 => None,
+            1 => Some("1 photo needs no change".to_owned()),
+            count => Some(format!("{count} photos need no change")),
+        }
+    }
+
     /// Ends the page of one image or of many.
     fn finish(&self, mut page: Page) -> Page {
+        page.out.extend(self.unchanged_text().map(|text| text + "\n"));
+
         if !self.edited.is_empty() {
             page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
             page.next = Some("/undo takes it back".to_owned());
@@ -121,8 +139,11 @@ impl FilteredImages {
         let Some(first) = self.failed.first().filter(|_| self.left == 0) else {
             return Ok(Reply::FilteredMany(self));
         };
-        let (failed_count, done_count) = (self.failed.len(), self.made.len() + self.already.len());
-        let mut failure = if done_count == 0 {
+        // Images that needed no change are in none of the lists, but count as done.
+        let failed_count = self.failed.len();
+        let is_nothing_done =
+            self.made.is_empty() && self.already.is_empty() && failed_count as u64 >= self.total;
+        let mut failure = if is_nothing_done {
             let message = match failed_count {
                 1 => format!("{}: {}", first.source, first.message),
                 count => format!("none of {count} images could be filtered"),

@@ -7,6 +7,7 @@
 
 mod at_lab;
 mod keep;
+mod proposals;
 mod state;
 
 use clap::Subcommand;
@@ -15,6 +16,7 @@ use node::stage::{self, Refusal};
 use tokio::time::{Instant, sleep};
 
 use self::keep::keep_result;
+use self::proposals::{fit_proposals, fit_vote};
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
 use self::state::{read_keys, read_state};
 use crate::arguments::when::parse_duration;
@@ -218,8 +220,12 @@ impl Stage {
             StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
             StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
             StageAct::Propose { recipes: typed_recipes, vote_ms } => {
+                let no_lab = None;
+                let (texts, hint) = Box::pin(fit_proposals(node, id, &typed_recipes, no_lab)).await?;
+                keys.hint = hint.filter(|_| wording == Wording::Typed);
+
                 let mut recipes = Vec::new();
-                for text in typed_recipes {
+                for text in texts {
                     recipes.push(read_recipe(node, album_label.as_deref(), &text).await?.to_string());
                 }
                 let recipes = upright_proposals(node, id, recipes, wording).await?;
@@ -227,6 +233,10 @@ impl Stage {
                 act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
             }
             StageAct::ProposeAtLab { recipes: typed_recipes, vote_ms, lab } => {
+                let (typed_recipes, hint) =
+                    Box::pin(fit_proposals(node, id, &typed_recipes, Some(lab.as_str()))).await?;
+                keys.hint = hint;
+
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
                 let recipes =
                     at_lab::read_recipes(node, id, &typed_recipes, vote_ms, &lab, progress_sender).await?;
@@ -239,7 +249,8 @@ impl Stage {
                 at_lab::remember_lab(node, id, recipes, &lab).await?;
             }
             StageAct::Vote { recipe } => {
-                let stored = at_lab::with_known_background(node, id, recipe.clone()).await?;
+                let fitted = Box::pin(fit_vote(node, id, &recipe)).await?;
+                let stored = at_lab::with_known_background(node, id, fitted).await?;
                 // A recipe that names an image was proposed with numbers in place of the name.
                 let stored = read_recipe(node, album_label.as_deref(), &stored)
                     .await

@@ -2,7 +2,8 @@
 //!
 //! It is replaced before a recipe is read, so albums never store it, and a later change of that photo changes no other.
 
-use crate::arguments::recipe_words::liked_name;
+use filters::vocabulary::liked_name;
+
 use crate::outsiders::cuts::{Edits, is_of_look};
 use crate::prelude::*;
 

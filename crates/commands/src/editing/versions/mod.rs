@@ -8,7 +8,9 @@
 mod like;
 mod of_algorithm;
 mod recipe;
+pub(crate) mod sizing;
 mod storing;
+pub(crate) mod unchanged;
 pub(crate) mod upright;
 
 use std::ops::ControlFlow;
@@ -22,6 +24,7 @@ use tokio::runtime::Handle as Runtime;
 use versions::VersionError;
 
 pub(crate) use self::of_algorithm::version_of_algorithm;
+pub(crate) use self::recipe::read_open_recipe;
 pub use self::recipe::read_recipe;
 pub use self::storing::store_version;
 pub(crate) use self::storing::store_version_as;

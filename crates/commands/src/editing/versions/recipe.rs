@@ -5,9 +5,11 @@
 //! For `background` it puts the image's hashes there.
 
 use decoder::explain::ExplainedError as _;
+use filters::vocabulary::{self, OpenRecipe};
 use filters::{Draft, FilterError, Recipe, RecipeError};
 
 use super::read_image_bytes;
+use crate::arguments::recipe_words::open_form;
 use crate::editing::apply::{explain_missing_background, explain_missing_style};
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
@@ -15,7 +17,24 @@ use crate::prelude::*;
 /// Reads a recipe that a person wrote for an album. The result has numbers instead of images' names, and is what is
 /// stored and sent: so nobody needs the named image to make the version again, unless it is the background.
 pub async fn read_recipe(node: &Handle, album_label: Option<&str>, text: &str) -> Result<Recipe> {
-    let text = super::like::spell_out_looks(node, album_label, text).await?;
+    read_open_recipe(node, album_label, text).await?.for_any_photo().ok_or_else(|| {
+        let message = "this recipe depends on the size of a photo, which is not known here";
+        Failure::new(Code::Usage, message, "give its lengths in pixels, as in resize:1500")
+    })
+}
+
+/// As [`read_recipe`], for a recipe that may still need the size of its photo (`sizing.rs`).
+pub(crate) async fn read_open_recipe(
+    node: &Handle,
+    album_label: Option<&str>,
+    text: &str,
+) -> Result<OpenRecipe> {
+    let text = super::like::spell_out_looks(node, album_label, &open_form(text)?).await?;
+    let recipe = Box::pin(look_up_pictures(node, album_label, &vocabulary::with_stand_ins(&text))).await?;
+    Ok(OpenRecipe::new(&text, recipe))
+}
+
+async fn look_up_pictures(node: &Handle, album_label: Option<&str>, text: &str) -> Result<Recipe> {
     let mut draft: Draft = text.parse().map_err(|error: RecipeError| error.failure())?;
     if let Some(name) = draft.background_name() {
         let explain = |failure| explain_missing_background(failure, name);

@@ -1,6 +1,7 @@
 //! Makes and stores the picture of one photo of an edit.
 
 use std::ops::ControlFlow;
+use std::sync::{Mutex, PoisonError};
 
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
@@ -10,7 +11,9 @@ use node::together::load_background;
 use versions::VersionError;
 use versions::finishing::{LastTouches, Resolution};
 
+use super::Attention;
 use crate::editing::filter::EditKind;
+use crate::editing::versions::unchanged::{Made, make_version_if_changed};
 use crate::editing::versions::{apply_with_progress, make_version, read_image_bytes, store_version};
 use crate::images::finished::{SourceFiles, find_source_facts};
 use crate::outsiders::cuts::Lineage;
@@ -30,6 +33,10 @@ pub(super) struct Job {
     pub recipe: Recipe,
     /// That of the result.
     pub lineage: Option<Lineage>,
+    /// The hash of the pixels of `base`, if that is not the source itself.
+    pub base_pixels: Option<[u8; 32]>,
+    /// Whether the new steps hide something. The album must record that, even where the box has the colour of the photo.
+    pub hides: bool,
 }
 
 /// The jobs of one command. No two have the same source.
@@ -37,14 +44,24 @@ pub(crate) struct Jobs {
     pub(super) album: AlbumId,
     pub(super) kind: EditKind,
     pub(super) by_source: BTreeMap<BlobHash, Job>,
+    attention: Attention,
+    /// The names of the photos that were skipped because their steps change nothing.
+    unchanged: Mutex<Vec<String>>,
 }
 
 impl Jobs {
-    pub(super) fn new(album: AlbumId, kind: EditKind, jobs: Vec<Job>) -> Self {
-        Jobs { album, kind, by_source: jobs.into_iter().map(|job| (job.source.hash, job)).collect() }
+    pub(super) fn new(album: AlbumId, kind: EditKind, attention: Attention, jobs: Vec<Job>) -> Self {
+        let by_source = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
+        Jobs { album, kind, by_source, attention, unchanged: Mutex::default() }
     }
 
-    /// Returns the entry of a version, also for a separate photo. `None` if the work was stopped.
+    pub(super) fn unchanged_names(&self) -> Vec<String> {
+        let mut names = self.unchanged.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        names.sort();
+        names
+    }
+
+    /// Returns the entry of a version, also for a separate photo. `None` if the work was stopped, or the photo needs no change.
     pub async fn make(
         &self,
         node: &Handle,
@@ -54,6 +71,18 @@ impl Jobs {
     ) -> Result<Option<Image>> {
         let job = &self.by_source[&source.hash];
         let recipe = load_background(node, self.album, job.recipe.clone()).await?;
+        if self.kind == EditKind::Show && self.attention == Attention::Many && !job.hides {
+            let made =
+                make_version_if_changed(node, source, recipe, job.base_pixels, progress_sender, on_progress);
+            return match Box::pin(made).await? {
+                Made::Version(image) => Ok(Some(*image)),
+                Made::Stopped => Ok(None),
+                Made::Unchanged => {
+                    self.unchanged.lock().unwrap_or_else(PoisonError::into_inner).push(job.name.clone());
+                    Ok(None)
+                }
+            };
+        }
         if self.kind == EditKind::Show {
             return make_version(node, source, recipe, progress_sender, on_progress).await;
         }

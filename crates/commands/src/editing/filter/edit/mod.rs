@@ -20,7 +20,7 @@ use super::report::FilterKeys;
 use super::{FailedVersion, FilteredImage, FilteredImages};
 use crate::editing::nobody::NobodyFound;
 use crate::editing::nobody::sources_without_person;
-use crate::editing::versions::read_recipe;
+use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::upright::Wording;
 use crate::images::adding::{check_image_name, entries_of, require_right_to_add};
 use crate::prelude::*;
@@ -64,7 +64,7 @@ impl EditPhotos {
         let EditPhotos { album, which, recipe, new_name, kind } = self;
         let id = require_right_to_add(node, album).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
-        let steps = read_recipe(node, Some(&id.hex()), &recipe).await?;
+        let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
 
         let make_plan = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -75,19 +75,25 @@ impl EditPhotos {
             };
             Ok::<_, Failure>(Planner::new(node, album, steps, kind, attention, wording).plan(views))
         };
-        let (mut report, jobs) = node.read_snapshot(make_plan).await??;
+        let (mut report, jobs, hint) = node.read_snapshot(make_plan).await??;
 
         let sources = jobs.iter().map(|job| (job.name.clone(), job.source.clone())).collect();
-        let jobs = Arc::new(Jobs::new(id, kind, jobs));
+        let jobs = Arc::new(Jobs::new(id, kind, attention, jobs));
         let mut made =
             filter_images(node, sources, progress_sender, &VersionMaker::Edits(jobs.clone())).await;
         report.failed.extend(made.failed);
-        report.left = made.left;
+
+        // A photo that needs no change gives no picture, like one whose work was stopped.
+        let unchanged = jobs.unchanged_names();
+        report.left = made.left.saturating_sub(unchanged.len() as u64);
 
         if let (Some(name), [(_, image)]) = (new_name, &mut made.versions[..]) {
             image.name = name;
         }
-        adding::add(node, jobs, made.versions, report).await
+        let mut edited = adding::add(node, jobs, made.versions, report).await?;
+        edited.keys.unchanged = unchanged;
+        edited.keys.hint = hint;
+        Ok(edited)
     }
 }
 

@@ -6,6 +6,7 @@ use codec::UndecodedMedia;
 use crdt::ImageView;
 use crdt::fact::Image;
 use filters::Recipe;
+use filters::vocabulary::OpenRecipe;
 use node::stacks::{self, Stacks};
 
 use super::job::Job;
@@ -14,8 +15,11 @@ use crate::arguments::offered_line::offered_line;
 use crate::common::transfers::{is_within_reach, not_here};
 use crate::editing::filter::EditKind;
 use crate::editing::filter::{FilteredImages, KnownVersion};
+use crate::editing::versions::sizing::{
+    advise_stronger, offer_stronger, recipe_for, size_of_photo, text_for_report,
+};
 use crate::editing::versions::upright::{Wording, upright};
-use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, is_of_look};
+use crate::outsiders::cuts::{Edits, GENERATIONS_MAX, has_cut, has_hide, is_of_look};
 use crate::outsiders::left_out::undecoded_kind;
 use crate::outsiders::{Grant, Outside, Withheld};
 use crate::prelude::*;
@@ -26,7 +30,7 @@ pub(super) struct Planner<'a> {
     stacks: Arc<Stacks>,
     edits: Edits<'a>,
     /// What the user has typed.
-    steps: Recipe,
+    steps: OpenRecipe,
     kind: EditKind,
     attention: Attention,
     wording: Wording,
@@ -36,7 +40,7 @@ impl<'a> Planner<'a> {
     pub fn new(
         node: &'a Snapshot,
         album: &'a Album,
-        steps: Recipe,
+        steps: OpenRecipe,
         kind: EditKind,
         attention: Attention,
         wording: Wording,
@@ -53,16 +57,13 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// The report has the photos that get no job.
-    pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>) {
-        let mut report = FilteredImages {
-            album: self.album.name().to_owned(),
-            recipe: self.steps.to_string(),
-            ..FilteredImages::default()
-        };
+    /// The report has the photos that get no job. The hint offers a stronger recipe, if this one will hardly show.
+    pub fn plan(&self, views: Vec<ImageView>) -> (FilteredImages, Vec<Job>, Option<String>) {
+        let mut report = FilteredImages { album: self.album.name().to_owned(), ..FilteredImages::default() };
         let is_of_many = self.attention == Attention::Many;
         let mut seen = BTreeSet::new();
         let mut jobs = Vec::new();
+        let mut bases = Vec::new();
 
         for view in views {
             let photo = self.stacks.top_above(&view.image.hash).and_then(|top| self.entry(&top));
@@ -74,6 +75,7 @@ impl<'a> Planner<'a> {
                 continue;
             }
             report.total += 1;
+            bases.push(base.clone());
 
             if is_film && self.kind == EditKind::Show {
                 let why = format!("{} is a film, and only photos can show an edit", photo.name);
@@ -94,7 +96,34 @@ impl<'a> Planner<'a> {
                 }
             }
         }
-        (report, jobs)
+
+        report.recipe = text_for_report(self.album, bases.iter().map(|base| &base.image), &self.steps);
+        let hint =
+            jobs.first().filter(|_| self.wording == Wording::Typed).and_then(|job| self.hint(job, &bases));
+        (report, jobs, hint)
+    }
+
+    fn hint(&self, first_job: &Job, bases: &[ImageView]) -> Option<String> {
+        let text = self.steps.to_string();
+        let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
+
+        match (bases, self.kind) {
+            ([base], EditKind::Show) => offer_stronger(
+                &text,
+                size_of_base(base),
+                "/undo and then /filter",
+                &[first_job.name.as_str()],
+                &["--show".to_owned()],
+            ),
+            ([base], EditKind::Separate) => offer_stronger(
+                &text,
+                size_of_base(base),
+                "/filter",
+                &[base.name.as_str()],
+                &["--separate".to_owned()],
+            ),
+            _ => advise_stronger(&text, bases.iter().map(size_of_base)),
+        }
     }
 
     fn entry(&self, file: &BlobHash) -> Option<ImageView> {
@@ -120,13 +149,14 @@ impl<'a> Planner<'a> {
     fn ends_with_steps(&self, base: &ImageView) -> bool {
         let texts =
             |recipe: &Recipe| -> Vec<String> { recipe.steps().iter().map(ToString::to_string).collect() };
-        let mut added = texts(&self.steps);
+        let Ok(own_steps) = recipe_for(self.album, &base.image, &self.steps) else { return false };
+        let mut added = texts(&own_steps);
         let mut present =
             self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
 
         if added.iter().all(|step| is_of_look(step)) {
             present.retain(|step| is_of_look(step));
-        } else if let Ok(steps) = upright(self.album, &base.image.hash, &self.steps, self.wording) {
+        } else if let Ok(steps) = upright(self.album, &base.image.hash, &own_steps, self.wording) {
             added = texts(&steps);
         }
         present.ends_with(&added)
@@ -134,7 +164,9 @@ impl<'a> Planner<'a> {
 
     fn job(&self, photo: &ImageView, base: ImageView) -> Result<Job> {
         let base_file = base.image.hash;
-        let steps = upright(self.album, &base_file, &self.steps, self.wording)?;
+        let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
+        let steps = recipe_for(self.album, &base.image, &self.steps)?;
+        let steps = upright(self.album, &base_file, &steps, self.wording)?;
         let lineage = self.edits.lineage(base_file).map(|lineage| lineage.followed_by(&steps.to_string()));
         let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
 
@@ -154,6 +186,8 @@ impl<'a> Planner<'a> {
             name: photo.name.clone(),
             photo: photo.image.hash,
             base: base_file,
+            base_pixels: base_pixels.filter(|_| source.hash != base_file),
+            hides: has_hide(&self.steps.to_string()),
             source,
             recipe,
             lineage,

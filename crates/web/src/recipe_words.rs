@@ -1,0 +1,53 @@
+//! Gives the gallery's editor the vocabulary of recipes, so that the page has no names, looks or rules of its own.
+
+use axum::body::Body;
+use axum::extract::Query;
+use axum::extract::rejection::QueryRejection;
+use filters::vocabulary::{self, PhotoSize};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use super::responses::{Answer, json_response, refuse_query, response};
+
+/// `GET api/recipe-words`. The labels are English, and the page translates them.
+pub async fn list_words() -> Answer {
+    let by_name = |labels: &[(&str, &str)]| -> Map<String, Value> {
+        labels.iter().map(|(name, label)| ((*name).to_owned(), json!(label))).collect()
+    };
+    let looks: Vec<Value> =
+        vocabulary::LOOKS.iter().map(|look| json!({ "label": look.label, "recipe": look.recipe })).collect();
+    let lengths: Map<String, Value> =
+        vocabulary::LENGTHS.iter().map(|length| (length.filter.to_owned(), json!(length.position))).collect();
+
+    let words = json!({
+        "filters": by_name(vocabulary::FILTER_LABELS),
+        "choices": by_name(vocabulary::CHOICE_LABELS),
+        "looks": looks,
+        "lengths": lengths,
+        "example_side": vocabulary::EXAMPLE_SIDE,
+        "style_side": vocabulary::STYLE_SIDE,
+    });
+    response("application/json", Body::from(words.to_string()))
+}
+
+#[derive(Deserialize)]
+pub struct RecipeQuery {
+    text: String,
+    /// The size of the photo's file, and the degrees by which it is shown turned.
+    width: u32,
+    height: u32,
+    #[serde(default)]
+    turn: u16,
+}
+
+/// `GET api/recipe`: the steps that a typed text stands for, with the numbers that suit a photo.
+pub async fn read_typed_recipe(query: Result<Query<RecipeQuery>, QueryRejection>) -> Answer {
+    let Ok(Query(RecipeQuery { text, width, height, turn })) = query else {
+        return refuse_query("there is no text, or the size is no number");
+    };
+
+    match commands::apply::recipe_for_editor(&text, PhotoSize::new(width, height).turned(turn)) {
+        Ok(recipe) => response("application/json", Body::from(json!({ "recipe": recipe }).to_string())),
+        Err(failure) => json_response(Err(failure)),
+    }
+}
