@@ -9,11 +9,11 @@ fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 
-/// Adds `wide.bmp`, whose long side is that of a phone's photo, and the small `a.bmp`.
+/// Adds `wide.bmp`, whose long side is that of a phone's photo, and the small `small.bmp`.
 fn add_photos(world: &World, home: &Home<'_>) {
     fs::write(world.path("wide.bmp"), bitmap(4000, 30)).unwrap();
-    fs::write(world.path("a.bmp"), bitmap(40, 30)).unwrap();
-    home.ok(&words("add-image wide.bmp a.bmp"));
+    fs::write(world.path("small.bmp"), bitmap(40, 30)).unwrap();
+    home.ok(&words("add-image wide.bmp small.bmp"));
 }
 
 fn recipe_of(home: &Home<'_>, line: &str) -> String {
@@ -37,25 +37,25 @@ fn the_recipe_begins_at_the_first_word_that_names_no_image() {
         ("resize 50%", "resize:20"),
         ("enhance 40%", "enhance:40"),
     ] {
-        assert_eq!(recipe_of(&alice, &format!("filter a.bmp {typed}")), stored);
-        assert_eq!(alice.json(&words(&format!("apply a.bmp out.png {typed}")))["recipe"], stored);
-        assert_eq!(alice.json(&words(&format!("preview a.bmp {typed}")))["recipe"], stored);
+        assert_eq!(recipe_of(&alice, &format!("filter small.bmp {typed}")), stored);
+        assert_eq!(alice.json(&words(&format!("apply small.bmp out.png {typed}")))["recipe"], stored);
+        assert_eq!(alice.json(&words(&format!("preview small.bmp {typed}")))["recipe"], stored);
     }
 
     for (typed, expected) in [
         ("rotate sideways", "rotate: angle \"sideways\""),
         ("brightness 999 sepia", "brightness: n 999 is out of range"),
-        ("sepai and blur", "calotype filter a.bmp sepia+blur"),
+        ("sepai and blur", "calotype filter small.bmp sepia+blur"),
         ("other sepia", "no image"),
     ] {
-        let run = alice.run(&words(&format!("filter a.bmp {typed}")), "");
+        let run = alice.run(&words(&format!("filter small.bmp {typed}")), "");
         assert!(run.code != 0 && run.err.contains(expected), "{typed}: {run:?}");
     }
 
     // `wave` is a style too.
     world.image("wave.bmp", 1);
     alice.ok(&words("add-image wave.bmp"));
-    let both = alice.json(&words("filter a.bmp wave invert edges"));
+    let both = alice.json(&words("filter small.bmp wave invert edges"));
     assert_eq!(both["recipe"], "invert+edges");
     assert_eq!(both["made"].as_array().unwrap().len(), 2);
 }
@@ -74,8 +74,8 @@ fn each_photo_gets_its_own_numbers() {
     assert_eq!(recipes, ["blur:2+crop:5,0,30,30", "blur:8+crop:1985,0,30,30"]);
 
     // Proportions are those that people see.
-    alice.ok(&words("turn a.bmp right"));
-    assert_eq!(recipe_of(&alice, "filter a.bmp crop 3:1"), "crop:15,0,10,30");
+    alice.ok(&words("turn small.bmp right"));
+    assert_eq!(recipe_of(&alice, "filter small.bmp crop 3:1"), "crop:15,0,10,30");
 
     alice.ok(&words("stage open wide.bmp"));
     let stage = alice.json(&words("stage propose black and white resize 50% blur:auto"));
@@ -101,7 +101,7 @@ fn a_single_command_keeps_its_pixels_and_offers_the_stronger_line() {
     }
     assert!(home.names().contains(&"wide.blur-2.webp".to_owned()));
 
-    for line in ["filter a.bmp blur", "filter wide.bmp blur:8"] {
+    for line in ["filter small.bmp blur", "filter wide.bmp blur:8"] {
         assert!(home.json(&words(line)).get("hint").is_none(), "{line}");
     }
 }
@@ -121,7 +121,7 @@ fn lengths_grow_at_the_interactive_prompt() {
     person.does("/filter wide.bmp sepia and box", "made wide.sepia+box-20.webp");
     person.does("/filter wide.bmp blur 3", "made wide.blur-3.webp");
     person.does("/filter wide.bmp ink", "made wide.resize-1500+style-ink.webp");
-    person.does("/filter a.bmp blur", "made a.blur-2.webp");
+    person.does("/filter small.bmp blur", "made small.blur-2.webp");
 }
 
 #[test]
@@ -131,9 +131,9 @@ fn among_many_a_photo_that_would_not_change_is_skipped_and_counted() {
     let alice = world.home("alice");
 
     // `enhance` leaves a single colour as it is.
-    fs::write(world.path("a.bmp"), bitmap(40, 30)).unwrap();
-    alice.ok(&words("apply a.bmp plain.png contrast:-100"));
-    alice.ok(&words("apply a.bmp hazy.png contrast:-60"));
+    fs::write(world.path("small.bmp"), bitmap(40, 30)).unwrap();
+    alice.ok(&words("apply small.bmp plain.png contrast:-100"));
+    alice.ok(&words("apply small.bmp hazy.png contrast:-60"));
     alice.ok(&words("add-image plain.png hazy.png"));
 
     let reply = alice.json(&words("filter --all enhance --show"));

@@ -32,6 +32,7 @@ pub fn routes(gallery: &Arc<Gallery>) -> Router<Arc<Gallery>> {
         .route("/api/tiles", get(timeline::list_tiles).layer(from_fn(without_members)))
         .route("/api/position/{hash}", get(timeline::find_position))
         .route("/api/image/{hash}", get(show_image))
+        .route("/api/recipe-words", get(crate::recipe_words::list_words))
         .route("/api/talk/{hash}", post(super::talk::talk))
         .route("/small/{hash}", get(picture_routes::send_small_picture))
         .route("/large/{hash}", get(picture_routes::send_large_picture).layer(from_fn(with_date)))

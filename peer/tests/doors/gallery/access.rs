@@ -30,6 +30,7 @@ guest   api/months
 guest   api/tiles
 guest   api/position/{hash}
 guest   api/image/{hash}
+guest   api/recipe-words
 guest   small/{hash}
 guest   large/{hash}
 guest   film/{hash}
@@ -46,7 +47,6 @@ away    api/status
 away    api/stage
 away    api/trash
 away    api/filters
-away    api/recipe-words
 away    api/recipe
 visitor api/qr
 visitor api/browsers
