@@ -11,6 +11,8 @@ import ts from "typescript";
 const SOURCES = ["crates/page/assets", "crates/commands/src/images/export_web/page"];
 /** The server translates the public texts of this file itself. */
 const SERVER_TEXTS = "crates/page/src/refusal.rs";
+/** The labels of filters and looks, which the page gets from the program. */
+const RECIPE_LABELS = "crates/filters/src/vocabulary/labels.rs";
 const CATALOGS = "crates/page/translations";
 
 /** A word with a capital, or a word beside another or beside a value. */
@@ -111,6 +113,7 @@ const filesIn = (folder) => readdirSync(folder, { withFileTypes: true }).flatMap
 const scripts = SOURCES.flatMap(filesIn).filter((path) => path.endsWith(".js") && !path.endsWith("core/language.js"));
 const words = process.argv.slice(2);
 for (const [, text] of readFileSync(SERVER_TEXTS, "utf8").matchAll(/^pub const \w+: &str =\s+"(.+)";$/gm)) texts.set(text, [text]);
+for (const [, text] of readFileSync(RECIPE_LABELS, "utf8").matchAll(/(?:\("\w+",|label:) "([^"]+)"/g)) texts.set(text, [text]);
 
 if (words[0] === "--missing") {
   scripts.forEach(readSource);

@@ -104,6 +104,16 @@
  */
 
 /**
+ * @typedef {object} RecipeWords
+ * @property {Record<string, string>} filters The English label of each filter.
+ * @property {Record<string, string>} choices The same for the words that `style` and `background` take.
+ * @property {{label: string, recipe: string}[]} looks
+ * @property {Record<string, number>} lengths By filter: which of its parameters counts pixels.
+ * @property {number} example_side The long side of a photo for which the catalog's examples look good.
+ * @property {number} style_side The long side to which a photo is reduced for a style.
+ */
+
+/**
  * The reply of each other route.
  * @typedef {{
  *   "api/home": Rust.HomeAnswer,
@@ -115,6 +125,8 @@
  *   "api/members": Rust.MemberList,
  *   "api/stage": Rust.StageAnswer,
  *   "api/filters": Rust.FilterList,
+ *   "api/recipe-words": RecipeWords,
+ *   "api/recipe": {recipe: string},
  *   "api/download": Rust.PreparedDownload,
  *   "api/guest-links": Rust.GuestLinkList,
  *   "api/guest-links/make": Rust.GuestLinkEntry,

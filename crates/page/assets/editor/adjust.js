@@ -30,7 +30,7 @@ export function adjustPanel({ catalog, draft }) {
     /** @param {number} value */
     const onInput = (value) => {
       const present = findStep();
-      const step = `${filter}:${[value, ...numbersOf(present).slice(1)].join(",")}`;
+      const step = present ? `${filter}:${[value, ...numbersOf(present).slice(1)].join(",")}` : catalog.grow(`${filter}:${value}`, draft.lastSide);
       const steps = value ? withStep(draft.steps, step) : draft.steps.filter((other) => other !== present);
       draft.set(steps, value ? steps.indexOf(step) : steps.length - 1, filter);
     };

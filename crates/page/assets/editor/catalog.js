@@ -4,6 +4,7 @@
 import { t } from "../core/language.js";
 import { clamp } from "./geometry.js";
 import { BEHIND, capitalize, filterOf, withoutBehind } from "./names.js";
+import { loadWords, words } from "./words.js";
 
 /** @typedef {import("../../replies.js").FilterList["filters"][number]} Filter */
 
@@ -52,7 +53,8 @@ export class Catalog {
 
   /** @param {import("../core/api.js").Api} api */
   static async load(api) {
-    return new Catalog((await api.get("api/filters")).filters);
+    const [{ filters }] = await Promise.all([api.get("api/filters"), loadWords(api)]);
+    return new Catalog(filters);
   }
 
   /** @param {string} step */
@@ -79,7 +81,7 @@ export class Catalog {
         min,
         max,
         isWhole: Number.isInteger(min) && max > 10,
-        isPixels: name === "R" || name === "SIGMA" || filter.name === "pixelate",
+        isPixels: words.lengths[filter.name] === index,
       };
     });
     return parameters.every(({ value }) => Number.isFinite(value)) ? parameters : [];
@@ -97,6 +99,15 @@ export class Catalog {
       isPixels ? clamp(Number((value * factor).toFixed(isWhole ? 0 : 1)), min, max) : value,
     );
     return withValues(step, values);
+  }
+
+  /**
+   * A step of the catalog with the length that suits a picture with this long side.
+   * @param {string} step
+   * @param {number} side
+   */
+  grow(step, side) {
+    return this.scale(step, Math.max(1, side / words.example_side));
   }
 }
 

@@ -4,6 +4,7 @@ import { button, fill, h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { recipeName, stepsOf } from "./names.js";
 import { quickRecipe } from "./pictures.js";
+import { forAnySize } from "./style_size.js";
 import { openWorkbench } from "./workbench.js";
 
 /** @typedef {{api: import("../core/api.js").Api, image: {hash: string, name: string}, title?: string, yes?: string}} Options */
@@ -17,7 +18,7 @@ const CHOSEN_SIDE = 160;
  * @returns {Promise<string | null>}
  */
 export function chooseRecipe({ api, image, title = t("Choose filters"), yes = t("Apply") }) {
-  return openWorkbench(api, image, { title, yes, mayCrop: false, finish: (draft) => draft.recipe });
+  return openWorkbench(api, image, { title, yes, mayCrop: false, finish: (draft) => forAnySize(draft.steps, draft.side).join("+") });
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { countGeometrySteps, fileSize, photoAfter, readGeometry, resultSize, splitGeometry, writeGeometry } from "./geometry.js";
 import { inEditorsOrder, isBox, isGeometry } from "./placing.js";
+import { withSizeForStyle } from "./style_size.js";
 
 /** @import { Geometry } from "./geometry.js" */
 
@@ -9,6 +10,9 @@ import { inEditorsOrder, isBox, isGeometry } from "./placing.js";
 export const BOXES_MAX = 64;
 export const RECIPE_BYTES_MAX = 256;
 export const STEPS_MAX = 16;
+
+/** The gesture of a recipe that is typed. Its steps are taken as they are. */
+export const TYPING = "typing";
 
 export class Draft {
   /** @type {string[]} */
@@ -76,6 +80,12 @@ export class Draft {
     return Math.max(width, height);
   }
 
+  /** The long side in pixels of what a further filter gets. */
+  get lastSide() {
+    const sides = this.#steps.flatMap((step) => /^resize:(\d+)$/.exec(step)?.[1] ?? []);
+    return Number(sides.at(-1) ?? this.side);
+  }
+
   /** @param {() => void} listener Is called now, and after each change. */
   follow(listener) {
     this.#listeners.push(listener);
@@ -88,6 +98,16 @@ export class Draft {
    * @param {string} gesture Changes in a row by the same gesture, such as a slider's, are undone as one.
    */
   set(steps, selected = steps.length - 1, gesture = "") {
+    if (gesture !== TYPING) {
+      const { width, height } = resultSize(this.photo, steps);
+      const fitted = withSizeForStyle(this.#steps, steps, Math.max(width, height));
+
+      // The selected step moves if one before it has come or gone.
+      const firstMoved = steps.findIndex((step, index) => step !== fitted[index]);
+      if (firstMoved >= 0 && firstMoved <= selected) selected += fitted.length - steps.length;
+      steps = fitted;
+    }
+
     if (steps.join("+") !== this.recipe) {
       if (!gesture || gesture !== this.#gesture) this.#history.push(this.#steps);
       this.#gesture = gesture;

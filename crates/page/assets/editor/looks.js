@@ -12,6 +12,7 @@ import { hasFixedPlace, withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
 import { fitsAnyPhoto } from "./placing.js";
 import { builtInLooks, recentLooks, withoutBuiltInLook } from "./presets.js";
+import { isStyle } from "./style_size.js";
 
 /** @import { Session } from "./workbench.js" */
 
@@ -32,8 +33,6 @@ const ADJUSTMENTS = ["auto", "brightness", "autolevels", "gamma", "levels", "cla
 const WITHOUT_PICTURE = ["crop", "straighten", "unskew", "hide", ...SLIDERS.keys()];
 const TAKE_A_PHOTO = ["transfer", "style", "background"];
 const GOOD_BEHIND = ["grayscale", "pencil", "style:starry"];
-/** The long side in pixels of a photo for which the lengths in the catalog's examples look good. */
-const EXAMPLE_SIDE = 1000;
 
 /** @param {string} step */
 function groupOf(step) {
@@ -118,7 +117,8 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
     else if (filter.name === "rotate") draft.setGeometry(turned(draft.geometry, 1));
     else if (isChosen && draft.selected >= 0) draft.select(present);
     else if (filter.name === "resize") put(`resize:${Math.ceil(draft.side / 2)}`);
-    else put(catalog.scale(step, Math.max(1, draft.side / EXAMPLE_SIDE)));
+    // Another look takes the place of a style, and the photo then has its full size again.
+    else put(catalog.grow(step, kindOf(step) === "look" && draft.selected >= 0 && draft.steps.some(isStyle) ? draft.side : draft.lastSide));
     // The sliders may have taken its place.
     element.scrollIntoView({ block: "nearest", inline: "nearest" });
   };

@@ -1,101 +1,12 @@
-// What steps and recipes are called on the page. A filter that is not listed here is called as in a recipe.
+// What steps and recipes are called on the page. Until `words.js` has loaded the labels, a filter is called as in a recipe.
 
 import { t } from "../core/language.js";
 import { backgroundOf, withBackgroundName } from "./backgrounds.js";
+import { labelOf, words } from "./words.js";
 import { withoutUprightTurns } from "./upright.js";
 
 /** The filter that applies another one only to what is behind people, as it begins a step. */
 export const BEHIND = "backdrop:";
-
-/** @type {Map<string, string>} */
-const NAMES = new Map(
-  Object.entries({
-    enhance: t("Enhance"),
-    balance: t("White balance"),
-    exposure: t("Exposure"),
-    unfade: t("Old print"),
-    straighten: t("Straighten"),
-    unskew: t("Perspective"),
-    hide: t("Hide|a face"),
-    auto: t("Auto"),
-    brightness: t("Brightness"),
-    contrast: t("Contrast"),
-    saturation: t("Saturation"),
-    warmth: t("Warmth"),
-    shadows: t("Shadows"),
-    highlights: t("Highlights|light parts"),
-    levels: t("Levels"),
-    equalize: t("Equalize"),
-    vignette: t("Vignette"),
-    sharpen: t("Sharpen"),
-    blur: t("Blur"),
-    sepia: t("Sepia"),
-    cartoon: t("Cartoon"),
-    pencil: t("Pencil"),
-    edges: t("Edges"),
-    pixelate: t("Pixelate"),
-    crop: t("Crop"),
-    resize: t("Resize"),
-    grayscale: t("Black and white"),
-    invert: t("Negative"),
-    gamma: t("Midtones"),
-    autolevels: t("Auto levels"),
-    clahe: t("Local contrast"),
-    posterize: t("Few colours"),
-    threshold: t("Two tones"),
-    transfer: t("Colours of a photo"),
-    style: t("Style of a photo"),
-    box: t("Box blur"),
-    median: t("Remove specks"),
-    oil: t("Oil paint"),
-    kuwahara: t("Flat strokes"),
-    flip: t("Mirror"),
-    rotate: t("Turn"),
-    background: t("Other background"),
-  }),
-);
-
-/** The words that `style` and `background` take. */
-const CHOICES = new Map(
-  Object.entries({
-    pastel: t("Pastel"),
-    poster: t("Poster"),
-    ink: t("Ink"),
-    neon: t("Neon"),
-    canvas: t("Canvas"),
-    fresco: t("Fresco"),
-    cells: t("Cells"),
-    velvet: t("Velvet"),
-    watercolor: t("Watercolour"),
-    leaves: t("Leaves"),
-    copper: t("Copper"),
-    woodcut: t("Woodcut"),
-    haze: t("Haze"),
-    jungle: t("Jungle"),
-    frost: t("Frost"),
-    glass: t("Glass"),
-    crayon: t("Crayon"),
-    weave: t("Weave"),
-    sand: t("Sand"),
-    starry: t("Starry"),
-    ember: t("Ember"),
-    patches: t("Patches"),
-    charcoal: t("Charcoal"),
-    dusk: t("Dusk"),
-    wave: t("Wave"),
-    mosaic: t("Mosaic"),
-    white: t("White"),
-    gray: t("Grey"),
-    black: t("Black"),
-    red: t("Red"),
-    orange: t("Orange"),
-    yellow: t("Yellow"),
-    green: t("Green"),
-    blue: t("Blue"),
-    purple: t("Purple"),
-    pink: t("Pink"),
-  }),
-);
 
 /** @type {(step: string) => string} */
 export const filterOf = (step) => step.split(":")[0].toLowerCase();
@@ -128,10 +39,10 @@ export function stepName(step) {
   const filter = filterOf(step);
   // A longer word, or one with other signs, names or describes a photo.
   const word = /^\w+:([a-z]{1,12})$/.exec(step)?.[1];
-  const choice = word && (CHOICES.get(word) ?? capitalize(word));
+  const choice = word && (labelOf(words.choices, word) ?? capitalize(word));
   if (choice && filter === "style") return choice;
   if (word && filter === "background") return word === "none" ? t("No background") : t("Background: {colour}", { colour: choice });
-  return NAMES.get(filter) ?? capitalize(filter);
+  return labelOf(words.filters, filter) ?? capitalize(filter);
 }
 
 /**

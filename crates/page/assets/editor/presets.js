@@ -6,15 +6,10 @@ import { isAlgorithm, recipeName, stepsOf } from "./names.js";
 import { withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
 import { fitsAnyPhoto } from "./placing.js";
+import { translateLabel, words } from "./words.js";
 
 /** @import { Session } from "./workbench.js" */
 
-const BUILT_IN = new Map([
-  [t("Vivid"), ["shadows:20", "contrast:8", "saturation:30"]],
-  [t("Golden"), ["shadows:25", "warmth:35", "saturation:10"]],
-  [t("Soft"), ["contrast:-15", "warmth:15", "saturation:-20"]],
-  [t("Classic"), ["contrast:15", "grayscale", "vignette:35"]],
-]);
 /** So many of the newest versions are searched for looks. */
 const VERSIONS_READ = 200;
 const RECENT_LOOKS_MAX = 6;
@@ -27,7 +22,7 @@ const hasLook = (steps, look) => look.every((step) => steps.includes(step));
  * @param {string[]} steps
  */
 export function withoutBuiltInLook(steps) {
-  const look = [...BUILT_IN.values()].find((look) => hasLook(steps, look));
+  const look = words.looks.map(({ recipe }) => stepsOf(recipe)).find((look) => hasLook(steps, look));
   return steps.filter((step) => !look?.includes(step));
 }
 
@@ -37,7 +32,10 @@ export function withoutBuiltInLook(steps) {
  */
 export function builtInLooks(session, isOtherLook) {
   const keptSteps = () => withoutBuiltInLook(session.draft.steps).filter((step) => !isOtherLook(step));
-  return [...BUILT_IN].map(([name, look]) => presetButton(session, name, look, () => look.reduce(withStep, keptSteps())));
+  return words.looks.map(({ label, recipe }) => {
+    const look = stepsOf(recipe);
+    return presetButton(session, translateLabel(label), look, () => look.reduce(withStep, keptSteps()));
+  });
 }
 
 /**

@@ -11,6 +11,8 @@ import { recipeName } from "./names.js";
 import { listenForGray } from "./pick_gray.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "./pictures.js";
 import { isGeometry } from "./placing.js";
+import { isStyle } from "./style_size.js";
+import { words } from "./words.js";
 
 /** Milliseconds for which the draft must rest before the whole photo is filtered. */
 const REST_MS = 400;
@@ -61,7 +63,9 @@ export class Preview {
     let isExact = false;
     while (this.#tried !== draft.recipe && !signal.aborted) {
       const recipe = (this.#tried = draft.recipe);
-      const quick = quickRecipe(catalog, draft.photo, draft.steps);
+      // On a smaller copy a style would give a painting that the saved photo is not.
+      const needsFullSize = draft.steps.some(isStyle) && draft.side > words.style_side;
+      const quick = needsFullSize ? null : quickRecipe(catalog, draft.photo, draft.steps);
       try {
         if (!recipe) await this.#show(api.picture("large", draft.photo), recipe);
         else if (quick) await this.#load(quick, recipe, quick === recipe ? this.#side() : QUICK_SIDE, signal);

@@ -3,6 +3,8 @@
 import { h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { stopsOf, withValues } from "./catalog.js";
+import { TYPING } from "./draft.js";
+import { fileSize } from "./geometry.js";
 import { BEHIND, filterOf, stepName, stepsOf, withoutBehind } from "./names.js";
 import { slider } from "./slider.js";
 
@@ -104,25 +106,54 @@ export function stepSliders({ catalog, draft }) {
 
 /**
  * @param {Session} session
- * @returns {{element: HTMLElement, input: HTMLInputElement, read: () => void}} `read` takes what was typed without the usual pause.
+ * @returns {{element: HTMLElement, input: HTMLInputElement, read: () => Promise<void>}} `read` takes what was typed without the usual pause.
  */
-export function recipeField({ draft, signal }) {
+export function recipeField({ api, draft, signal }) {
   const props = { type: "text", placeholder: "sepia+blur:2", autocomplete: "off", autocapitalize: "off", "aria-describedby": "editor-error" };
   const input = h("input", props);
   input.spellcheck = false;
   let timer = 0;
+  /** The recipe that the words in the field stand for, while they are other words. */
+  let meantRecipe = "";
+  let spelling = Promise.resolve();
+
+  /**
+   * Has the program write the draft's words as steps. If they are no recipe, the preview says why.
+   * @param {string} text
+   */
+  const spellOut = async (text) => {
+    const answer = await api.get("api/recipe", { text, ...fileSize(draft.photo), turn: draft.photo.turn }, signal).catch(() => null);
+    if (!answer || draft.recipe !== text || answer.recipe === text) return;
+
+    const steps = stepsOf(answer.recipe);
+    meantRecipe = answer.recipe;
+    draft.set(steps, steps.length - 1, TYPING);
+  };
+
   const read = () => {
     clearTimeout(timer);
     const steps = stepsOf(input.value);
-    if (steps.join("+") !== draft.recipe && !signal.aborted) draft.set(steps, steps.length - 1, "typing");
+    if (![steps.join("+"), meantRecipe || null].includes(draft.recipe) && !signal.aborted) {
+      draft.set(steps, steps.length - 1, TYPING);
+      if (steps.length) spelling = spellOut(draft.recipe);
+    }
+    return spelling;
   };
   input.addEventListener("input", () => {
+    meantRecipe = "";
     clearTimeout(timer);
     timer = setTimeout(read, TYPING_MS);
   });
   input.addEventListener("change", read);
-  draft.follow(() => {
-    if (stepsOf(input.value).join("+") !== draft.recipe) input.value = draft.recipe;
-  });
+
+  // Words stay as they are while they are typed.
+  const showDraft = () => {
+    const isBeingTyped = document.activeElement === input && meantRecipe !== "" && meantRecipe === draft.recipe;
+    if (isBeingTyped || stepsOf(input.value).join("+") === draft.recipe) return;
+    input.value = draft.recipe;
+    meantRecipe = "";
+  };
+  input.addEventListener("blur", () => meantRecipe && showDraft());
+  draft.follow(showDraft);
   return { element: h("label", { class: "editor-recipe" }, h("span", { class: "muted" }, t("As text")), input), input, read };
 }

@@ -42,6 +42,9 @@ import { recipeField, stepList, stepSliders } from "./steps.js";
  */
 
 const [ADJUST, CROP, HIDE] = [t("Adjust"), t("Crop"), t("Hide|a face")];
+const MORE = GROUPS.at(-1);
+/** As in `editor.css`. A phone has room for the field "As text" only under More. */
+const PHONE = "(max-width: 699.98px) and (orientation: portrait), (max-height: 499.98px) and (orientation: landscape)";
 let isOpen = false;
 
 /**
@@ -93,6 +96,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
 
   const problem = h("p", { id: "editor-error", class: "problem", role: "alert" });
   const recipe = recipeField(session);
+  const isPhone = matchMedia(PHONE).matches;
   const preview = new Preview(session, (error) => {
     fill(problem, error && errorText(error));
     isRecipeWrong = error?.code === "usage";
@@ -109,6 +113,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
   const tabs = tabList(panels, (shown) => {
     preview.element.hidden = tools.has(shown);
     sliders.hidden = tools.has(shown) || shown === ADJUST;
+    recipe.element.hidden = isPhone && shown !== MORE;
     for (const [name, tool] of tools) tool.area.hidden = name !== shown;
     showDraft();
   });
@@ -131,8 +136,8 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
     onGeometry: () => mayCrop && tabs.show(CROP, true),
     onStep: () => sliders.hidden && tabs.show(GROUPS[0]),
   });
-  const below = h("div", { class: "editor-below" }, sliders, steps, recipe.element, problem);
-  const panel = h("div", { class: "editor-panel" }, tabs.list, tabs.panel, below);
+  const below = h("div", { class: "editor-below" }, sliders, steps, !isPhone && recipe.element, problem);
+  const panel = h("div", { class: "editor-panel" }, tabs.list, tabs.panel, isPhone && recipe.element, below);
   const main = h("div", { class: "editor-main" }, canvas, extra?.(session, () => !!draft.recipe && !isRecipeWrong));
   const element = h("dialog", { class: "editor", "aria-label": title, on: { keydown } }, bar, main, panel);
 
@@ -160,16 +165,16 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
 
   async function tryFinishing() {
     if (isFinishing) return;
-    recipe.read();
-    if (yesButton.disabled) return;
+    await recipe.read();
+    if (isFinishing || yesButton.disabled) return;
     result = await whileLocked(() => finish(draft, signal));
     if (result !== null) element.close();
   }
 
   async function trySavingAsNew() {
     if (isFinishing || !saveAsNew) return;
-    recipe.read();
-    if (await whileLocked(() => saveAsNew(draft, signal))) savedAsNew = draft.recipe;
+    await recipe.read();
+    if (!isFinishing && await whileLocked(() => saveAsNew(draft, signal))) savedAsNew = draft.recipe;
   }
 
   /**

@@ -147,8 +147,12 @@ async function filter({ api, images }) {
   const recipe = await chooseRecipe({ api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
   if (!recipe) return;
   const work = withProgress(t("Working…"), (options) => api.run("filter", { recipe, on_shown: true }, stills, options));
-  return change(api, work, ({ done, already: { length } }) =>
-    [done && tn(done, "Made {n} version", "Made {n} versions"), length && tn(length, "{n} version was there already", "{n} versions were there already")]
+  return change(api, work, ({ done, already: { length }, unchanged = [] }) =>
+    [
+      done && tn(done, "Made {n} version", "Made {n} versions"),
+      length && tn(length, "{n} version was there already", "{n} versions were there already"),
+      unchanged.length && tn(unchanged.length, "{n} photo needs no change", "{n} photos need no change"),
+    ]
       .filter(Boolean)
       .join(" · "));
 }

@@ -7,6 +7,7 @@ import { bytes } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
 import { isAlgorithm, recipeName, recipeText, stepName, stepsOf } from "../editor/names.js";
+import { loadWords, words as recipeWords } from "../editor/words.js";
 import { redrawer, write } from "./talk.js";
 
 /** @typedef {import("./image.js").Entry} Entry */
@@ -93,7 +94,7 @@ export function stackSection(subject, onOpen) {
     const describe = (/** @type {Entry} */ other) => `${PART_NAMES[other.stack?.part ?? "version"]} · ${bytes(other.size ?? 0)}`;
     const hasStack = Boolean(source || versions.length || others.length);
     element.hidden = !hasStack && !image.recipe;
-    redraw([recipesIn(details).map(recipeText), image.verified, source, versions, others], () => [
+    redraw([recipesIn(details).map(recipeText), recipeWords.looks.length, image.verified, source, versions, others], () => [
       image.recipe && making(image),
       image.recipe && source === null && h("p", { class: "muted" }, t("Its original is not in the album any more.")),
       hasStack && h("h3", null, t("Versions and files")),
@@ -110,6 +111,7 @@ export function stackSection(subject, onOpen) {
     show(details) {
       inSight = details;
       draw(details);
+      if (recipesIn(details).some(Boolean)) loadWords(api).then(() => draw(inSight), () => {});
       // A guest's link may not include the photo that is the background.
       if (!me.guest) loadBackgrounds(api, recipesIn(details)).then(() => draw(inSight));
     },

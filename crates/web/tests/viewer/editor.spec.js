@@ -18,7 +18,7 @@ async function edit({ page, open }, album, name) {
   const editor = page.locator("dialog.editor");
   return {
     editor,
-    recipe: editor.getByRole("textbox", { name: "As text" }),
+    recipe: editor.getByLabel("As text"),
     button: (name) => editor.getByRole("button", { name, exact: true }),
     tab: (name) => editor.getByRole("tab", { name }).click(),
     settled: () => expect(editor.locator("[aria-busy]")).toHaveCount(0),
@@ -464,4 +464,48 @@ test("the preview of a large photo skips what it cannot follow, and saving can b
   await recipe.press("Control+s");
   await expect(editor).toHaveCount(0);
   expect((await versionsOf(album)).map((version) => version.recipe)).toEqual(["invert"]);
+});
+
+test("on a large photo lengths grow, a style brings its size, and typed words become steps", async ({ page, open, newAlbum, isMobile }) => {
+  const path = join(newFolder(), "wide.jpg");
+  execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc2=3000x600", "-frames:v", "1", path]);
+  const album = await newAlbum({ photos: 0, files: [path] });
+  const { editor, recipe, button, tab, settled } = await edit({ page, open }, album, "wide.jpg");
+  await expect(recipe).toBeVisible({ visible: !isMobile });
+
+  await button("Enhance").click();
+  await editor.getByRole("slider", { name: "Amount" }).fill("40");
+  await expect(recipe).toHaveValue("enhance:40");
+  await shot(page, "editor-enhance");
+  await button("Remove Enhance").click();
+
+  // The page and the program must come to the same lengths.
+  await tab("More");
+  await button("Blur").click();
+  await expect(recipe).toHaveValue("blur:6");
+  await recipe.fill("black and white, then blur");
+  await expect(button("Remove Black and white")).toBeVisible();
+  await expect(button("Remove Blur")).toBeVisible();
+  await expect(recipe, "words stay while they are typed").toHaveValue("black and white, then blur");
+  await recipe.blur();
+  await expect(recipe).toHaveValue("grayscale+blur:6");
+  await settled();
+  await checkAccessible(page);
+  await shot(page, "editor-more");
+  await recipe.fill("");
+
+  await tab("Styles");
+  await button("Pastel").click();
+  await expect(recipe).toHaveValue("resize:1500+style:pastel");
+  await button("Remove Pastel").click();
+  await expect(recipe, "the size goes with the style").toHaveValue("");
+  await button("Pastel").click();
+  await button("Remove Resize").click();
+  await expect(recipe).toHaveValue("style:pastel");
+  await button("Undo the last change").click();
+  await button("Poster").click();
+  await settled();
+  await button("Save").click();
+  await expect(editor).toHaveCount(0);
+  expect((await versionsOf(album)).map((version) => version.recipe)).toEqual(["resize:1500+style:poster"]);
 });
