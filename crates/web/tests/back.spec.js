@@ -106,3 +106,20 @@ test("Back closes a menu, and a dialog that leads on leaves one entry @desktop",
   await expect(page).toHaveURL(/#\/albums$/);
   await hasDepth(page, 0);
 });
+
+test("an address that is entered while a dialog closes is not lost @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  await open(alice, "#/albums");
+  await page.getByRole("button", { name: "New album" }).click();
+  await hasDepth(page, 1);
+
+  await page.getByRole("dialog").evaluate((dialog, hash) => {
+    dialog.addEventListener("close", () => (location.hash = hash));
+    dialog.close();
+  }, `#/album/${album.id}`);
+  await page.getByRole("link", { name: /^photo-/ }).waitFor();
+  await expect(page).toHaveURL(new RegExp(`${album.id}$`));
+  await page.goBack();
+  await expect(page).toHaveURL(/#\/albums$/);
+  await hasDepth(page, 0);
+});

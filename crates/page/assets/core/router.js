@@ -27,12 +27,15 @@ let groupAddress = location.href;
 let announcedAddress = location.href;
 /** Set while the browser goes back at the page's wish. @type {ReturnType<typeof setTimeout> | null} */
 let travelTimer = null;
+/** The entry to which the page has last asked to go back from a layer. @type {Entry | null} */
+let destination = null;
 
 /** The parts of the address, as `["album", ID, "trash"]`. */
 export const addressParts = () => location.hash.split("/").slice(1).filter(Boolean);
 
 /** @param {number} count */
 function travelBack(count) {
+  destination = count <= entry.depth ? { group: entry.group, depth: entry.depth - count } : null;
   travelTimer = setTimeout(() => {
     travelTimer = null;
     entry = { depth: 0 };
@@ -115,12 +118,24 @@ export function closedByBack(close) {
 }
 
 addEventListener("popstate", () => {
-  const isByUser = travelTimer === null;
+  const before = entry;
+  entry = currentEntry();
+
+  const wasTravelling = travelTimer !== null;
+  const hasArrived = destination !== null && entry.group === destination.group && entry.depth === destination.depth;
+  const isByUser = !wasTravelling || (destination !== null && !hasArrived);
   if (travelTimer !== null) clearTimeout(travelTimer);
   travelTimer = null;
 
-  const before = entry;
-  entry = currentEntry();
+  // If the user has entered another address meanwhile, the browser may still arrive at the destination, and must then go on.
+  if (hasArrived || !wasTravelling) destination = null;
+  if (hasArrived && entry.group !== before.group) {
+    const { hash } = new URL(groupAddress);
+    groupAddress = location.href;
+    steps.unshift(() => setAddress(hash, false));
+    return settle();
+  }
+
   const isSameGroup = entry.group !== undefined && entry.group === before.group;
 
   if (!isSameGroup) groupAddress = location.href;
