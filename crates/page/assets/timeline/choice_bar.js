@@ -13,7 +13,7 @@ const ON_DESKTOP = ["download", "link", "tag", "date", "turn", "filter", "copy",
 /** Those for photos that wait to be let out, on any screen. */
 const WHILE_WAITING = ["let-out", "remove"];
 /** After these the chosen photos are gone, or lie beneath new versions. */
-const ENDS_CHOICE = ["remove", "move", "filter", "let-out"];
+const ENDS_CHOICE = ["remove", "move", "filter", "let-out", "not-person", "other-person"];
 /** In a longer menu than this, those that change the photos are one tap further. */
 const UNFOLDED_MAX = 6;
 const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter"];
