@@ -3,6 +3,7 @@
 import { toast } from "./feedback.js";
 import { t, tn } from "./language.js";
 import { nameOf } from "./names.js";
+import { withoutRecipes } from "./terminal_talk.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
 
@@ -54,7 +55,7 @@ export function tellNews(notice, me) {
 
   // The user's own changes have their own toasts.
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;
-  const text = TEXTS[notice.kind]?.(notice);
+  const text = TEXTS[notice.kind]?.({ ...notice, name: notice.name && withoutRecipes(notice.name) });
 
   if (notice.kind === "peer-joined" || notice.kind === "peer-left") {
     clearTimeout(arrivals.get(notice.user));

@@ -5,6 +5,7 @@ import { fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { date, dateTime, listed } from "../core/text.js";
+import { nodeText } from "../core/wording.js";
 
 /** @typedef {import("../core/types.js").Commands["health"]} Health */
 /** @typedef {Health["safety"]["risks"][number]} Risk */
@@ -155,7 +156,7 @@ function findingsOfPerson({ name, safety, error, problems = [], cautions = [], m
   findings.push(...missingTexts(missing).map((text) => finding("warning", about(text))));
 
   if (safety && !findings.length) findings.push(finding("safe", about(safeText(safety, further))));
-  if (error || problems.length) findings.push(finding("warning", t("The home of {name} needs attention", { name }), error ?? problems.join("; ")));
+  if (error || problems.length) findings.push(finding("warning", t("The home of {name} needs attention", { name }), (error ? [error] : problems).map(nodeText).join(" ")));
   return [...findings, ...cautions.map((caution) => finding("warning", about(cautionTexts(caution)[0])))];
 }
 

@@ -92,7 +92,7 @@ function row(connection, reload) {
   // The page says in the user's language that nothing answers.
   const others = connection.warnings.filter((warning) => !warning.includes(connection.url));
   const warnings = [...others, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
-  const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
+  const leftOut = [...refused.map(({ path, why }) => `${path}: ${nodeText(why)}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
   return h(
     "li",
     { class: "paired connection" },
