@@ -6,6 +6,7 @@ import { button, fillList, h, icon } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
+import { plainMessage } from "../core/terminal_talk.js";
 import { ago } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { qrCode, right } from "./parts.js";
@@ -92,7 +93,7 @@ function row(connection, reload) {
   // The page says in the user's language that nothing answers.
   const others = connection.warnings.filter((warning) => !warning.includes(connection.url));
   const warnings = [...others, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
-  const leftOut = [...refused.map(({ path, why }) => `${path}: ${nodeText(why)}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
+  const leftOut = [...refused.map(({ path, why }) => `${path}: ${plainMessage(why)}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
   return h(
     "li",
     { class: "paired connection" },
