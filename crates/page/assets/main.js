@@ -16,6 +16,7 @@ import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
 import { addressParts, go } from "./core/router.js";
 import { keepScrollPosition } from "./core/scroll_position.js";
 import { clean } from "./core/text.js";
+import { followUnread } from "./core/unread.js";
 import { show as showTimeline } from "./timeline/view.js";
 
 /** @typedef {import("./core/types.js").Me} Me */
@@ -24,9 +25,14 @@ import { show as showTimeline } from "./timeline/view.js";
 /** News after which the user's role or the album's name may be another. The node tells of following a successor by a warning. */
 const STANDING_NEWS = ["role-changed", "member-added", "member-removed", "member-named", "album-renamed", "album-deleted", "album-restored", "invited", "uninvited", "warning"];
 
+/** For how many milliseconds the first view has the browser for itself, before the page asks what is unread. */
+const UNREAD_DELAY = 600;
+
 const main = /** @type {HTMLElement} */ (document.querySelector("main"));
 /** @type {{address: string, leave: AbortController, view: Promise<import("./core/types.js").View | void>} | null} */
 let shown = null;
+/** Whose unread messages are marked. @type {{user: string | null, stop: AbortController}} */
+let reader = { user: null, stop: new AbortController() };
 
 /** @returns {Place | null} */
 function placeOfAddress() {
@@ -67,6 +73,16 @@ const loadView = async (folder) => FIRST_VIEWS.get(folder) ?? import(`./${folder
  */
 const goOnIn = (albumId) => go(["#", "album", albumId, ...addressParts().slice(2)].join("/"), { replace: true });
 
+/** Marks what this user has not read, from now on. @param {string | null} user */
+function followUnreadOf(user) {
+  if (user === reader.user) return;
+
+  reader.stop.abort();
+  reader = { user, stop: new AbortController() };
+  const { signal } = reader.stop;
+  if (user) setTimeout(() => signal.aborted || followUnread(user, signal), UNREAD_DELAY);
+}
+
 /**
  * Keeps `me` current, and shows the view anew when the user's role changes.
  * @param {{api: import("./core/api.js").Api, me: Me, signal: AbortSignal}} context
@@ -106,6 +122,7 @@ async function openView(root, { address, name, folder, albumId, parts }, signal)
 
   const opened = await view.show(root, { api, me, name, parts, signal });
   keepScrollPosition(root, address, signal);
+  followUnreadOf(me.user ?? null);
   return opened;
 }
 

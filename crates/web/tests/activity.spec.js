@@ -24,7 +24,8 @@ test("the chat is live, and one's own deeds can be undone", async ({ page, open,
   await expect(page.getByText("2 members, 2 here now")).toBeVisible();
   await album.run(alice, "say", "Which one do you like?");
   await expect(page.getByText("alice: Which one do you like?")).toBeVisible();
-  await page.getByRole("link", { name: "Activity new messages" }).click();
+  await expect(page.getByRole("link", { name: "Activity" })).toHaveAccessibleDescription("1 new message");
+  await page.getByRole("link", { name: "Activity" }).click();
 
   const message = page.getByRole("textbox", { name: "Message" });
   await message.pressSequentially("The first?\nNo, both\n");

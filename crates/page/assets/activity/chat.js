@@ -1,4 +1,4 @@
-// The album's chat.
+// The album's chat, below the comments that are new. What is shown here counts as read.
 
 import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, fillList, h } from "../core/dom.js";
@@ -9,6 +9,8 @@ import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
+import { loadUnread, markRead, unreadIn } from "../core/unread.js";
+import { newComments } from "./new_comments.js";
 
 /** @typedef {{user: string, at: string, text: string}} Line */
 
@@ -24,13 +26,14 @@ function timeOf(at) {
 }
 
 /**
- * @param {Line & {isMine: boolean, isFirst: boolean}} line
+ * @param {Line & {isMine: boolean, isFirst: boolean, beginsNew: boolean}} line
  * @param {(() => unknown) | null} onRemove `null` if the user may not remove the line.
  */
-const bubble = ({ user, at, text, isMine, isFirst }, onRemove) =>
+const bubble = ({ user, at, text, isMine, isFirst, beginsNew }, onRemove) =>
   h(
     "li",
-    { class: `line${isMine ? " mine" : ""}${isFirst ? " first" : ""}` },
+    { class: `line${isMine ? " mine" : ""}${isFirst ? " first" : ""}${beginsNew ? " begins-new" : ""}` },
+    beginsNew && h("small", { class: "new-line" }, t("New messages")),
     isFirst && !isMine && avatar(user),
     isFirst && h("small", { class: "muted" }, h("bdi", null, isMine ? t("You") : nameOf(user)), " · ", h("time", { datetime: at }, timeOf(at))),
     h(
@@ -45,6 +48,11 @@ const bubble = ({ user, at, text, isMine, isFirst }, onRemove) =>
 export async function chat(context) {
   const { api, me, signal } = context;
   let limit = LINES_AT_ONCE;
+  /** The time of the first line that was unread. It stays marked until the view is left. @type {string | null | undefined} */
+  let newSince;
+  /** What was unread when the lines were loaded. @type {ReturnType<typeof unreadIn>} */
+  let unread = null;
+  const comments = newComments(api);
   const list = h("ol");
   const none = emptyState({ icon: "comment", title: t("Nobody has said anything yet"), text: t("Those who are away read it when they are back.") });
   const showEarlier = () => {
@@ -63,17 +71,31 @@ export async function chat(context) {
     await load();
   }
 
+  /** On a phone the list of what happened may be shown in place of the chat. */
+  const markReadIfInSight = () => unread && !document.hidden && log.offsetHeight > 0 && markRead(unread);
+
   async function load() {
+    // This is asked first, so that no line counts as read that came too late to be shown.
+    await loadUnread(me.user);
+    const unreadNow = unreadIn(api.id ?? "");
     /** @type {{lines: Line[], total: number}} */
     const { lines, total } = await api.run("chat", { limit }, null, { signal });
+
+    unread = unreadNow;
+    if (unread) comments.add(unread);
+    newSince ??= unread?.first_message_at;
+    const firstNew = lines.findIndex(({ user, at }) => at === newSince && user !== me.user);
+
     const marked = lines.map(({ user, at, text }, index) => {
-      const before = lines[index - 1];
-      return { user, at, text, isMine: user === me.user, isFirst: before?.user !== user || Date.parse(at) - Date.parse(before.at) > PAUSE_MS };
+      const [before, beginsNew] = [lines[index - 1], index === firstNew];
+      const isFirst = beginsNew || before?.user !== user || Date.parse(at) - Date.parse(before.at) > PAUSE_MS;
+      return { user, at, text, isMine: user === me.user, isFirst, beginsNew };
     });
     const mayWrite = isAtLeast(me, "viewer");
     fillList(list, marked, (line) => bubble(line, line.isMine && mayWrite ? () => remove(line).catch(showError) : null));
     earlier.hidden = total <= lines.length;
     none.hidden = total > 0;
+    markReadIfInSight();
   }
 
   const input = h("input", { "aria-label": t("Message"), placeholder: t("Write to all members"), autocomplete: "off", enterkeyhint: "send", dir: "auto" });
@@ -102,6 +124,12 @@ export async function chat(context) {
   if (!isAtLeast(me, "viewer")) fill(composer, h("p", { class: "muted", title: me.why }, t("You cannot write here now.")));
 
   await load();
-  keepCurrent(load, (notice) => ["chat", "more-changes"].includes(notice.kind) && isAbout(notice, context), signal);
-  return h("section", { class: "card chat", "aria-label": t("Chat") }, h("h2", null, t("Chat")), log, composer);
+  keepCurrent(load, (notice) => (["chat", "more-changes"].includes(notice.kind) || notice.field === "comment") && isAbout(notice, context), signal);
+
+  // The chat gets a size when it is put on the page, and when it is chosen on a phone.
+  const observer = new ResizeObserver(markReadIfInSight);
+  observer.observe(log);
+  signal.addEventListener("abort", () => observer.disconnect());
+
+  return h("section", { class: "card chat", "aria-label": t("Chat") }, comments.element, h("h2", null, t("Chat")), log, composer);
 }

@@ -18,6 +18,6 @@ export async function show(root, context) {
       tabs[index].setAttribute("aria-pressed", String(section === chosen));
     });
   choose(talk);
-  const title = h("div", null, h("h1", null, t("Activity")), h("p", { class: "muted" }, h("bdi", null, context.me.album)));
+  const title = h("h1", null, t("Activity"));
   root.append(h("div", { class: "page activity" }, h("header", { class: "page-head" }, title, h("div", { class: "row tabs" }, tabs)), talk, events));
 }

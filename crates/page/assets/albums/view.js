@@ -6,11 +6,13 @@ import { button, emptyState, fill, fillList, h, icon, useStyle } from "../core/d
 import { progress, showError } from "../core/feedback.js";
 import { t, tn, tParts } from "../core/language.js";
 import { nameOf } from "../core/names.js";
+import { unreadMark } from "../core/navigation.js";
 import { keepCurrent, onNews } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
+import { loadUnread, onUnreadChange, summaryOf } from "../core/unread.js";
 import { openInvite } from "../members/invite.js";
 import { safetyLink } from "../safety/verdict.js";
 import { successionNotes } from "../succession/notes.js";
@@ -29,7 +31,13 @@ function summary({ count: photos, first, last, deleted, role }) {
   return [state, photos ? tn(photos, "{n} photo", "{n} photos") : t("No photos yet"), years].filter(Boolean).join(" · ");
 }
 
-/** @type {(album: Album, load: () => Promise<unknown>) => HTMLElement} */
+/** Leads to what is unread in an album. @type {(album: Album, unread: import("../core/navigation.js").Unread) => HTMLElement} */
+function unreadLink({ id, name }, { count, text }) {
+  const label = t("{unread} in {album}", { unread: text, album: name });
+  return h("a", { class: "chip unread-badge", href: `#/album/${id}/activity`, "aria-label": label, title: text }, icon("comment"), unreadMark(count));
+}
+
+/** @type {(album: Album & {unread: import("../core/navigation.js").Unread | null}, load: () => Promise<unknown>) => HTMLElement} */
 function albumCard(album, load) {
   const target = { api: albumApi(album.id), me: { album: album.name, role: album.role }, deleted: album.deleted };
   const openMenu = () =>
@@ -46,6 +54,7 @@ function albumCard(album, load) {
     { class: `album-card${album.deleted ? " deleted" : ""}` },
     h("a", { href: `#/album/${album.id}` }, thumbnail(target.api, album.cover), h("h2", { dir: "auto" }, album.name), h("p", { class: "muted" }, summary(album))),
     Boolean(album.links?.length) && h("span", { class: "chip public-badge" }, icon("link"), t("Public")),
+    album.unread && unreadLink(album, album.unread),
     h("div", { class: "card-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
     more,
   );
@@ -77,7 +86,7 @@ export async function show(root, { me, signal }) {
   const draw = (known) => {
     shown = known;
     const found = finder.arrange(known.albums);
-    fillList(albums, found, (album) => albumCard(album, load));
+    fillList(albums, found.map((album) => ({ ...album, unread: summaryOf(album.id) })), (album) => albumCard(album, load));
     finder.element.hidden = known.albums.length < 2 && !finder.words;
 
     const nothing = { icon: "search", title: t("Nothing found"), text: t("No album matches “{words}”.", { words: finder.words }) };
@@ -97,6 +106,8 @@ export async function show(root, { me, signal }) {
   draw(me);
   root.classList.add("scrolls");
   root.append(h("div", { class: "page albums-page" }, head, health, successionNotes({ isAbovePhotos: false, signal }), invitations, finder.element, albums, none, notFound));
+  onUnreadChange(() => draw(shown), signal);
+  loadUnread(me.user);
   keepCurrent(load, ({ kind }) => !/^(stage-|chat|rated)/.test(kind), signal);
   // Only the central server knows of albums into which the user was just let. It may be away.
   const askCentral = () => home.run("list", {}, null, { signal }).then(load).catch(() => {});

@@ -207,7 +207,11 @@ export function commentSection(subject) {
     show({ image: { comments = [] } }) {
       form.hidden = !isMember(me, "viewer");
       element.hidden = form.hidden && !comments.length;
-      redraw([comments, me.role], () => comments.map(item));
+      redraw([comments, me.role], () => {
+        // They count as read now (core/unread.js).
+        if (comments.length > 0) dispatchEvent(new CustomEvent("comments-shown", { detail: { albumId: subject.api.id, hash: subject.image().hash } }));
+        return comments.map(item);
+      });
     },
   };
 }
