@@ -16,7 +16,7 @@ test("photos are restored, deleted for good and called back; a viewer only looks
   const carols = await newPage();
   await open(carol, `#/album/${album.id}/trash`, carols);
   await expect(carols.getByText("a.jpg")).toBeVisible();
-  await expect(carols.getByRole("main").locator("button:visible, input")).toHaveCount(0);
+  await expect(carols.locator(".page.trash").locator("button:visible, input")).toHaveCount(0);
   await carols.close();
 
   await page.getByRole("checkbox", { name: /^a\.jpg/ }).press("Space");
@@ -101,7 +101,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await expect(removed.filter({ hasText: "Edit of swan.jpg" })).toContainText("From Lake");
   await expect(page.getByRole("main")).not.toContainText(/sepia|pier/);
   await page.getByText("1 photo was moved to another album").click();
-  await expect(page.getByRole("list", { name: "Moved photos" })).toContainText(/pier\.jpg.*Now in Rome/);
+  await expect(page.getByRole("list", { name: "Moved photos", exact: true })).toContainText(/pier\.jpg.*Now in Rome/);
   await checkAccessible(page);
   await shot(page, "trash-moved");
   await page.getByRole("heading", { name: "Trash", level: 1 }).scrollIntoViewIfNeeded();
