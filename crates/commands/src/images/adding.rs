@@ -76,17 +76,22 @@ pub async fn add_images(
 }
 
 /// Like [`add_images`], for versions that their stacks are to show. So are the `known` ones, which the album has already.
+/// `before` is the album as it was before the versions were made.
 pub(crate) async fn add_and_show(
     node: &Handle,
-    id: AlbumId,
+    before: Album,
     versions: Vec<(String, Image)>,
     known: Vec<BlobHash>,
 ) -> Result<AddOutcome> {
+    let id = before.id();
     let stacks = read_stacks(node, id).await?;
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
         let edits = crate::outsiders::cuts::Edits::of(album);
-        versions.iter().try_for_each(|(_, version)| edits.check_hide_counts(version))?;
+        for (name, version) in &versions {
+            edits.check_hide_counts(version)?;
+            edits.check_cuts_since(&before, &stacks, name, version)?;
+        }
 
         let new = versions.iter().filter_map(|(_, image)| Some((image.version.as_ref()?.source, image.hash)));
         let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();

@@ -10,7 +10,7 @@
 pub(crate) mod chosen;
 pub(crate) mod cuts;
 pub(crate) mod left_out;
-mod places;
+pub(crate) mod places;
 pub(crate) mod tags;
 pub(crate) mod uncovering;
 

@@ -3,6 +3,7 @@
 //! `cuts.rs` compares steps by their text, so a tighter crop or a moved box counts as a lost cut. That is right where nobody looks.
 //! A person who is asked about it would be asked in vain, so this file follows each cut back to the pixels of the original.
 
+use filters::limits::{PIXELS_MAX, SIDE_MAX};
 use filters::{Channels, Recipe, Shape, Step};
 
 /// In pixels of the original. The editor rounds a box to whole pixels when it moves the box to the front of a recipe.
@@ -44,6 +45,15 @@ impl Area {
 fn bend_at(corners: &[Point; 4], corner: usize) -> f64 {
     let [before, here, after] = [3, 0, 1].map(|offset| corners[(corner + offset) % 4]);
     (here[0] - before[0]) * (after[1] - here[1]) - (here[1] - before[1]) * (after[0] - here[0])
+}
+
+/// `None` for a size that no filter takes. The size in an entry is only its author's claim.
+pub(crate) fn shape_for_filters(file: &crdt::fact::Shape) -> Option<Shape> {
+    let (width, height) = (file.width, file.height);
+    let pixels = u64::from(width) * u64::from(height);
+
+    let fits = width.max(height) <= SIDE_MAX && (1..=PIXELS_MAX).contains(&pixels);
+    fits.then_some(Shape { width, height, channels: Channels::Rgb })
 }
 
 fn size_of_shape(shape: Shape) -> Point {
@@ -114,8 +124,8 @@ pub(super) struct Places {
 
 impl Places {
     /// For these steps on an original of this size. `None` if a step is not known here, or does not fit the picture.
-    pub fn of(width: u32, height: u32, steps: &[String]) -> Option<Self> {
-        let mut shape = Shape { width, height, channels: Channels::Rgb };
+    pub fn of(file: &crdt::fact::Shape, steps: &[String]) -> Option<Self> {
+        let mut shape = shape_for_filters(file)?;
         let whole = Area::rectangle([0.0, 0.0], size_of_shape(shape));
         let mut places = Places { frames: vec![whole], boxes: Vec::new(), has_other_background: false };
         let mut moves: Vec<SizedStep> = Vec::new();

@@ -4,6 +4,7 @@
 //! one picture may mean to, and is asked first. `system/uncovers.rs` lists the requests that can do that.
 
 use crdt::ImageView;
+use crdt::fact::Image;
 use node::stacks::Stacks;
 
 use super::cuts::{Edits, Lineage};
@@ -84,6 +85,26 @@ impl Edits<'_> {
         self.uncovered_by(stacks, photo, self.lineage(file).as_ref())
     }
 
+    /// Refuses to show a new version if it lacks a cut that somebody has chosen while it was made. Nobody was asked about that one.
+    pub fn check_cuts_since(
+        &self,
+        before: &Album,
+        stacks: &Stacks,
+        name: &str,
+        picture: &Image,
+    ) -> Result<()> {
+        let Some(version) = &picture.version else { return Ok(()) };
+        let photo = stacks.top_above(&version.source).unwrap_or(version.source);
+        let lineage = self.lineage(version.source).map(|lineage| lineage.followed_by(&version.recipe));
+
+        let known = Edits::of(before).choices(&photo);
+        let mut new_choices = self.choices(&photo).into_iter().filter(|choice| !known.contains(choice));
+        match new_choices.find(|choice| self.shows_more(lineage.as_ref(), *choice)) {
+            Some(edit) => Err(self.refusal(name, edit)),
+            None => Ok(()),
+        }
+    }
+
     /// The picture to use where a photo becomes part of another one: its edit, if that leaves something out. The name of a version
     /// means that version. Fails if the album shows no picture that has the photo's cuts.
     pub fn covered_picture(&self, stacks: &Stacks, named: ImageView) -> Result<ImageView> {
@@ -105,7 +126,7 @@ impl Edits<'_> {
         let edit = self.lineage(edit).filter(|edit| edit.original == picture.original)?;
         let shape = self.album.images_of_blob(&edit.original).pop()?.image.shape?;
 
-        let places = |lineage: &Lineage| Places::of(shape.width, shape.height, &lineage.steps);
+        let places = |lineage: &Lineage| Places::of(&shape, &lineage.steps);
         places(picture).zip(places(&edit))
     }
 }

@@ -166,30 +166,29 @@ async fn by_editor(
     let [image] = &images[..] else { return Ok(Vec::new()) };
     let Some(source) = BlobHash::from_hex(&image.hash) else { return Ok(Vec::new()) };
 
-    let judge = move |node: &Snapshot, album_label: Option<String>, recipe: Option<String>| {
-        let album = node.album(album_label.as_deref()).ok()?;
-        let stacks = stacks::current(node, album);
-        let edits = Edits::of(album);
-
-        let picture = edits.lineage(source).map(|lineage| match &recipe {
-            Some(recipe) => lineage.followed_by(recipe),
-            None => lineage,
-        });
-        edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref())
-    };
-
     // Reading a recipe may decode other photos. No further step uncovers what the source itself does not.
     let label = album_label.clone();
-    if node.read_snapshot(move |node| judge(node, label, None)).await?.is_none() {
+    let find_source = move |node: &Snapshot| {
+        let album = node.album(label.as_deref()).ok()?;
+        Edits::of(album).uncovered_by_file(&stacks::current(node, album), source)
+    };
+    if node.read_snapshot(find_source).await?.is_none() {
         return Ok(Vec::new());
     }
 
     let Ok(recipe) = read_open_recipe(node, album_label.as_deref(), &recipe).await else {
         return Ok(Vec::new());
     };
-    let recipe = recipe.to_string();
-    let uncovered = node.read_snapshot(move |node| judge(node, album_label, Some(recipe))).await?;
-    Ok(Vec::from_iter(uncovered))
+    let judge = move |node: &Snapshot| {
+        let album = node.album(album_label.as_deref()).ok()?;
+        let steps = recipe_for(album, &album.images_of_blob(&source).pop()?.image, &recipe).ok()?;
+        let stacks = stacks::current(node, album);
+        let edits = Edits::of(album);
+
+        let picture = edits.lineage(source).map(|lineage| lineage.followed_by(&steps.to_string()));
+        edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref())
+    };
+    Ok(Vec::from_iter(node.read_snapshot(judge).await?))
 }
 
 /// Members see the original of a photo whose edit has left the album.

@@ -206,7 +206,8 @@ struct Onlooker<'a> {
 impl<'a> Onlooker<'a> {
     fn new(home: &Home<'_>, browser: &'a Browser<'a>) -> Self {
         let list = home.json(&["list"]);
-        let albums = list["albums"].as_array().unwrap().iter().map(|album| text(album, "id").to_owned());
+        let albums =
+            list["albums"].as_array().unwrap().iter().map(|album| text(album, "album_id").to_owned());
         Onlooker { browser, albums: albums.collect(), seen: BTreeSet::new(), faults: Vec::new() }
     }
 
@@ -465,6 +466,8 @@ fn cuts_are_compared_by_where_they_lie_in_the_original() {
         ("straighten:10", "straighten:2", json!(false)),
         ("unskew:8,8,88,4,92,60,4,56", "crop:10,10,70,40", Value::Null),
         ("unskew:8,8,88,4,92,60,4,56", "crop:4,4,70,40", json!(false)),
+        ("hide:80,10,10,10", "crop:80%+blur:auto", json!(true)),
+        ("hide:80,10,10,10", "crop:50%+blur:auto", Value::Null),
         ("background:white", "background:black", Value::Null),
         ("background:white", "backdrop:blur:8", json!(false)),
     ] {

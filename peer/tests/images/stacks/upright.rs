@@ -49,9 +49,10 @@ fn steps_that_depend_on_which_way_is_up_follow_the_turn() {
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_pictures(&world, &home);
 
-    for recipe in
-        ["background:sea.png", "backdrop:invert+sepia", "flip:h", "resize:28x99", "flip:v+background:red"]
-    {
+    for recipe in [
+        "background:sea.png", "backdrop:invert+sepia", "flip:h", "resize:28x99", "flip:v+background:red",
+        "flip:h+crop:2:1",
+    ] {
         let expected = seen(&world, &home, "up.png", recipe);
         assert!(seen(&world, &home, "side.png", recipe) == expected, "the preview of {recipe}");
 

@@ -456,6 +456,7 @@ impl FilterMany {
         let id = require_right_to_add(node, self.album.clone()).await?;
         let wanted = Wanted::read(node, self.album.as_deref(), &self.recipe, self.lab.is_some()).await?;
         let select = self.select;
+        let before = node.read_snapshot(move |node| album_here(node, id).cloned()).await??;
         let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &wanted, wording);
         let Planned { mut report, batches, hint } = node.read_snapshot(find_images).await??;
 
@@ -497,7 +498,7 @@ impl FilterMany {
         let outcome = match show {
             true => {
                 let known = report.already.iter().filter_map(|version| BlobHash::from_hex(&version.hash));
-                add_and_show(node, id, versions, known.collect()).await?
+                add_and_show(node, before, versions, known.collect()).await?
             }
             false => add_images(node, id, versions, IfKnown::LeaveOut).await?,
         };

@@ -7,6 +7,7 @@
 use filters::{Recipe, Step};
 use lab_client::AlgorithmCall;
 
+use crate::outsiders::places::shape_for_filters;
 use crate::prelude::*;
 
 /// The filters that [`upright`] may put between rotations.
@@ -86,20 +87,50 @@ fn degrees_of_steps(album: &Album, picture: &BlobHash, recipe: &Recipe, wording:
 
     // Positions count the pixels of the file. Changing a step before them would move a box off the face that it hides.
     let has_position = |step: &Step| matches!(step, Step::Crop(_) | Step::Hide(_) | Step::Unskew(_));
-    let last_position = steps.iter().rposition(has_position);
+    let centred_crops = centred_crops(album, picture, steps);
     let are_sides_swapped = wording == Wording::Typed && matches!(turn, 90 | 270);
 
     let degrees_of = |(index, step): (usize, &Step)| {
-        let means_seen_sides = are_sides_swapped && last_position.is_none_or(|last| last < index);
+        let mut positions = (index..steps.len()).filter(|later| has_position(&steps[*later]));
         match step {
             Step::Background(_) => (turn + 360 - turn_of_background(album, step)) % 360,
             Step::Backdrop(_) => turn,
-            Step::Flip(_) if means_seen_sides => turn,
-            Step::Resize(fit) if means_seen_sides && fit.width != fit.height => turn,
+            Step::Flip(_) if are_sides_swapped => {
+                let is_free = positions.all(|later| centred_crops.contains(&later));
+                if is_free { turn } else { 0 }
+            }
+            Step::Resize(fit) if are_sides_swapped && fit.width != fit.height => {
+                if positions.next().is_none() { turn } else { 0 }
+            }
             _ => 0,
         }
     };
     steps.iter().enumerate().map(degrees_of).collect()
+}
+
+/// Which of the steps crop to the middle, as `crop square` does. They keep the same part however the picture was flipped.
+fn centred_crops(album: &Album, picture: &BlobHash, steps: &[Step]) -> BTreeSet<usize> {
+    let mut centred = BTreeSet::new();
+    if !steps.iter().any(|step| matches!(step, Step::Flip(_))) {
+        return centred;
+    }
+    let file = album.images_of_blob(picture).pop().and_then(|view| view.image.shape);
+    let Some(mut shape) = file.as_ref().and_then(shape_for_filters) else { return centred };
+
+    let is_centred = |start: u32, length: u32, side: u32| (2 * start + length).abs_diff(side) <= 1;
+    for (index, step) in steps.iter().enumerate() {
+        if let Step::Crop(crop) = step
+            && is_centred(crop.x, crop.width, shape.width)
+            && is_centred(crop.y, crop.height, shape.height)
+        {
+            centred.insert(index);
+        }
+
+        // A step that does not fit fails later.
+        let Ok(result) = step.shape(shape) else { break };
+        shape = result;
+    }
+    centred
 }
 
 /// A recipe cannot rotate its background, so the photo is rotated until both lie the same way.
