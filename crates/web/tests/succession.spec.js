@@ -221,7 +221,7 @@ test("a takeover says that the owner is here, both sides see the split, and goin
   for (const [shown, other] of [[page, owner], [owners, member]]) {
     await expect(shown.getByRole("listitem").filter({ hasText: "Uses another album" })).toContainText(other.name);
     await expect(shown.getByText("2 members, 1 here now")).toBeVisible();
-    await expect(shown.getByText(`You and ${other.name} no longer get each other’s new photos.`).first()).toBeVisible();
+    await expect(shown.getByText(`You and ${other.name} no longer get each other’s new photos.`)).toBeVisible();
     await checkAccessible(shown);
   }
   await shot(page, "takeover-alone");
@@ -242,23 +242,28 @@ test("a takeover says that the owner is here, both sides see the split, and goin
   await expect(owners.getByText("has continued")).toHaveCount(0);
 });
 
-test("going back keeps the photos that a viewer cannot take along @desktop", async ({ page, open, newHome }) => {
-  const [owner, viewer] = [await newHome(), await newHome()];
-  const album = await shareLake([owner, viewer]);
-  await album.run(owner, "--no-sync", "--yes", "set-role", viewer.name, "viewer");
-  await album.sync();
-  const { albums: [successor] } = await album.run(viewer, "continue-album");
-  await viewer.run("--no-sync", "add-image", ...(await makePhotos([{ name: "mine.jpg" }])), "--album", successor.album_id);
+for (const [reason, commandFor] of Object.entries({
+  "the member may only look": (member) => ["set-role", member.name, "viewer"],
+  "the old album is deleted": () => ["delete-album"],
+})) {
+  test(`going back keeps the photos that cannot come along, because ${reason} @desktop`, async ({ page, open, newHome }) => {
+    const [owner, member] = [await newHome(), await newHome()];
+    const album = await shareLake([owner, member]);
+    await album.run(owner, "--no-sync", "--yes", ...commandFor(member));
+    await album.sync();
+    const { albums: [successor] } = await album.run(member, "continue-album");
+    await member.run("--no-sync", "add-image", ...(await makePhotos([{ name: "mine.jpg" }])), "--album", successor.album_id);
 
-  await open(viewer, `#/album/${successor.album_id}/members`);
-  await page.getByRole("button", { name: "Go back" }).click();
-  await expect(page.getByRole("checkbox", { name: "Keep it in a new album of my own" })).toBeChecked();
-  await shot(page, "takeover-keep");
-  await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
-  await expect(page).toHaveURL(new RegExp(album.id));
-  await expect(page.getByText("The other photos are in Lake 2")).toBeVisible();
+    await open(member, `#/album/${successor.album_id}/members`);
+    await page.getByRole("button", { name: "Go back" }).click();
+    await expect(page.getByRole("checkbox", { name: "Keep it in a new album of my own" })).toBeChecked();
+    await shot(page, "takeover-keep");
+    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+    await expect(page).toHaveURL(new RegExp(album.id));
+    await expect(page.getByText("The other photos are in Lake 2")).toBeVisible();
 
-  const kept = (await viewer.run("list")).albums.find(({ name }) => name.startsWith("Lake 2"));
-  expect((await viewer.run("get-images", "--album", kept.album_id)).images).toMatchObject([{ name: "mine.jpg", local: true }]);
-  expect(Object.keys(await album.hashes())).not.toContain("mine.jpg");
-});
+    const kept = (await member.run("list")).albums.find(({ name }) => name.startsWith("Lake 2"));
+    expect((await member.run("get-images", "--album", kept.album_id)).images).toMatchObject([{ name: "mine.jpg", local: true }]);
+    expect(Object.keys(await album.hashes())).not.toContain("mine.jpg");
+  });
+}

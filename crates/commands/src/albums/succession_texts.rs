@@ -100,6 +100,9 @@ pub struct FollowedAlbum {
     /// Whether the former owner has deleted the album that is left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_deleted: bool,
+    /// Whether its owner has deleted the album that the user would use.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_deleted: bool,
 }
 
 impl FollowedAlbum {

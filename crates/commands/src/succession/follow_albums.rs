@@ -247,7 +247,9 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
     let (old, new) = (album_here(node, from)?, album_here(node, id)?);
     let owner_of = |album: &Album| album.owner().map(|owner| node.name_of(&owner)).unwrap_or_default();
 
-    let goes_along = |adder: UserId| Some(adder) == node.user() && new.may(&adder, Role::Contributor);
+    // Nothing is carried into a deleted album.
+    let may_add = |user: UserId| new.may(&user, Role::Contributor) && !new.is_deleted();
+    let goes_along = |adder: UserId| Some(adder) == node.user() && may_add(adder);
     let missing =
         old.entry_refs().filter(|entry| !new.names_blob(&entry.file()) && !goes_along(entry.user()));
     let missing: BTreeSet<BlobHash> = missing.map(|entry| entry.file()).collect();
@@ -274,6 +276,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
         goes_back,
         left_behind,
         was_deleted: old.is_deleted(),
+        is_deleted: new.is_deleted(),
     };
     Ok(Some((from, album)))
 }

@@ -115,7 +115,7 @@ export async function show(root, context) {
       h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Members")), summary), invite),
       me.why && h("p", { class: "problem" }, isEnglish ? nodeText(me.why) : t("You can no longer change this album.")),
       owning.splitSlot,
-      successionNotes({ albumId: api.id, isAbovePhotos: false, signal }),
+      successionNotes({ albumId: api.id, isAbovePhotos: false, namesApart: false, signal }),
       members,
       published,
       codesSection,

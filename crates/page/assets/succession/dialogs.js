@@ -149,6 +149,7 @@ function offerCard(offer, isChoice) {
     h("h3", null, isChoice ? checkbox(offer.album_id, offer.album, true) : h("bdi", null, offer.album)),
     h("p", null, t("{who} would own it in place of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
     Boolean(offer.was_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: formerOwner })),
+    Boolean(offer.is_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: nameOf(offer.owner) })),
     !offer.handed_over && !offer.goes_back && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
@@ -174,7 +175,9 @@ export async function goAlong(albumIds) {
   const promise = lacksPhotos ? whatComesAlong(t("The missing photos stay in the old album. Everything else comes along.")) : whatComesAlong();
 
   const goesBack = question.albums.every((offer) => offer.goes_back);
-  const backPromise = whatComesAlong(lacksPhotos ? t("Everything else that you have added comes along.") : t("What you have added comes along."));
+  const added = lacksPhotos ? t("Everything else that you have added comes along.") : t("What you have added comes along.");
+  const onlyLooks = question.albums.some((offer) => offer.role === "viewer" || offer.is_deleted);
+  const backPromise = whatComesAlong(onlyLooks ? t("Your changes do not come along to an album that you can only look at.") : added);
 
   const keepPhotos = photoKeeper();
   /** @type {string[]} */
@@ -186,7 +189,10 @@ export async function goAlong(albumIds) {
     submit: async (values, options) => {
       // The yes is only for the albums that were shown, whatever has been offered since.
       const albums = question.albums.map(({ album_id }) => album_id).filter((id) => !isChoice || values[id]);
-      keptIn = await keepPhotos(albums.filter((id) => values[keepField(id)]), options);
+
+      // Photos may come to be left behind while the question is open. They are kept unless the user has said no to that.
+      const isKept = (/** @type {Offer} */ offer) => offer.goes_back && albums.includes(offer.album_id) && (!offer.left_behind || values[keepField(offer.album_id)]);
+      keptIn = await keepPhotos(question.albums.filter(isKept).map(({ album_id }) => album_id), options);
       return albums.length ? home.run("follow-albums", { albums, consent: "yes" }, null, options) : null;
     },
   });

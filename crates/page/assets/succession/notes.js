@@ -97,9 +97,10 @@ function describe(group) {
 
 /**
  * A list that is hidden while there is nothing to tell. Above photos a note can be closed; the page of albums always has it.
- * @param {{albumId?: string | null, isAbovePhotos: boolean, signal: AbortSignal}} options Without `albumId` it is about all albums.
+ * @param {{albumId?: string | null, isAbovePhotos: boolean, namesApart?: boolean, signal: AbortSignal}} options
+ *   Without `albumId` it is about all albums. `namesApart` is false where the page itself says who uses another album.
  */
-export function successionNotes({ albumId, isAbovePhotos, signal }) {
+export function successionNotes({ albumId, isAbovePhotos, namesApart = true, signal }) {
   const list = h("ul", { class: "succession-notes", hidden: true });
 
   /** @param {Note[]} group */
@@ -126,7 +127,7 @@ export function successionNotes({ albumId, isAbovePhotos, signal }) {
 
   /** @param {import("./splits.js").Successions} known */
   async function draw(known) {
-    const wanted = notesOf(known).filter(isWanted);
+    const wanted = notesOf(namesApart ? known : { ...known, splits: [] }).filter(isWanted);
     const groups = grouped(wanted).filter((group) => !albumId || group.some((note) => note.album_id === albumId));
     // A button that acts on one album takes the first of its group.
     for (const group of groups) group.sort((one, other) => Number(other.album_id === albumId) - Number(one.album_id === albumId));
