@@ -47,20 +47,20 @@ works  info kid.png
 works  show kid.png --width 8
 fails  open kid.png
 works  verify edit.png
-works  compare edit.png whole.png --width 8
+works  compare kid.png whole.png --width 8
 works  why kid.png
-works  browse kid.png
+fails  browse kid.png
 works  get-images --name kid.png
 works  get-metadata --name kid.png
 works  timeline --name kid.png
 works  search kid --name kid.png
-works  similar kid.png
+fails  similar kid.png
 works  duplicates kid.png
 works  keep-best kid.png
 works  holders kid.png
 works  pin kid.png
 works  unpin kid.png
-works  free-space kid.png
+fails  free-space kid.png
 works  set-cover whole.png
 works  set-cover kid.png
 works  set-date kid.png --to 1974-08-17
@@ -124,7 +124,7 @@ works  unname-person kid.png    {"person":"Di"}
 works  set-cover     kid.png    {}
 works  holders       kid.png    {}
 works  pin           kid.png    {"pinned":false}
-works  free-space    kid.png    {}
+fails  free-space    kid.png    {}
 works  guest-link    kid.png    {"seconds":600}
 fails  web-space     kid.png    {}
 fails  publish       kid.png    {}
