@@ -73,8 +73,8 @@ async fn find_frame(path: &Path, kind: UndecodedMedia, usual_side: u32) -> Resul
         grid = blocking(move || AvifGrid::read_any(&file)).await;
     }
 
-    // ffmpeg 5.1 neither joins tiles nor turns a picture.
-    if let Some(grid) = grid.as_ref().filter(|grid| grid.is_joined_or_turned()) {
+    // ffmpeg 5.1 does not join tiles, and neither crops nor turns a picture.
+    if let Some(grid) = grid.as_ref().filter(|grid| grid.needs_filter()) {
         return frame_of_grid(&turn, grid, usual_side).await;
     }
 
