@@ -405,15 +405,20 @@ fn versions_that_a_release_made_without_the_colour_space_are_verified_and_recrea
     home.ok(&["register", "alice", "--password-file", "pw"]);
     home.ok(&["create-album", "trip"]);
 
-    for case in &cases {
+    for (width, case) in (8..).zip(&cases) {
         std::fs::write(world.path(case.name), &case.file).unwrap();
         home.ok(&["add-image", case.name]);
 
         let source = codec::decode(&case.file, &codec::Limits::default()).unwrap();
         assert_ne!(source.metadata.icc, case.released_profile, "{}", case.name);
         let metadata = codec::Metadata { icc: case.released_profile.clone(), ..source.metadata };
-        let (version, _) = made(&case.file, "invert+invert");
-        let file = codec::encode_version(&source.raster, source.probe.media, &metadata).unwrap().bytes;
+
+        // Each version gets its own width, so that none has the bytes of another.
+        let recipe = format!("crop:0,0,{width},8");
+        let (version, _) = made(&case.file, &recipe);
+        let steps: filters::Recipe = recipe.parse().unwrap();
+        let raster = steps.apply(&source.raster, &mut |_| ControlFlow::Continue(())).unwrap();
+        let file = codec::encode_version(&raster, source.probe.media, &metadata).unwrap().bytes;
         // Only the entry is stored, and not the file.
         Still::open(&world, "alice").publish(entry(&format!("old-{}", case.name), version, &file));
     }
@@ -422,9 +427,8 @@ fn versions_that_a_release_made_without_the_colour_space_are_verified_and_recrea
     for case in &cases {
         let name = format!("old-{}", case.name);
         let is_local = |image: &Value| image["local"] == true;
-        let recreated = wait_for(&name, || image(&world, "alice", &name).filter(is_local));
-        assert_eq!(recreated["verified"], true, "{name}");
-        home.ok(&["verify", &name]);
+        wait_for(&name, || image(&world, "alice", &name).filter(is_local));
+        assert_eq!(home.json(&["verify", &name])["verified"], true, "{name}");
     }
 }
 

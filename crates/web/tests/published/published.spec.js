@@ -378,3 +378,20 @@ test("a visitor begins with the oldest photo, and starts a slideshow by a button
   await expect(viewerOf(page).viewer).toContainText("old.jpg");
   await expect(viewerOf(page).viewer).toContainText("middle.jpg");
 });
+
+test("an AVIF and a panorama are published large @desktop", async ({ page, alice, newAlbum, publish }) => {
+  const album = await newAlbum({ photos: 1 });
+  const panorama = join(newFolder(), "panorama.jpg");
+  execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "testsrc2=size=4800x1200", "-frames:v", "1", panorama]);
+  await album.run(alice, "add-image", panorama, join(import.meta.dirname, "../../../codec/tests/media/small.avif"));
+  await page.goto((await publish(album)).url);
+
+  for (const [name, width] of [
+    ["panorama.jpg", 4096],
+    ["small.avif", 1200],
+  ]) {
+    await tile(page, name).click();
+    await expect(viewerOf(page).slide.locator(".viewer-picture")).toHaveJSProperty("naturalWidth", width);
+    await page.keyboard.press("Escape");
+  }
+});

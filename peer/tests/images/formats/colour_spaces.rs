@@ -171,12 +171,30 @@ fn previews_edits_and_apply_have_the_colours_of_the_file_when_read_back() {
         let edit =
             home.json(&["filter", name, "flip:h", "--as", &format!("edit-{}", name.replace('.', "-"))]);
         let edit = edit["image"]["name"].as_str().unwrap();
-        home.ok(&["save", edit, "."]);
+        // Two of the files give the same edit.
+        home.ok(&["save", edit, ".", "--force"]);
         assert_has_colour(&world, edit, &read(&world, edit), colour);
 
         // The release does not know this id, so it says that it cannot check the edit.
         let verified = home.ok(&["verify", edit, "--json"]);
         assert!(verified.contains("+colour/"), "{verified}");
+    }
+}
+
+/// Versions contain these profiles. If their bytes changed, peers would call honest versions false.
+#[test]
+fn profiles_that_are_made_of_numbers_have_their_frozen_bytes() {
+    let png = green(Media::Png, &Metadata::default());
+    let adobe_chunks = [(b"gAMA", numbers(&[45_471])), (b"cHRM", numbers(&ADOBE_POINTS))];
+
+    for (file, checksum) in [
+        (green(Media::Jpeg, &exif(0xff, b"R03\0")), 0x3c67_5dce_u32),
+        (with_chunks(&png, &[(b"gAMA", numbers(&[100_000]))]), 0xeb6f_925f),
+        (with_chunks(&png, &adobe_chunks), 0x087e_8302),
+        (with_chunks(&png, &[(b"cICP", vec![12, 13, 0, 1])]), 0x9f35_af23),
+    ] {
+        let profile = codec::describe(&file, &Limits::default()).unwrap().metadata.icc.unwrap();
+        assert_eq!(crc32fast::hash(&profile), checksum);
     }
 }
 
@@ -245,17 +263,19 @@ fn the_gamma_of_a_gray_png_reaches_its_preview_when_read_back() {
 }
 
 /// Writes green AVIFs and JPEG XLs of 520×264 pixels as they are shown, and returns their names and colours.
-pub(crate) fn write_undecoded_files(world: &World) -> [(&'static str, [u8; 3]); 6] {
+pub(crate) fn write_undecoded_files(world: &World) -> [(&'static str, [u8; 3]); 7] {
     let adobe = Metadata { icc: Some(profile(&ColorProfile::new_adobe_rgb())), ..Metadata::default() };
     put(world, "adobe.png", &green(Media::Png, &adobe));
     put(world, "plain.png", &green(Media::Png, &Metadata::default()));
     ffmpeg(world, "-i plain.png -vf transpose on-its-side.png");
+    ffmpeg(world, "-i plain.png -vf pad=600:300:60:8:red framed.png");
 
     for line in [
         "avifenc --speed 10 adobe.png profile.avif",
         "avifenc --speed 10 --cicp 12/13/6 plain.png codes.avif",
         "avifenc --speed 10 --grid 2x2 adobe.png tiles.avif",
         "avifenc --speed 10 --irot 1 on-its-side.png turned.avif",
+        "avifenc --speed 10 --crop 60,8,520,264 framed.png cropped.avif",
         "cjxl -e 3 -d 0.5 adobe.png lossy.jxl",
         "cjxl -e 1 -d 0 adobe.png lossless.jxl",
     ] {
@@ -269,6 +289,7 @@ pub(crate) fn write_undecoded_files(world: &World) -> [(&'static str, [u8; 3]); 
         ("codes.avif", FROM_DISPLAY_P3),
         ("tiles.avif", FROM_ADOBE_RGB),
         ("turned.avif", GREEN),
+        ("cropped.avif", GREEN),
         ("lossy.jxl", FROM_ADOBE_RGB),
         ("lossless.jxl", FROM_ADOBE_RGB),
     ]

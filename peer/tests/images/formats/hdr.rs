@@ -158,7 +158,8 @@ fn hdr_has_its_colours_in_previews_versions_and_apply() {
         // Earlier releases read the samples as they are, and their versions are checked by those.
         let decode = |file: &[u8]| codec::decode(file, &Limits::default()).unwrap();
         let photo = read(&world, &format!("{name}.hif"));
-        let (converted, as_stored) = (decode(&photo), decode(&codec::without_hdr_mark(&photo)));
+        let (converted, mut as_stored) = (decode(&photo), decode(&codec::without_hdr_mark(&photo)));
+        codec::forget_found_colour_space(&mut as_stored);
         assert_eq!(
             [converted.probe.decoder, as_stored.probe.decoder],
             ["heic-decoder-0.1.1+hdr-2", "heic-decoder-0.1.1"]
