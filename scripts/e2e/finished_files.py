@@ -15,6 +15,8 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.parse
+import urllib.request
 import zipfile
 from pathlib import Path
 from typing import Any
@@ -236,8 +238,8 @@ def check_dated_export(alice: Machine) -> dict[str, bytes]:
     return finished
 
 
-def fetch(address: str) -> bytes:
-    with DIRECT.open(address) as answer:
+def fetch(address: str, browser: urllib.request.OpenerDirector = DIRECT) -> bytes:
+    with browser.open(address) as answer:
         return answer.read()
 
 
@@ -245,11 +247,16 @@ def check_members_gallery(alice: Machine, shown: dict[str, str], finished: dict[
     with alice.driver().start("--json", "gallery", stdout=subprocess.PIPE) as gallery:
         try:
             assert gallery.stdout
-            link = json.loads(gallery.stdout.readline())["url"].split("#")[0]
-            assert fetch(f"{link}original/{shown['scan.tif']}?finished") == finished["scan.png"]
-            assert fetch(f"{link}original/{shown['moved.jpg']}?finished") == finished["moved.jpg"]
 
-            shared = fetch(f"{link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00")
+            # The link pairs a browser by a cookie, and its page has a link to the gallery.
+            browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
+            with browser.open(json.loads(gallery.stdout.readline())["url"]) as page:
+                link = urllib.parse.urljoin(page.url, page.read().decode().split('<a href="')[1].split('"')[0])
+
+            assert fetch(f"{link}original/{shown['scan.tif']}?finished", browser) == finished["scan.png"]
+            assert fetch(f"{link}original/{shown['moved.jpg']}?finished", browser) == finished["moved.jpg"]
+
+            shared = fetch(f"{link}large/{shown['moved.jpg']}?taken=1974-08-17T10:00:00", browser)
             check_origin("a shared picture", shared, TAKEN, None)
         finally:
             gallery.terminate()
