@@ -322,6 +322,12 @@ def check_apply_keeps_origin(alice: Machine) -> None:
 
     assert alice("add-image", "applied.mp4")["added"][0]["taken"] == "2024-01-01T10:00:00"
 
+    with (alice.folder / ".config/calotype/config.toml").open("a") as settings:
+        settings.write("strip_gps = true\n")
+    check_origin("a film under strip_gps", applied("phone.mov", "applied.mp4"), None, None)
+    for source in "phone.mov", "dated/scan.tif":
+        check_origin(f"{source} under strip_gps", applied(source, "applied.jpg"), SCANNED, None)
+
 
 def check_dates_and_places(alice: Machine) -> None:
     write_dated_photos(alice.folder / "dated")

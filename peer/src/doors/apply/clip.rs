@@ -16,7 +16,7 @@ use steadying::SteadyFrames;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 
-use super::clip_source::{Source, open_source};
+use super::clip_source::{Source, film_origin, open_source};
 use super::ms_since;
 use crate::doors::new_file::{NewFile, write_failure};
 use crate::doors::run_blocking;
@@ -59,6 +59,8 @@ pub struct ClipOptions {
     pub from: PathBuf,
     /// Whether the new file leaves out the location where the clip was taken.
     pub strip_gps: bool,
+    /// Whether the location of a video is written into the new file.
+    pub adds_place: bool,
     pub to: PathBuf,
     /// The type of the new file.
     pub kind: ClipKind,
@@ -100,8 +102,10 @@ fn filter(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<Outcome> {
-    let ClipOptions { from, to, kind, recipe, pool, tile, .. } = options;
-    let Source { mut frames, info, metadata, engine, media, location_unsure, sound, origin } = source;
+    let ClipOptions { from, to, kind, recipe, pool, tile, adds_place, .. } = options;
+    let Source { mut frames, info, metadata, engine, media, location_unsure, sound } = source;
+    let is_video = media.is_none();
+    let origin = is_video.then(|| film_origin(&from, adds_place));
     let self_test = run_self_test(&recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = NewFile::beside(&to)?;
@@ -109,11 +113,12 @@ fn filter(
     let mut writer: Box<dyn ClipWriter + Send> = match kind {
         ClipKind::Gif => Box::new(GifWriter::new(buffered_file()?, info.plays)),
         ClipKind::Webp => {
-            let is_video = media.is_none();
-            let metadata = if is_video { origin.for_picture() } else { metadata };
+            let metadata = origin.map_or(metadata, |origin| origin.for_picture());
             Box::new(WebpWriter::new(buffered_file()?, info.plays, metadata))
         }
-        ClipKind::Mp4 => Box::new(video::VideoWriter::with_origin(file.path(), sound, &origin)?),
+        ClipKind::Mp4 => {
+            Box::new(video::VideoWriter::with_origin(file.path(), sound, &origin.unwrap_or_default())?)
+        }
     };
     if kind == ClipKind::Webp {
         // Of the three encoders, the self-test covers only this one.

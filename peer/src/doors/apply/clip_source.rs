@@ -29,8 +29,6 @@ pub struct Source {
     pub location_unsure: Vec<String>,
     /// The video whose sound is taken over into a new video.
     pub sound: Option<SoundSource>,
-    /// When and where a video was taken.
-    pub origin: FilmOrigin,
 }
 
 /// Opens the clip in the file `from`. With `strip_gps` its metadata has no location.
@@ -39,9 +37,7 @@ pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken)
     let head = read_head(from).unwrap_or_default();
     if let Some(format) = video::video_format(&head) {
         let path = from.to_owned();
-        let open = move || (video::VideoReader::open(&path, format), film_origin(&path, strip_gps));
-        let (opened, origin) = run_blocking(open).await?;
-        let (frames, info) = opened?;
+        let (frames, info) = run_blocking(move || video::VideoReader::open(&path, format)).await??;
         return Ok(Source {
             frames: Box::new(frames),
             info,
@@ -50,7 +46,6 @@ pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken)
             media: None,
             location_unsure: Vec::new(),
             sound: Some(SoundSource { video: from.to_owned(), format }),
-            origin,
         });
     }
     let decoder = Decoder::own();
@@ -62,22 +57,13 @@ pub async fn open_source(from: &Path, strip_gps: bool, stop: &CancellationToken)
     let stop = stop.clone();
     let stopped = async move || stop.cancelled().await;
     let frames = Box::new(DecodedFrames { clip, runtime: Handle::current(), stopped });
-    Ok(Source {
-        frames,
-        info,
-        metadata,
-        engine,
-        media,
-        location_unsure,
-        sound: None,
-        origin: FilmOrigin::default(),
-    })
+    Ok(Source { frames, info, metadata, engine, media, location_unsure, sound: None })
 }
 
 /// The date and the place that a new file takes over from a video.
-pub fn film_origin(video: &Path, strip_gps: bool) -> FilmOrigin {
+pub fn film_origin(video: &Path, adds_place: bool) -> FilmOrigin {
     let origin = FilmOrigin::read(video);
-    if strip_gps { origin.without_place() } else { origin }
+    if adds_place { origin } else { origin.without_place() }
 }
 
 /// Whether a file has a type that can hold a clip, by its first bytes. It may still be a still picture.

@@ -38,6 +38,8 @@ struct Options<'a> {
     from: PathBuf,
     /// Whether the new file leaves out the location where the photo was taken.
     strip_gps: bool,
+    /// Whether the location of a video, a TIFF or a RAW is written into the new file. That of other files comes with their EXIF.
+    adds_place: bool,
     to: PathBuf,
     recipe: &'a str,
     /// How many rows the filters work on at a time; `None` leaves the choice to them.
@@ -59,7 +61,9 @@ async fn run_until_interrupt(invocation: &Invocation, flags: &Apply, ui: Ui) -> 
     let context = invocation.context(&invocation.flags);
     let from = paths::resolve_one_file(&flags.from, &context)?;
     let to = paths::make_absolute(&flags.to, &context);
-    let options = Options { from, strip_gps: flags.strip_gps, to, recipe: &flags.recipe, tile: flags.tile };
+    let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
+    let options =
+        Options { from, strip_gps: flags.strip_gps, adds_place, to, recipe: &flags.recipe, tile: flags.tile };
     // With 0 threads, rayon chooses as many as the processor has.
     let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
     let pool = pool.build().map_err(|error| {
@@ -99,8 +103,8 @@ async fn apply(
     ui: Ui,
     stop: &CancellationToken,
 ) -> Result<Option<Applied>> {
-    let Options { from, to, strip_gps, recipe, tile } = options;
-    let (strip_gps, tile) = (*strip_gps, *tile);
+    let Options { from, to, strip_gps, adds_place, recipe, tile } = options;
+    let (strip_gps, adds_place, tile) = (*strip_gps, *adds_place, *tile);
     let recipe = commands::apply::spell_recipe(recipe)?;
     commands::apply::refuse_looks(&recipe)?;
     let clip_kind = ClipKind::of(to);
@@ -113,7 +117,8 @@ async fn apply(
     // A WebP can hold a still picture or a clip, so there the source decides.
     if let Some(kind) = clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(from)) {
         let (from, to, recipe) = (from.clone(), to.clone(), recipe.clone());
-        let options = clip::ClipOptions { from, strip_gps, to, kind, recipe, pool: pool.clone(), tile };
+        let options =
+            clip::ClipOptions { from, strip_gps, adds_place, to, kind, recipe, pool: pool.clone(), tile };
         match clip::apply(options, ui, stop).await? {
             clip::Outcome::Done(report) => return Ok(Some(Applied { report: *report, found_nobody: false })),
             clip::Outcome::Stopped => return Ok(None),
@@ -123,7 +128,8 @@ async fn apply(
     // The default is never used: a GIF or an MP4, which have no still format, was written as a clip above.
     let media = still_media.unwrap_or(Media::Webp);
     let (from, to, stop) = (from.clone(), to.clone(), stop.clone());
-    still::apply(still::Job { from, to, media, recipe, tile, pool, ui, stop }, &decoder, strip_gps).await
+    let job = still::Job { from, to, media, adds_place, recipe, tile, pool, ui, stop };
+    still::apply(job, &decoder, strip_gps).await
 }
 
 /// The format of the new file if it becomes a still picture. `None` for a GIF or an MP4, which are always written as clips.

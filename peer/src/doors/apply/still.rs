@@ -34,6 +34,8 @@ pub struct Job {
     pub to: PathBuf,
     /// The type of the new file.
     pub media: Media,
+    /// Whether the location of a video, a TIFF or a RAW is written into the new file.
+    pub adds_place: bool,
     pub recipe: Recipe,
     /// How many rows the filters work on at a time (`--tile`); `None` leaves the choice to them.
     pub tile: Option<u32>,
@@ -78,14 +80,16 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
-            Some(format) => Ok((first_frame_as_png(job.from.clone(), format, strip_gps).await?, Vec::new())),
+            Some(format) => {
+                Ok((first_frame_as_png(job.from.clone(), format, job.adds_place).await?, Vec::new()))
+            }
             None => read_file(decoder, &job.from, strip_gps).await,
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
     let (bytes, location_unsure) = read?;
     let mut facts = SourceFacts::of_bytes(&bytes);
-    facts.place.take_if(|_| strip_gps);
+    facts.place.take_if(|_| !job.adds_place);
 
     let job = Arc::new(job);
     let start = Instant::now();
@@ -126,10 +130,10 @@ pub(super) async fn apply(job: Job, decoder: &Decoder, strip_gps: bool) -> Resul
 }
 
 /// The first frame of a video with the video's date and place, in a form that is read as any other picture.
-async fn first_frame_as_png(video: PathBuf, format: &'static str, strip_gps: bool) -> Result<Vec<u8>> {
+async fn first_frame_as_png(video: PathBuf, format: &'static str, adds_place: bool) -> Result<Vec<u8>> {
     run_blocking(move || {
         let frame = video::first_frame(&video, format)?;
-        let png = codec::encode_file(Media::Png, &frame, &film_origin(&video, strip_gps).for_picture());
+        let png = codec::encode_file(Media::Png, &frame, &film_origin(&video, adds_place).for_picture());
         png.map(|png| png.bytes).map_err(|error| error.failure())
     })
     .await?
