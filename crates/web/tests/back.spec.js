@@ -13,7 +13,7 @@ test("Back closes a question, the editor, the details and the viewer in turn", a
   const album = await newAlbum({ photos: 2 });
   await open(alice, "#/albums");
   const { viewer, details, control } = viewerOf(page);
-  await page.getByRole("link", { name: album.name }).click();
+  await page.getByRole("heading", { name: album.name, exact: true }).click();
   await page.getByRole("link", { name: /^photo-/ }).first().click();
   await control("Details").click();
   await hasDepth(page, 1);
@@ -59,7 +59,7 @@ test("Back ends a choice after its dialog, and a link or a reload leaves no dead
     await hasDepth(page, 1);
   }
 
-  await page.getByRole("link", { name: album.name }).click();
+  await page.getByRole("heading", { name: album.name, exact: true }).click();
   await choose();
   await page.keyboard.press("?");
   await hasDepth(page, 2);
