@@ -64,17 +64,33 @@ impl Part {
     /// Some values say by themselves which filter is meant.
     fn implied_filter(&self) -> Option<&'static str> {
         let has_side = self.has(Qualifier::Left) || self.has(Qualifier::Right);
+        let is_part_of_turn = self.qualifiers.iter().any(|(_, word)| word.ends_with("turn"));
 
         if self.has(Qualifier::Ratio) {
             Some("crop")
         } else if self.has(Qualifier::Size) || self.qualifiers.iter().any(|(_, word)| word.ends_with("size"))
         {
             Some("resize")
-        } else if self.has(Qualifier::UpsideDown) || (has_side && !self.numbers.is_empty()) {
+        } else if self.has(Qualifier::UpsideDown) || is_part_of_turn || (has_side && !self.numbers.is_empty())
+        {
             Some("rotate")
         } else {
             None
         }
+    }
+
+    /// For `darker shadows`: the filter that this part names, in the direction of the other part.
+    fn directed_by(&self, other: &Part) -> Option<Name> {
+        let Some(Head::Name(Name::Filter(filter @ ("shadows" | "highlights" | "exposure" | "brightness")))) =
+            self.head
+        else {
+            return None;
+        };
+        let Some(Head::Name(Name::Directed("exposure" | "gamma", direction))) = other.head else {
+            return None;
+        };
+
+        (self.numbers.is_empty() || other.numbers.is_empty()).then_some(Name::Directed(filter, direction))
     }
 
     fn take_values_of(&mut self, other: Part) {
@@ -98,7 +114,16 @@ impl Part {
             (self.is_only("blur") && next.is_filter("background") && next.words.is_empty())
                 || (self.is_only("background") && next.is_filter("blur"));
 
+        let directed = self.directed_by(&next).or(next.directed_by(self));
+        // In `muted colours` and `posterize 4 levels`, the last word names no further filter.
+        let is_described = matches!(self.head, Some(Head::Name(Name::Directed(..) | Name::Look(_))));
+        let is_only_noun = next.qualifiers.is_empty()
+            && ((is_described && next.is_only("saturation"))
+                || (self.is_filter("posterize") && next.is_only("levels")));
+
         match (&self.head, &next.head) {
+            _ if is_only_noun => {}
+            _ if directed.is_some() => self.head = directed.map(Head::Name),
             (_, Some(Head::Name(Name::Style(style)))) if self.is_only("style") => {
                 self.words.push((*style).to_owned());
             }
@@ -281,8 +306,8 @@ fn value_items(value: &str, typed: &str) -> Option<Vec<Item>> {
         "x" => Qualifier::Times,
         "p" => Qualifier::Height,
         _ => {
-            let kind = if rest.starts_with('x') { Qualifier::Size } else { Qualifier::Ratio };
-            let (second, unit) = split_number(rest.strip_prefix(['x', ':', '/'])?)?;
+            let kind = if rest.starts_with(['x', '*']) { Qualifier::Size } else { Qualifier::Ratio };
+            let (second, unit) = split_number(rest.strip_prefix(['x', '*', ':', '/'])?)?;
             return matches!(unit, "" | "px").then(|| vec![first, second, qualifier(kind)]);
         }
     };

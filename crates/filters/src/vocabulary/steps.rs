@@ -180,6 +180,16 @@ fn angle(filter: &str, part: &Part) -> String {
     let is_left = part.has(Qualifier::Left);
 
     match &part.numbers[..] {
+        // `quarter turn`
+        [share] if part.has(Qualifier::Percent) => {
+            let sign = if is_left { "-" } else { "" };
+            match share.parse::<u16>() {
+                Ok(percent) if filter == "rotate" => {
+                    format!("{sign}{}", decimal::Thousandths(u32::from(percent) * 3600))
+                }
+                _ => format!("{share}%"),
+            }
+        }
         [degrees] if is_left => format!("-{}", degrees.trim_start_matches('-')),
         [] if filter == "rotate" && is_left => "270".to_owned(),
         [] if part.has(Qualifier::UpsideDown) => "180".to_owned(),
