@@ -11,6 +11,7 @@ use node::stacks::{self, Reach, Stacks};
 
 use crate::editing::filter::EditKind;
 use crate::editing::versions::read_open_recipe;
+use crate::editing::versions::sizing::recipe_for;
 use crate::history::undo::Undo;
 use crate::images::remove_image::Removal;
 use crate::outsiders::cuts::Edits;
