@@ -1,6 +1,7 @@
 // Among all photos, each photo is looked at and changed in an album of its own. This file finds that album.
 
 import { albumApi } from "../core/api.js";
+import { isAtLeast } from "../core/rights.js";
 
 /** @import { Api, Me } from "../core/types.js" */
 
@@ -28,6 +29,15 @@ export function inAlbumOf({ api, me }, tile) {
   if (!tile?.album_ids) return { api, me };
   return { api: api.of(tile), me: { ...me, ...standingIn(me, tile.album_ids[0]), holders: tile.album_ids } };
 }
+
+/** The ids of the albums that have a photo. @type {(image: {album_ids?: string[]}, me: Me) => string[]} */
+export const albumsWith = (image, me) => image.album_ids ?? me.holders ?? [];
+
+/**
+ * Whether the user may remove the photo from one of its albums. The node knows which photos are a contributor's own.
+ * @param {{me: Me, images: {album_ids?: string[]}[]}} targets
+ */
+export const mayRemoveFromAlbums = ({ me, images }) => images.some((image) => albumsWith(image, me).some((id) => isAtLeast(standingIn(me, id), "contributor")));
 
 /**
  * Sorts photos by albums.

@@ -6,20 +6,11 @@ import { change } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
-import { byAlbum, inEach, standingIn } from "./albums.js";
+import { albumsWith, byAlbum, inEach, standingIn } from "./albums.js";
 
 /** @typedef {import("../timeline/actions.js").Targets} Targets */
 /** @typedef {import("../timeline/actions.js").Image} Image */
 /** @typedef {{api: import("../core/types.js").Api, images: Image[], album: string, isAllowed: boolean}} Group The photos that one album has. */
-
-/** @type {(image: Image, me: Targets["me"]) => string[]} */
-const albumsOf = (image, me) => image.album_ids ?? me.holders ?? [];
-
-/**
- * Whether the user may remove the photo from one of its albums. The node knows which photos are a contributor's own.
- * @param {Targets} targets
- */
-export const mayRemoveFromAlbums = ({ me, images }) => images.some((image) => albumsOf(image, me).some((id) => isAtLeast(standingIn(me, id), "contributor")));
 
 /**
  * Asks which albums shall lose the photos. Resolves to none if the user cancels.
@@ -42,12 +33,12 @@ async function askWhichAlbums(groups) {
  * @param {Targets} targets
  */
 export async function removeFromAlbums({ me, images }) {
-  const groups = byAlbum(images, (image) => albumsOf(image, me)).map((group) => {
+  const groups = byAlbum(images, (image) => albumsWith(image, me)).map((group) => {
     const standing = standingIn(me, group.api.id ?? "");
     return { ...group, album: standing.album, isAllowed: isAtLeast(standing, "contributor") };
   });
 
-  const isPlain = images.every((image) => albumsOf(image, me).length === 1) && groups.every((group) => group.isAllowed);
+  const isPlain = images.every((image) => albumsWith(image, me).length === 1) && groups.every((group) => group.isAllowed);
   const chosen = isPlain ? groups : await askWhichAlbums(groups);
   if (!chosen.length) return null;
 

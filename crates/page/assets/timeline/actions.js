@@ -1,13 +1,11 @@
 // What can be done with one photo or many. The bar of the timeline and the viewer offer the same.
 
-import { byAlbum, inEach, namesOfOthers, standingIn } from "../all/albums.js";
-import { mayRemoveFromAlbums, removeFromAlbums } from "../all/remove.js";
+import { byAlbum, inEach, mayRemoveFromAlbums, namesOfOthers, standingIn } from "../all/albums.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
 import { guestActions } from "../guest/save.js";
-import { askDate, askPlace, askTag } from "./questions.js";
 
 /**
  * @typedef {import("../core/types.js").Api} Api
@@ -60,7 +58,7 @@ export function actionsFor(targets) {
     [isAtLeast(me, "viewer"), "copy", me.cards ? t("Add to an album") : t("Copy to another album"), me.cards ? "albums" : "copy", () => copy(targets)],
     [mayRemove, "move", t("Move to another album"), "move", () => move(targets)],
     [isOne && isAtLeast(me, "owner"), "cover", t("Use as the album's cover"), "cover", cover],
-    [mayTrash, "remove", t("Move to the trash"), "trash", me.cards ? () => removeFromAlbums(targets) : remove],
+    [mayTrash, "remove", t("Move to the trash"), "trash", me.cards ? async () => (await import("../all/remove.js")).removeFromAlbums(targets) : remove],
   ];
   const usual = all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
   return [...(targets.moreActions?.(images) ?? []), ...usual];
@@ -105,6 +103,7 @@ async function download(targets, stacks) {
 
 /** @param {Targets} targets */
 async function tag({ api, images }) {
+  const { askTag } = await import("./questions.js");
   const wish = await askTag(api, named(images));
   if (!wish) return;
   const { word, removes } = wish;
@@ -116,6 +115,7 @@ async function tag({ api, images }) {
 
 /** @param {Targets} targets */
 async function setDate({ api, images }) {
+  const { askDate } = await import("./questions.js");
   const fields = await askDate(named(images), images[0].taken ?? null);
   if (!fields) return;
   return change(api, api.run("set-date", fields, images), ({ changed, undated }) => {
@@ -126,6 +126,7 @@ async function setDate({ api, images }) {
 
 /** @param {Targets} targets */
 async function setPlace({ api, images }) {
+  const { askPlace } = await import("./questions.js");
   // A name that is not known is asked for again.
   for (let fields = await askPlace(named(images), ""); fields; fields = await askPlace(named(images), fields.to ?? "")) {
     const { to } = fields;
