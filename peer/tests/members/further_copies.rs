@@ -313,7 +313,7 @@ fn a_restored_home_counts_the_backup_that_it_came_from_without_its_damaged_files
 }
 
 #[test]
-fn a_notice_names_the_backup_of_a_missing_photo_and_a_second_one_tells_when_that_has_lost_it() {
+fn a_notice_tells_of_a_backup_without_its_path_and_a_second_one_tells_when_that_has_lost_the_photo() {
     let world = World::new();
     let stick = Stick::new(&world);
     let alice = begin(&world);
@@ -328,7 +328,8 @@ fn a_notice_names_the_backup_of_a_missing_photo_and_a_second_one_tells_when_that
         wait_for("a notice", || notices.try_recv().ok())
     };
     let notice = next_notice();
-    assert!(notice.contains("stick/copy has it") && !notice.contains("lost"), "{notice}");
+    assert!(notice.contains("a vault had it") && !notice.contains("lost"), "{notice}");
+    assert!(!notice.contains("stick"), "{notice}");
 
     let copy = stick.copy_of(&photo);
     fs::remove_file(&copy).unwrap();

@@ -89,7 +89,7 @@ impl Alarms {
             let count = lost.len() + recoverable.len();
             if count > alarm.count || lost.len() > alarm.count - alarm.recoverable {
                 alarm = Alarm {
-                    text: loss_text(album, &lost, &recoverable, &found),
+                    text: loss_text(album, &lost, &recoverable),
                     count,
                     recoverable: recoverable.len(),
                     told: BTreeSet::new(),
@@ -127,7 +127,7 @@ fn missing_in(node: &Snapshot, album: &Album) -> (Vec<ImageView>, usize) {
     (missing, without_place)
 }
 
-fn loss_text(album: &Album, lost: &[ImageView], recoverable: &[ImageView], found: &[Recoverable]) -> String {
+fn loss_text(album: &Album, lost: &[ImageView], recoverable: &[ImageView]) -> String {
     let album = shorten(album.name(), IMAGE_NAME_COLUMNS);
     let count = |views: &[ImageView]| human::count(views.len() as u64, "photo", "photos");
     let names = |views: &[ImageView]| {
@@ -140,12 +140,10 @@ fn loss_text(album: &Album, lost: &[ImageView], recoverable: &[ImageView], found
         sentences.push(format!("{album} has lost {}: {}", count(lost), names(lost)));
     }
     if !recoverable.is_empty() {
-        let place = match found {
-            [only] => only.place.has_text(recoverable.len() as u64),
-            _ => "backups or exports have them".to_owned(),
-        };
+        // A notice may pass through a public server, so it names no folder and no computer.
+        let them = if recoverable.len() == 1 { "it" } else { "them" };
         sentences.push(format!(
-            "no computer has {} of {album} ({}), but {place}; `calotype status` names the way back",
+            "no computer has {} of {album} ({}), but a backup, an export or a vault had {them}",
             count(recoverable),
             names(recoverable)
         ));
