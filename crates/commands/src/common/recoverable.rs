@@ -73,6 +73,26 @@ impl Recoverable {
         Self::find(node, without_original.filter_map(|image| BlobHash::from_hex(&image.hash)))
     }
 
+    /// Those of these originals that are not lost, for a view that asks again and again. It trusts what is remembered of a place,
+    /// and looks only into one from which files have gone.
+    pub(crate) fn expected_files(node: &Snapshot, files: Vec<BlobHash>) -> BTreeSet<BlobHash> {
+        if files.is_empty() {
+            return BTreeSet::new();
+        }
+
+        let further = FurtherCopies::of(node);
+        let is_expected = |file: &BlobHash| {
+            further.records().any(|record| record.presence != Presence::Gone && further.has(record, file))
+        };
+        let (mut expected, doubtful): (BTreeSet<BlobHash>, BTreeSet<BlobHash>) =
+            files.into_iter().partition(is_expected);
+
+        for found in Self::find(node, doubtful) {
+            expected.extend(found.files.iter().filter_map(|hash| BlobHash::from_hex(hash)));
+        }
+        expected
+    }
+
     /// The one of `all` that has the file with this hash.
     pub(crate) fn with<'a>(all: &'a [Self], hash: &str) -> Option<&'a Self> {
         all.iter().find(|recoverable| recoverable.files.contains(hash))

@@ -158,12 +158,17 @@ impl Tiles {
         let mut custodies = BTreeMap::new();
         let further = node::custody::further::FurtherCopies::of(shelf.node);
         let entries = shelf.entries(shelved);
-        let recoverable = Recoverable::among(shelf.node, &entries);
+
+        // Guests are told of no copies, so their requests read no backup.
+        let without_original = entries.iter().filter(|entry| entry.lost && self.view.guest.is_none());
+        let files = without_original.filter_map(|entry| BlobHash::from_hex(&entry.hash)).collect();
+        let recoverable = Recoverable::expected_files(shelf.node, files);
+
         let tiles = places.into_iter().zip(entries).filter_map(|((at, file), entry)| {
             let custody = custodies.entry(at).or_insert_with(|| Custody::of(shelf.node, albums[at]));
             let copies = match further.places(&file, &custody.verdict(&file)) {
                 // The tile of a photo that no member has then says that it is not lost for good.
-                0 if entry.lost => u32::from(Recoverable::with(&recoverable, &entry.hash).is_some()),
+                0 if entry.lost => u32::from(recoverable.contains(&file)),
                 places => places,
             };
             let tile = Tile {
