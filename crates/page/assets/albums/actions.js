@@ -98,6 +98,7 @@ export async function restoreAlbum({ api, me }) {
     const commands = [];
     for (let deletion = await findDeletion(api.id); deletion && commands.length < DELETIONS_MAX; deletion = await findDeletion(api.id)) {
       const undone = await api.run("undo", { commands: [deletion] });
+      if (!undone.commands.length) break;
       commands.unshift(...undone.commands);
     }
     return { commands };

@@ -147,7 +147,7 @@ function missingTexts(missing) {
 }
 
 /**
- * The findings about another home of the household. Only a bfindingser on the computer itself is told of those.
+ * The findings about another home of the household. Only a browser on the computer itself is told of those.
  * @param {Person} person
  */
 function findingsOfPerson({ name, safety, error, problems = [], cautions = [], missing_albums: missing = [], further_copies: further }) {
