@@ -298,7 +298,14 @@ impl Update<'_> {
         status.left_out.extend(self.wanted.withheld.iter().take(LEFT_OUT_NAMED_MAX).cloned());
         for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
             let is_lacking = !self.site.lacking(steps).is_empty();
-            let unfit = wish.sources.iter().find_map(|(_, source)| match self.site.made(source)? {
+
+            // An AVIF or a JPEG XL that ffmpeg cannot decode is not left out, since visitors see its preview.
+            let is_shown_anyway = self.site.has_item(&wish.about.id)
+                && codec::UndecodedMedia::from_mime(&wish.about.media).is_some();
+            let needed_steps =
+                steps.iter().filter(|step| !(is_shown_anyway && matches!(step, Step::Pictures { .. })));
+            let mut sources = needed_steps.flat_map(|step| step.sources());
+            let unfit = sources.find_map(|(_, source)| match self.site.made(&source)? {
                 Made::Unfit(why) => Some(why.as_str()),
                 Made::Sent { .. } => None,
             });
