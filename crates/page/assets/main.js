@@ -7,6 +7,7 @@ import { interrupt } from "./core/dialogs.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { errorText, undo } from "./core/feedback.js";
 import { showKeys } from "./core/keys.js";
+import { knownFailure } from "./core/known_failures.js";
 import { t } from "./core/language.js";
 import { recall, remember } from "./core/memory.js";
 import { hideAlbumTabs, showAlbumTabs, showNavigation } from "./core/navigation.js";
@@ -17,6 +18,7 @@ import { addressParts, go } from "./core/router.js";
 import { keepScrollPosition } from "./core/scroll_position.js";
 import { clean } from "./core/text.js";
 import { followUnread } from "./core/unread.js";
+import { recogniseFailuresBy } from "./core/wording.js";
 import { show as showTimeline } from "./timeline/view.js";
 
 /** @typedef {import("./core/types.js").Me} Me */
@@ -176,6 +178,7 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
 });
 
+recogniseFailuresBy(knownFailure);
 show();
 followNews();
 remindOfWords();

@@ -1,6 +1,5 @@
 // Words what the node says for the page: failures, warnings and reports. No view shows a text of the node except through these.
 
-import { knownFailure } from "./known_failures.js";
 import { isEnglish, t } from "./language.js";
 import { plainAdvice, plainMessage, withoutRecipes } from "./terminal_talk.js";
 import { sentence } from "./text.js";
@@ -26,6 +25,17 @@ const CODE_MEANINGS = {
   refused: t("That is not allowed."),
   ended: t("This browser is no longer connected."),
 };
+
+/** @type {(message: string) => string | undefined} */
+let knownFailure = () => undefined;
+
+/**
+ * Sets how common failures are recognised. A published page talks to no node, and is smaller without their texts.
+ * @param {typeof knownFailure} lookUp
+ */
+export function recogniseFailuresBy(lookUp) {
+  knownFailure = lookUp;
+}
 
 /**
  * A warning or a report of the node, as a sentence. Unless it is a known one, it stays English.

@@ -1,5 +1,7 @@
 // The page behind a guest link.
 
+import { knownFailure } from "../core/known_failures.js";
+import { recogniseFailuresBy } from "../core/wording.js";
 import "./old_browsers.js";
 import { ApiError, albumApi, requests } from "../core/api.js";
 import { button } from "../core/dom.js";
@@ -31,4 +33,5 @@ async function show() {
   }
 }
 
+recogniseFailuresBy(knownFailure);
 show();
