@@ -306,7 +306,7 @@ def check_apply_keeps_origin(alice: Machine) -> None:
         "com.apple.quicktime.creationdate": "2024-01-01T10:00:00+1100",
         "com.apple.quicktime.location.ISO6709": f"{SYDNEY[0]}+{SYDNEY[1]}/",
     }
-    words = "ffmpeg -v error -f lavfi -i testsrc=size=48x32:duration=0.2 -pix_fmt yuv420p -movflags use_metadata_tags".split()
+    words = ["ffmpeg", "-v", "error", "-f", "lavfi", "-i", "testsrc=size=48x32:duration=0.2", "-movflags", "use_metadata_tags"]
     words += [word for tag, value in tags.items() for word in ("-metadata", f"{tag}={value}")]
     subprocess.run([*words, alice.folder / "phone.mov"], check=True)
 
