@@ -132,9 +132,11 @@ function openStage(scene, me, act) {
   async function keep() {
     const bar = progress(t("Adding the result to the album"));
     keepButton.disabled = true;
-    if (await act({ keep: { new_name: null } })) await change(api, showResult(), t("The result is in the album"));
-    keepButton.disabled = false;
+    const isKept = await act({ keep: { new_name: null } });
     bar.end();
+
+    if (isKept) await change(api, showResult(), t("The result is in the album"));
+    keepButton.disabled = false;
   }
 
   async function close() {
