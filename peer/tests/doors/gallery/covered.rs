@@ -126,7 +126,7 @@ works  holders       kid.png    {}
 works  pin           kid.png    {"pinned":false}
 fails  free-space    kid.png    {}
 works  guest-link    kid.png    {"seconds":600}
-fails  web-space     kid.png    {}
+works  web-space     kid.png    {}
 fails  publish       kid.png    {}
 works  copy-image    kid.png    {"to":"other"}
 works  remove        kid.png    {"stacks":true}
