@@ -1,6 +1,6 @@
 // The timeline of an album: what it shows, choosing photos, and what can be done with them.
 import { readFileSync } from "node:fs";
-import { MARKUP, checkAccessible, expect, makePhotos, shot, tabsOf, test } from "./harness/index.js";
+import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
 import { isScreenFull, measureScreen, withoutShortDays } from "./harness/screen.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -38,8 +38,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
     expect(Math.abs(row.at(-1).right - row[0].left - width), "a row is full").toBeLessThanOrEqual(1);
     expect(row.length).toBeGreaterThanOrEqual(isMobile && withoutShortDays(rows).includes(row) ? 3 : 2);
   }
-  const shareOfTabs = (await tabsOf(page).boundingBox()).height / page.viewportSize().height;
-  expect(share / (1 - shareOfTabs), "the photos' share of the window without the album's tabs").toBeGreaterThan(0.7);
+  expect(share).toBeGreaterThan(0.7);
   await checkAccessible(page);
   await shot(page, "timeline");
 

@@ -31,7 +31,7 @@ const CROWDED_STRETCH = 0.8;
 /** @param {number} width @returns {Shape} */
 export function shapeFor(width) {
   if (width < PHONE_WIDTH) {
-    return { width, rowHeight: Math.min(width / 2.7, 160), gap: 2, headingHeight: 24, countMin: 3, ratios: [0.68, 1] };
+    return { width, rowHeight: Math.min(width / 2.7, 160), gap: 1, headingHeight: 24, countMin: 3, ratios: [0.68, 1] };
   }
   // A very wide window gets higher rows, which bounds the number of tiles.
   const rowHeight = Math.max(180, Math.min(width / 4.4, 265), width / 8);
