@@ -265,3 +265,18 @@ fn the_place_is_taken_out() {
         assert_eq!(bytes.windows(place.len()).any(|window| window == place), expect);
     }
 }
+
+#[test]
+fn the_name_of_a_picture_in_a_recipe_may_have_the_words_of_a_recipe() {
+    let world = World::new();
+    let home = album(&world);
+
+    for (seed, name) in [(41, "a.png and b.png"), (42, "red hide")] {
+        world.image(name, seed);
+        home.ok(&["add-image", name]);
+
+        let made = home.json(&["filter", "a.bmp", &format!("transfer:{name}+blur")]);
+        let recipe = made["image"]["recipe"].as_str().unwrap();
+        assert!(recipe.starts_with("transfer:") && recipe.split('+').count() == 2, "{recipe}");
+    }
+}

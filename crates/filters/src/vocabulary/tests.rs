@@ -53,7 +53,7 @@ fn first_guesses_are_understood() {
         ("vivid", "shadows:20+contrast:8+saturation:30"),
         ("watercolour", "style:watercolor"),
         ("style ink, sepia", "style:ink+sepia"),
-        ("style:starry and vignette", "style:starry+vignette:50"),
+        ("style starry and vignette", "style:starry+vignette:50"),
         ("darker", "gamma:0.7"),
         ("a bit brighter", "exposure:0.3"),
         ("20% darker", "brightness:-20"),
@@ -127,6 +127,9 @@ fn stored_recipes_and_names_of_pictures_stay_as_they_are() {
         "sepia+transfer:sunset at 5,30.jpg+blur:2",
         "background:black and white.jpg",
         "background:dream:a beach, 16:9+sepia",
+        "transfer:a.png and b.png",
+        "transfer:red hide",
+        "style:ink and sepia",
         "like:my photo",
         described.as_str(),
     ];

@@ -72,10 +72,10 @@ fn without_signs_of_numbers(word: &str) -> String {
 
 /// Makes tokens of the beginning of `text`, and returns the rest.
 fn take_from<'a>(text: &'a str, tokens: &mut Vec<Token>) -> &'a str {
+    // A picture may be called `a.png and b.png` or `red hide`, so its name takes all of the text.
     if let Some((filters, name)) = naming_step(text) {
-        let (name, rest) = end_of_name(name);
         tokens.push(Token::Step(format!("{filters}:{}", usual_spelling(&filters, name))));
-        return rest;
+        return "";
     }
 
     let (chunk, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
@@ -106,20 +106,6 @@ fn naming_step(text: &str) -> Option<(String, &str)> {
     let (filter, name) = (filter.trim().to_ascii_lowercase(), name.trim());
     (NAMING_FILTERS.contains(&filter.as_str()) && !name.is_empty())
         .then(|| (format!("{prefix}{filter}"), name))
-}
-
-/// Divides the text after `style:` into the name and further steps. A name may have spaces, so it ends early only where that is plain.
-fn end_of_name(text: &str) -> (&str, &str) {
-    let Some(end) = text.find([' ', ',']) else { return (text, "") };
-    let (first, rest) = text.split_at(end);
-
-    let is_choice = matches!(meaning_of(first), Some(Meaning::Color(_) | Meaning::Name(Name::Style(_))));
-    let is_whole_name = has_extension(first) || (is_choice && !has_extension(text));
-
-    let next_word = rest.split([' ', ',', ':']).find(|word| !word.is_empty());
-    let is_followed_by_recipe = next_word.is_none_or(|word| meaning_of(word).is_some());
-
-    if is_whole_name && is_followed_by_recipe { (first, rest) } else { (text, "") }
 }
 
 /// `gray` for `background:grey`. The name of a picture stays as it is.
