@@ -299,9 +299,8 @@ impl Update<'_> {
         for (wish, steps) in self.wanted.contents.wishes.iter().zip(&self.wanted.steps) {
             let is_lacking = !self.site.lacking(steps).is_empty();
 
-            // An AVIF or a JPEG XL that ffmpeg cannot decode is not left out, since visitors see its preview.
-            let is_shown_anyway = self.site.has_item(&wish.about.id)
-                && codec::UndecodedMedia::from_mime(&wish.about.media).is_some();
+            // A photo that is too large or cannot be decoded is not left out if visitors see its preview.
+            let is_shown_anyway = self.site.has_item(&wish.about.id);
             let needed_steps =
                 steps.iter().filter(|step| !(is_shown_anyway && matches!(step, Step::Pictures { .. })));
             let mut sources = needed_steps.flat_map(|step| step.sources());
