@@ -468,15 +468,24 @@ impl FilterMany {
                 continue;
             }
 
-            let maker = match (&self.lab, order.with_background(node, id).await?) {
-                (Some(url), order) => VersionMaker::Lab(Lab::open(node, id, url, order).await?),
-                (None, Order::Filters(recipe)) if self.together => {
-                    let image_count = images.len() as u64;
-                    VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
+            let opened =
+                open_maker(node, id, self.lab.as_deref(), self.together, order, images.len() as u64).await;
+            let maker = match opened {
+                Ok(Some(maker)) => maker,
+                Ok(None) => continue,
+                Err(failure) if versions.is_empty() => return Err(failure),
+                // The versions of the earlier batches still have to be added.
+                Err(Failure { code, message, hint, .. }) => {
+                    for (source, _) in images {
+                        report.failed.push(FailedVersion {
+                            source,
+                            code,
+                            message: message.clone(),
+                            hint: hint.clone(),
+                        });
+                    }
+                    continue;
                 }
-                (None, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
-                // Only a recipe for a lab is read as an algorithm.
-                (None, Order::Algorithm(_)) => continue,
             };
             let made = filter_images(node, images, progress_sender, &maker).await;
             versions.extend(made.versions);
@@ -514,6 +523,27 @@ impl FilterMany {
         };
         node.with(read_entries).await?
     }
+}
+
+/// Chooses who makes the versions of one batch. `None` if nobody can.
+async fn open_maker(
+    node: &Handle,
+    id: AlbumId,
+    lab: Option<&str>,
+    together: bool,
+    order: Order,
+    image_count: u64,
+) -> Result<Option<VersionMaker>> {
+    let maker = match (lab, order.with_background(node, id).await?) {
+        (Some(url), order) => VersionMaker::Lab(Lab::open(node, id, url, order).await?),
+        (None, Order::Filters(recipe)) if together => {
+            VersionMaker::Together(Box::new(SharedWork::begin(node, id, recipe, image_count).await))
+        }
+        (None, Order::Filters(recipe)) => VersionMaker::ThisMachine(recipe),
+        // Only a recipe for a lab is read as an algorithm.
+        (None, Order::Algorithm(_)) => return Ok(None),
+    };
+    Ok(Some(maker))
 }
 
 /// Each helper is listed once, also if it has worked on several batches.
