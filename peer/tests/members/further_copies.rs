@@ -337,3 +337,27 @@ fn a_notice_tells_of_a_backup_without_its_path_and_a_second_one_tells_when_that_
     let notice = next_notice();
     assert!(notice.contains("holidays has lost 1 photo: lake.bmp"), "{notice}");
 }
+
+#[test]
+#[cfg(target_os = "linux")]
+fn repeated_reports_read_the_copy_of_a_missing_photo_only_once() {
+    let world = World::new();
+    let _stick = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 2000);
+    alice.ok(&["backup", "stick/copy"]);
+    lose(&world, &photo);
+
+    let up = alice.up(&[]);
+    let bytes_read = || -> usize {
+        let counts = fs::read_to_string(format!("/proc/{}/io", up.pid())).unwrap();
+        counts.split_whitespace().nth(1).unwrap().parse().unwrap()
+    };
+    let report = || assert!(alice.ok(&["status"]).contains("stick/copy has it"));
+
+    report();
+    let before = bytes_read();
+    assert!(before > photo.len());
+    report();
+    assert!(bytes_read() - before < photo.len());
+}

@@ -2,6 +2,8 @@
 //! computer of the user's. Whatever calls a photo lost asks here first. The answer permits no deletion.
 
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Instant, SystemTime};
 
 use node::custody::further::{CopyKind, CopyRecord, FurtherCopies, Presence, blob_in_backup};
 
@@ -11,6 +13,16 @@ use crate::prelude::*;
 
 /// Most bytes that one report reads in one copy. Of further files it checks only that they are there.
 const READ_BYTES_MAX: u64 = 64 << 20;
+/// For this long, a copy that was found intact is read again only if its size or its time has changed.
+const INTACT_KEPT: Duration = Duration::from_secs(600);
+/// Most copies of which that is remembered.
+const INTACT_MAX: usize = 4096;
+
+/// A copy of a file, with its size and the time of its last change.
+type CopyState = (PathBuf, BlobHash, u64, Option<SystemTime>);
+
+/// When copies were last found intact. The gallery asks for reports again and again, and must not keep a backup's disk busy.
+static FOUND_INTACT: Mutex<BTreeMap<CopyState, Instant>> = Mutex::new(BTreeMap::new());
 
 /// Originals that no member has, and the place from which they can be brought back.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -156,7 +168,28 @@ fn check(node: &Snapshot, record: &CopyRecord, files: Vec<BlobHash>) -> (Vec<Blo
 
         let Some(rest) = bytes_left.checked_sub(about.len()) else { return true };
         bytes_left = rest;
-        node.handle.blobs.read_copy_in_pieces(&path, &file.0, &mut |_| Ok(())).is_ok()
+        is_copy_intact(node, (path, *file, about.len(), about.modified().ok()))
     };
     files.into_iter().partition(is_intact)
+}
+
+/// Reads a copy, unless it was found intact a short while ago.
+fn is_copy_intact(node: &Snapshot, state: CopyState) -> bool {
+    let found_intact = || FOUND_INTACT.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_recent = |found_at: &Instant| found_at.elapsed() < INTACT_KEPT;
+    if found_intact().get(&state).is_some_and(is_recent) {
+        return true;
+    }
+
+    let (path, file, ..) = &state;
+    if node.handle.blobs.read_copy_in_pieces(path, &file.0, &mut |_| Ok(())).is_err() {
+        return false;
+    }
+
+    let mut copies = found_intact();
+    copies.retain(|_, found_at| is_recent(found_at));
+    if copies.len() < INTACT_MAX {
+        copies.insert(state, Instant::now());
+    }
+    true
 }

@@ -77,10 +77,12 @@ impl Alarms {
             let id = album.id().hex();
             let mut alarm = before.remove(&id).unwrap_or_default();
             let (missing, without_place) = missing_in(node, album);
-            let found = Recoverable::find(node, missing.iter().map(|view| view.image.hash));
-            let (recoverable, lost): (Vec<ImageView>, Vec<ImageView>) = missing
-                .into_iter()
-                .partition(|view| Recoverable::with(&found, &view.image.hash.hex()).is_some());
+
+            // The report that has found the loss has just looked into the backups, and has noted what they lack.
+            let files = missing.iter().map(|view| view.image.hash).collect();
+            let found = Recoverable::expected_files(node, files);
+            let (recoverable, lost): (Vec<ImageView>, Vec<ImageView>) =
+                missing.into_iter().partition(|view| found.contains(&view.image.hash));
 
             // A photo is called lost only while all members answer. It is not told again each time that they do.
             alarm.count = alarm.count.min(without_place);
