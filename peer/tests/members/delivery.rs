@@ -120,3 +120,20 @@ fn the_prompt_says_at_its_end_which_files_are_still_only_here() {
     let (screen, code) = alice.last();
     assert!(code == 0 && screen.contains(UNSENT), "{screen}");
 }
+
+#[test]
+fn a_photo_that_came_back_from_the_trash_is_no_only_copy() {
+    let world = World::new();
+    let (alice_up, _bob) = two_members(&world);
+    let alice = world.home("alice");
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["sync"]);
+    alice.ok(&["remove-image", "a.bmp"]);
+    alice.ok(&["sync"]);
+    assert_eq!(alice_up.end(), 0);
+
+    let _alice_up = alice.up(&[]);
+    alice.ok(&["sync"]);
+    alice.ok(&["restore", "a.bmp"]);
+    wait_for("bob's copy", || (alice.json(&["status"])["only_copies"] == 0).then_some(()));
+}

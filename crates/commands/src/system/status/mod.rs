@@ -1,6 +1,4 @@
 //! `status`: shows the state of this node: who is logged in, what is still to download, what was refused from others.
-//!
-//! `only_copies` may be too high: it also counts an image that was in the trash when the members who have it connected.
 
 mod brief;
 mod counts;
@@ -215,7 +213,9 @@ impl CopyCounts {
             self.only_copies += u64::from(
                 is_here
                     && !engine.held_elsewhere(&file)
-                    && engine.bytes_only_here(&album.id(), &file, size) > 0,
+                    && engine.bytes_only_here(&album.id(), &file, size) > 0
+                    // Only the receipts tell of a photo that was in the trash when its holder connected.
+                    && !custody.holders(&file).any(|home| home.is_online && !home.contact.is_cut_off),
             );
             let Some(losses) = losses else { continue };
             match verdict.households {
