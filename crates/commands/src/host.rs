@@ -231,10 +231,8 @@ impl Host {
     }
 
     async fn warn_of_unsent(&self, request: Unsent, ui: &Ui) {
-        if self.is_own()
-            && let Ok(reply) = self.control.ask_at_once(request.into()).await
-        {
-            ui.print_message(&render_reply(&reply, ui.err, None).notes);
+        if self.is_own() {
+            print_unsent(&self.control, request, ui).await;
         }
     }
 
@@ -249,6 +247,14 @@ impl Host {
         if let Some(running) = self.own_node {
             running.stop().await;
         }
+    }
+}
+
+/// Prints the warning about the user's photos that nobody else is known to have, if there are any.
+#[doc(hidden)]
+pub async fn print_unsent(control: &Control, request: Unsent, ui: &Ui) {
+    if let Ok(reply) = control.ask_at_once(request.into()).await {
+        ui.print_message(&render_reply(&reply, ui.err, None).notes);
     }
 }
 

@@ -3,6 +3,7 @@
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
+use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{Up, World, wait_for};
 
@@ -136,4 +137,22 @@ fn a_photo_that_came_back_from_the_trash_is_no_only_copy() {
     alice.ok(&["sync"]);
     alice.ok(&["restore", "a.bmp"]);
     wait_for("bob's copy", || (alice.json(&["status"])["only_copies"] == 0).then_some(()));
+}
+
+#[test]
+fn up_says_at_its_end_which_files_are_still_only_here() {
+    let world = World::new();
+    let (alice_up, bob_up) = two_members(&world);
+    assert_eq!((alice_up.end(), bob_up.end()), (0, 0));
+
+    let alice = world.home("alice");
+    let log = std::fs::File::create(world.path("log")).unwrap();
+    let mut command = alice.command(&["up", "--ready-file", "restarted.json"]);
+    let up = Up::not_ready(command.capture_output().stderr(log).spawn().unwrap());
+    wait_for("the start", || world.path("restarted.json").exists().then_some(()));
+
+    alice.ok(&["add-image", "a.bmp", "b.bmp"]);
+    assert_eq!(up.end(), 0);
+    let log = std::fs::read_to_string(world.path("log")).unwrap();
+    assert!(log.contains(UNSENT), "{log}");
 }

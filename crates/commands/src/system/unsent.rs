@@ -2,7 +2,6 @@
 //! only while one runs.
 //!
 //! Only linked members can be asked, so a file counts as delivered if all of it was sent to an older program that has left since.
-//! `up` ends without this warning.
 
 use crdt::ImageView;
 use node::delivery::{Delivery, ImageFilter, is_new};

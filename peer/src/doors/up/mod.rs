@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::interrupt::stop_signal;
 use super::{Invocation, block_on};
-use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result};
+use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Request, Result, Unsent};
 use commands::control::Control;
 use commands::host::warn_other_central;
 use commands::ui::Ui;
@@ -26,6 +26,8 @@ use node::{self, RunningNode};
 const LOCK_WAIT: Duration = Duration::from_secs(2);
 /// How long the node may take to end after SIGTERM. What is not done by then is done at the next start.
 const EXIT_TIMEOUT: Duration = Duration::from_millis(4_500);
+/// How much of that time the members have to say which photos they have.
+const UNSENT_WAIT: Duration = Duration::from_millis(400);
 
 /// The content of the ready file (`--ready-file`), by which scripts learn that the node has started, and how to reach it.
 #[derive(Serialize)]
@@ -62,9 +64,23 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
         () = stop_signal.received() => Ok(()),
     };
     remove_ready_file();
-    let _ =
-        tokio::time::timeout(EXIT_TIMEOUT, async { tokio::join!(running.stop(), household.stop()) }).await;
+
+    let has_run = result.is_ok();
+    let end = async {
+        if has_run {
+            let control = Control::for_own_node(&invocation.settings.home.value, &running);
+            let _ = tokio::time::timeout(2 * UNSENT_WAIT, Box::pin(warn_of_unsent(&control, ui))).await;
+        }
+        tokio::join!(running.stop(), household.stop())
+    };
+    let _ = tokio::time::timeout(EXIT_TIMEOUT, end).await;
     result.map(|()| 0)
+}
+
+/// Tells the user of their photos that nobody else is known to have, since those leave only while a node runs.
+async fn warn_of_unsent(control: &Control, ui: &Ui) {
+    let request = Unsent { only_new: false, timeout_ms: UNSENT_WAIT.as_millis() as u64 };
+    commands::host::print_unsent(control, request, ui).await;
 }
 
 /// Logs in, enters the album and writes the ready file. Then waits until the node ends.
