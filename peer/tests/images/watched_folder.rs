@@ -48,6 +48,26 @@ fn a_quiet_folder_notices_new_subfolders_and_files_that_are_overwritten() {
     wait_for_photos(&alice, "camera", 3);
 }
 
+#[test]
+fn a_replacement_with_the_same_size_and_time_is_noticed() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    let _up = alice.up(&[]);
+    let _watcher = start(&alice, &["watch-folder", "phone"]);
+    wait_for_photos(&alice, "camera", 1);
+
+    let watched = world.path("phone/first.bmp");
+    let before = watched.metadata().unwrap();
+    world.image("other.bmp", 2);
+    let other = fs::File::options().write(true).open(world.path("other.bmp")).unwrap();
+    other.set_modified(before.modified().unwrap()).unwrap();
+    assert_eq!(other.metadata().unwrap().len(), before.len());
+    drop(other);
+
+    fs::rename(world.path("other.bmp"), watched).unwrap();
+    wait_for_photos(&alice, "camera", 2);
+}
+
 fn watch_job(home: &Home<'_>) -> Option<Value> {
     let status = home.json(&["status"]);
     status["jobs"].as_array().unwrap().iter().find(|job| job["kind"] == "watch").cloned()

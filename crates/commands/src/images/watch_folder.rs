@@ -4,6 +4,7 @@
 
 use std::ffi::OsString;
 use std::path::Path;
+use std::time::SystemTime;
 
 use decoder::DecodeError;
 use node::import::{self, FailedFile, FoundPath};
@@ -86,7 +87,9 @@ impl Command for Appeared {
                 let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path));
                 let is_noted = archives.iter().chain([&album_id]).any(|album| {
                     let noted_stamp = db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten();
-                    stamp.is_some() && noted_stamp == stamp
+
+                    // An older program has noted the beginning of today's stamp.
+                    stamp.as_ref().zip(noted_stamp).is_some_and(|(stamp, noted)| stamp.starts_with(&noted))
                 });
                 (!is_noted).then_some(NewFile { path, key, stamp })
             };
@@ -195,11 +198,18 @@ fn path_hash(path: &Path) -> [u8; 32] {
     *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()
 }
 
-/// Identifies the content of a file by its length and the time of its last change; `None` if these cannot be read.
+/// Identifies the content of a file by its length, the time of its last change and, on most disks, the time of its creation.
+/// That tells apart a replacement with the same length and time of change. `None` if the file cannot be read.
 fn content_stamp(path: &Path) -> Option<Vec<u8>> {
     let metadata = std::fs::metadata(path).ok()?;
-    let modified = metadata.modified().ok()?.duration_since(std::time::UNIX_EPOCH).ok()?;
-    Some([&metadata.len().to_le_bytes()[..], &modified.as_nanos().to_le_bytes()].concat())
+    let bytes_of = |time: std::io::Result<SystemTime>| {
+        Some(time.ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_nanos().to_le_bytes())
+    };
+
+    let mut stamp = metadata.len().to_le_bytes().to_vec();
+    stamp.extend(bytes_of(metadata.modified())?);
+    stamp.extend(bytes_of(metadata.created()).into_iter().flatten());
+    Some(stamp)
 }
 
 #[cfg(test)]

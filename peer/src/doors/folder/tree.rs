@@ -23,11 +23,13 @@ const NAMES_PER_FOLDER: usize = 5;
 /// may leave the folder's time as it is.
 const UNSETTLED_TIME: Duration = Duration::from_secs(3);
 
-/// The size and the time of a file or folder. If one of them differs from the last look, it has changed.
+/// The size and the times of a file or folder. If one of them differs from the last look, it has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct FileState {
     len: u64,
     modified: Option<SystemTime>,
+    /// It tells apart a replacement with the same size and time of change.
+    created: Option<SystemTime>,
 }
 
 impl FileState {
@@ -36,7 +38,11 @@ impl FileState {
     }
 
     fn of(metadata: &Metadata) -> Self {
-        FileState { len: metadata.len(), modified: metadata.modified().ok() }
+        FileState {
+            len: metadata.len(),
+            modified: metadata.modified().ok(),
+            created: metadata.created().ok(),
+        }
     }
 }
 
