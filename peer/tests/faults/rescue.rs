@@ -567,3 +567,21 @@ fn fsck_misses_the_only_copy_in_the_trash_until_it_is_purged() {
     alice.ok(&["purge", &name_of(1), "--yes"]);
     assert!(alice.json(&["fsck"]).get("missing_originals").is_none());
 }
+
+#[test]
+fn an_emptied_database_does_not_forget_the_backup_that_has_a_missing_photo() {
+    let world = World::new();
+    let alice = album_of(&world, 2);
+    alice.ok(&["backup", "stick"]);
+
+    fs::remove_file(stored(&world, "alice", 1)).unwrap();
+    empty_database(&world);
+    failing_fsck(&alice);
+    alice.ok(&["enter-album", "trip"]);
+
+    let status = alice.run(&["status"], "").out;
+    assert!(!status.contains("LOST") && status.contains("stick has it"), "{status}");
+
+    fs::remove_file(stored(&world, "stick", 1)).unwrap();
+    assert!(alice.run(&["status"], "").out.contains("LOST"));
+}

@@ -44,19 +44,25 @@ impl Recoverable {
         }
 
         let further = FurtherCopies::of(node);
+        let may_have =
+            |record: &CopyRecord, file: &BlobHash| record.has_lost_list() || further.has(record, file);
         let mut candidates: Vec<(&CopyRecord, CopyRecord)> = further
             .records()
-            .filter(|record| wanted.iter().any(|file| further.has(record, file)))
+            .filter(|record| wanted.iter().any(|file| may_have(record, file)))
             .map(|record| (record, further.look_again(record)))
             .collect();
         candidates.sort_by_key(|(_, current)| current.presence);
 
         let mut found = Vec::new();
         for (remembered, current) in candidates {
-            let mut listed: Vec<BlobHash> =
-                wanted.iter().copied().filter(|file| further.has(remembered, file)).collect();
+            // Of a place that is away, only its list can tell.
+            let is_away = current.presence == Presence::Away;
+            let is_listed = |file: &BlobHash| {
+                if is_away { further.has(remembered, file) } else { may_have(remembered, file) }
+            };
+            let mut listed: Vec<BlobHash> = wanted.iter().copied().filter(is_listed).collect();
 
-            if current.presence != Presence::Away && !listed.is_empty() {
+            if !is_away && !listed.is_empty() {
                 let (intact, lacking) = check(node, &current, listed);
                 listed = intact;
 

@@ -33,6 +33,7 @@ pub(super) fn kind_of(path: &str) -> Kind {
         }
         // The database has the same settings, and a person who moves out must not get the household's secrets.
         [crate::vaults::spare_settings::FILE] => Kind::Cache,
+        [crate::custody::further::spare_records::FILE] => Kind::Cache,
         [name] | [GALLERY, name] if name.starts_with(".tmp") => Kind::Cache,
 
         [GALLERY, "uploads" | "open.html", ..] => Kind::Cache,

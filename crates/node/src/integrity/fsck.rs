@@ -85,6 +85,7 @@ pub fn check_and_rescue(
         let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
         albums_in_use::restore(&home, &db)?;
         rescue.recovered_vaults = crate::vaults::spare_settings::put_back(&home, &db)?;
+        crate::custody::further::spare_records::put_back(&home, &db);
     }
 
     let blobs = Blobs::open(&home).with_siblings(crate::household::siblings_of(home.path()));

@@ -11,6 +11,7 @@ use store::{Blobs, Db, Home};
 use super::file_list::FileList;
 use super::memory::Memory;
 use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
+use super::spare_records;
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::run::{Handle, Node, clock_ms};
@@ -37,14 +38,14 @@ pub async fn remember_folder(
     version: Option<String>,
     read: impl FnOnce(&Path) -> Option<FolderContents> + Send + 'static,
 ) {
-    let Ok((db, home)) = handle.with(|node| (node.db().clone(), node.home.path().to_owned())).await else {
+    let Ok((db, home)) = handle.with(|node| (node.db().clone(), node.home.clone())).await else {
         return;
     };
     let memory = handle.further.memory.clone();
     let folder = folder.to_owned();
 
     let remember = move || {
-        let mut record = CopyRecord { version, ..record_of(kind, &folder, &home) };
+        let mut record = CopyRecord { version, ..record_of(kind, &folder, home.path()) };
 
         if let Some(old) = memory.find(&db, kind, &record.place)
             && record.version.is_some()
@@ -55,6 +56,7 @@ pub async fn remember_folder(
             memory.update(&db, &old.record, record);
         } else if let Some(contents) = read(&folder) {
             record.sample_paths = contents.sample_paths;
+            spare_records::note(&home, &record);
             memory.store(&db, record, &FileList::new(contents.files));
         }
     };
@@ -93,6 +95,7 @@ pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, writ
         sample_paths: contents.sample_paths,
         ..record_of(CopyKind::Backup, folder, home.path())
     };
+    spare_records::note(home, &record);
     Memory::default().store(db, record, &FileList::new(arrived));
 }
 
@@ -126,7 +129,7 @@ pub fn blob_in_backup(folder: &Path, file: &BlobHash) -> Option<PathBuf> {
 
 /// Finds out which backups and trees are connected, away or gone.
 pub async fn look_at_folders(handle: &Handle) {
-    let read_home = |node: &mut Node| (node.db().clone(), node.home.path().to_owned());
+    let read_home = |node: &mut Node| (node.db().clone(), node.home.clone());
     let Ok((db, home)) = handle.with(read_home).await else { return };
     let state = handle.further.clone();
 
@@ -137,9 +140,10 @@ pub async fn look_at_folders(handle: &Handle) {
             let now = clock_ms();
 
             for copy in state.memory.all(&db).iter().filter(|copy| copy.record.kind != CopyKind::Vault) {
-                let record = copy.record.after_look(&home, now);
+                let record = copy.record.after_look(home.path(), now);
                 if record.presence == Presence::Gone && now.saturating_sub(record.seen_ms) >= GONE_KEPT_MS {
                     state.memory.forget(&db, &copy.record);
+                    spare_records::forget(&home, &copy.record);
                 } else {
                     state.memory.update(&db, &copy.record, record);
                 }

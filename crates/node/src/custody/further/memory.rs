@@ -13,7 +13,7 @@ const RECORDS_SPACE: &str = "further_copies";
 /// The space of the lists. The key is that of the record, and then the number of the bucket.
 const FILES_SPACE: &str = "further_files";
 /// Most records of one kind. Beyond that, the one that was written longest ago is forgotten.
-const RECORDS_OF_KIND_MAX: usize = 16;
+pub(super) const RECORDS_OF_KIND_MAX: usize = 16;
 
 /// A record with its list.
 #[derive(Clone)]
@@ -113,6 +113,11 @@ impl Memory {
     fn lock(&self) -> MutexGuard<'_, Option<Vec<Remembered>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Stores a record without touching its list. A [`Memory`] that has read the records already does not learn of it.
+pub(super) fn store_record(db: &Db, record: &CopyRecord) {
+    commit(db, vec![write_of(record)]);
 }
 
 /// Leaves out records that it cannot read, such as those of a newer program's kinds.

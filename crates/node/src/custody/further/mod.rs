@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `record`, `file_list` | what is remembered of one copy |
 //! | `memory` | keeps that in the database |
+//! | `spare_records` | keeps the places of backups and trees outside the database too |
 //! | `folders` | remembers a backup or a tree, and looks whether it is still there |
 //! | `told_vaults` | asks the user's other computers what their vaults have |
 
@@ -15,6 +16,7 @@ mod file_list;
 mod folders;
 mod memory;
 mod record;
+pub(crate) mod spare_records;
 pub(crate) mod told_vaults;
 
 use std::path::Path;
@@ -115,6 +117,11 @@ impl<'a> FurtherCopies<'a> {
 
     /// Notes that these files were found missing or damaged in one of [`Self::records`].
     pub fn note_lacking(&self, record: &CopyRecord, lacking: &[BlobHash]) {
+        // Storing would make the remains of the list pass for all of it.
+        if record.has_lost_list() {
+            return;
+        }
+
         let db = self.node.db();
         let memory = &self.node.handle.further.memory;
         let Some(copy) = memory.find(db, record.kind, &record.place).filter(|copy| copy.record == *record)

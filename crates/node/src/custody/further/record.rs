@@ -62,6 +62,15 @@ impl CopyRecord {
         self.is_separate && self.presence != Presence::Gone && !is_silent
     }
 
+    /// Whether a damaged database has lost the list of its files. Until it is written again, only a look into it tells what it has.
+    pub fn has_lost_list(&self) -> bool {
+        self.kind != CopyKind::Vault && self.digests.is_empty()
+    }
+
+    pub(super) fn without_list(&self) -> Self {
+        CopyRecord { version: None, digests: Vec::new(), ..self.clone() }
+    }
+
     /// Whether `folder` lies below the place where this copy's disk was mounted, and the disk is not there now. Blocks.
     pub(super) fn is_absent_disk_of(&self, folder: &Path) -> bool {
         let Some(disk) = self.disk.as_deref().map(Path::new) else { return false };
