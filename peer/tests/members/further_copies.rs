@@ -138,7 +138,8 @@ fn check_way_back(write: &[&str], offered: &str) {
     };
     check_lists(&["stick/copy has it", offered]);
     let refusal = alice.run(&["save", "lake.bmp", "out.bmp"], "").err;
-    assert!(refusal.contains(offered) && !refusal.contains("lost"), "{refusal}");
+    assert!(refusal.contains("had it: ") && refusal.contains("status"), "{refusal}");
+    assert!(!refusal.contains("lost") && !refusal.contains("stick"), "{refusal}");
 
     // The lists come first, so that they are the ones to notice that the disk is away.
     stick.pull_out();

@@ -136,7 +136,13 @@ impl Recoverable {
         let record = further.records().find(|record| further.has(record, file))?;
         let place = FurtherPlace::of(node, record);
 
-        Some(format!("{} had it: {}", place.title(), place.way_back(1)))
+        // Such a failure may reach any browser, so it names no folder.
+        let kind = match place.kind {
+            CopyKind::Vault => return Some(format!("{} had it: {}", place.title(), place.way_back(1))),
+            CopyKind::Backup => "a backup",
+            _ => "an export",
+        };
+        Some(format!("{kind} had it: /status says where, and how to get it back"))
     }
 
     /// The hint of a failure about originals that no member has. `None` if all of them are lost.

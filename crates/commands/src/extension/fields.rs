@@ -36,6 +36,10 @@ impl Fields {
         set.map(|(name, _)| name.as_str())
     }
 
+    pub(super) fn keep_only(&mut self, names: &[&str]) {
+        self.0.retain(|(name, _)| names.contains(&name.as_str()));
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.names().next().is_none()
     }

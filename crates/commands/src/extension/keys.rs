@@ -73,6 +73,14 @@ impl Reply {
         }
     }
 
+    /// This reply without the added keys that have other names.
+    pub(crate) fn with_only_keys(self, names: &[&str]) -> Reply {
+        let Reply::Extended(mut extended) = self else { return self };
+        extended.keys.0.keep_only(names);
+
+        if extended.keys.0.is_empty() { *extended.reply } else { Reply::Extended(extended) }
+    }
+
     /// The reply as it was released.
     #[doc(hidden)]
     pub fn without_keys(self) -> Reply {

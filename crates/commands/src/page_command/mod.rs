@@ -5,11 +5,13 @@
 //! home (`rule`).
 //!
 //! `input` reads fields and images, `keys` takes from a reply what a page must not get, and `answer` adds what only a page needs.
+//! `visitors` takes out the paths of this computer for the least trusted phones.
 
 mod answer;
 mod input;
 mod keys;
 mod rule;
+mod visitors;
 
 pub use self::answer::page_answer;
 use self::input::Input;
@@ -673,7 +675,9 @@ impl Command for VisitorCommand {
     const ACCESS: Access = Access::Visitor;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        self.0.run_for(Self::ACCESS, node, progress_sender).await
+        let home = node.with(|node| node.home.path().to_owned()).await?;
+        let answer = self.0.run_for(Self::ACCESS, node, progress_sender).await;
+        visitors::withhold_paths(answer, &home)
     }
 }
 

@@ -371,3 +371,40 @@ fn a_visitor_undoes_only_what_it_could_do() {
     // This would delete the album again.
     assert_refused(&undone["commands"]);
 }
+
+#[test]
+fn a_visitor_learns_no_path_of_the_computer() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world).in_lan();
+    let photo = crate::world::bitmap(400, 400);
+    std::fs::write(world.path("a.bmp"), &photo).unwrap();
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["backup", "stick"]);
+
+    let hash = blake3::hash(&photo).to_hex();
+    std::fs::remove_file(world.path(&format!("alice/blobs/{}/{hash}", &hash[..2]))).unwrap();
+    let _up = alice.up(&[]);
+    alice.ok(&["add-vault", "vault"]);
+    let images = these(&alice, &["a.bmp"]);
+
+    let folder = world.path("stick").parent().unwrap().display().to_string();
+    let [visitor, phone] = ["visitor", "phone"].map(|kind| browser(&world, &alice, kind));
+    let ask = |(curl, page): &(Curl, String), command: &str| {
+        let images = (command == "info").then_some(&images);
+        let body = json!({"command": command, "images": images}).to_string();
+        curl.post(page, "api/command", &body).text().to_owned()
+    };
+
+    for command in ["health", "holders", "info", "vaults"] {
+        let (to_phone, to_visitor) = (ask(&phone, command), ask(&visitor, command));
+        assert!(to_phone.contains(&folder), "{command}: {to_phone}");
+        assert!(!to_visitor.contains(&folder), "{command}: {to_visitor}");
+    }
+
+    // The page needs these to say that the photo is not lost for good.
+    assert!(ask(&visitor, "health").contains(r#""recoverable":1"#));
+    assert!(ask(&visitor, "holders").contains(r#""further_copy":"backup""#));
+}
