@@ -1,7 +1,5 @@
 //! Counts the user's images that nobody else is known to have. A door asks before it ends its own node, since files leave
 //! only while one runs.
-//!
-//! Only linked members can be asked, so a file counts as delivered if all of it was sent to an older program that has left since.
 
 use crdt::ImageView;
 use node::delivery::{Delivery, ImageFilter, is_new};
@@ -71,7 +69,7 @@ fn shared_albums(node: &Node) -> Vec<(AlbumId, String)> {
     node.engine.albums().filter(is_shared).map(|album| (album.id(), album.name().to_owned())).collect()
 }
 
-/// Devices that are still linked are asked. Of one that has left, all that is known is what it was sent.
+/// Devices that are still linked are asked. One that has left counts for the files that it has confirmed.
 fn may_be_unsent(node: &Snapshot, view: &ImageView) -> bool {
     let is_linked = |device| node.engine.linked().any(|(linked, _)| linked == device);
     Some(view.user) == node.user()
