@@ -73,13 +73,14 @@
  *   "purge": Rust.PurgedImages & Pick<Rust.AddedKeys, "still_shown">,
  *   "purges": Rust.PurgeList & Pick<Rust.AddedKeys, "former_vaults" | "successions" | "purged_edits">,
  *   "call-back": Rust.RestoredImages,
+ *   "filter": Rust.ChangeReport & Partial<Pick<Rust.AddedKeys, "unchanged">>,
  *   "whole-trash": Rust.TrashContents,
  *   "set-aside": Rust.SetAsideList,
  *   "restore-set-aside": Rust.ChangeReport,
  *   "delete-set-aside": Rust.DeletedSetAside,
  *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
- * & Record<"add" | "rate" | "remove" | "restore" | "filter" | "undo", Rust.ChangeReport>
+ * & Record<"add" | "rate" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
  * & Record<`${"name" | "unname" | "rename" | "split" | "hide" | "forget"}-person` | "merge-people" | "forbid-faces", Rust.NotedImages>
  * & Record<"people" | "people-in", Rust.PeopleList>
