@@ -14,6 +14,17 @@ use crate::step::{CATALOG, Step};
 const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
 /// In `crop 4x6` the numbers are proportions. Larger ones are pixels.
 const RATIO_MAX: u32 = 32;
+/// In `scale 2` the number is a factor. From this many thousandths on, it counts pixels.
+const FACTOR_LIMIT: u32 = 10_000;
+
+/// Filters that add something which a photo may have too much of, each with the filter that does the opposite.
+const ONLY_ADDING: [(&str, Option<&str>); 5] = [
+    ("blur", Some("sharpen")),
+    ("sharpen", Some("blur")),
+    ("pixelate", None),
+    ("sepia", None),
+    ("vignette", None),
+];
 
 /// A weak, a usual and a strong value.
 type Amounts = [&'static str; 3];
@@ -76,6 +87,7 @@ pub(super) fn write(part: Part) -> Result<StepWording, Box<Misread>> {
         _ => None,
     };
     check_words(&part, filter)?;
+    check_direction(&part, filter)?;
 
     let short_text = match &part.head {
         Some(Head::Name(Name::Filter(filter))) => filter_step(filter, None, &part),
@@ -121,6 +133,29 @@ fn check_words(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misr
         (None, _) => RecipeError::UnknownFilter { name: word.clone(), suggestion: None },
     };
     Err(Box::new(error.into()))
+}
+
+/// Fails for `reduce blur` and `less sharp`, since even a weak filter would do the opposite of what they say.
+fn check_direction(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misread>> {
+    let Some((filter, opposite)) = ONLY_ADDING.into_iter().find(|(name, _)| Some(*name) == filter) else {
+        return Ok(());
+    };
+
+    for (qualifier, word) in &part.qualifiers {
+        // `low blur` asks for a weak blur, and in `blur - sepia` the dash only separates two steps.
+        let is_harmless = word.eq_ignore_ascii_case("low") || word == "-";
+
+        if matches!(qualifier, Qualifier::Less | Qualifier::Down) && !is_harmless {
+            let error = RecipeError::NotANumber {
+                filter,
+                parameter: "direction",
+                wanted: "possible, because this filter can only add its effect",
+                found: word.clone(),
+            };
+            return Err(Box::new(Misread { error, meant_word: opposite, meant_recipe: None }));
+        }
+    }
+    Ok(())
 }
 
 fn misplaced_value(filter: &'static str, word: &str) -> RecipeError {
@@ -177,7 +212,9 @@ fn backdrop_step(part: &Part) -> String {
 }
 
 fn angle(filter: &str, part: &Part) -> String {
-    let is_left = part.has(Qualifier::Left);
+    // `rotate minus 90` goes left too.
+    let is_negative = part.has(Qualifier::Less) && !part.has(Qualifier::Right) && !part.numbers.is_empty();
+    let is_left = part.has(Qualifier::Left) || is_negative;
 
     match &part.numbers[..] {
         // `quarter turn`
@@ -226,20 +263,23 @@ fn resize_value(direction: Option<Qualifier>, part: &Part) -> String {
     let [number] = &part.numbers[..] else {
         return match direction {
             Some(Qualifier::Up) if part.numbers.is_empty() => "200%".to_owned(),
-            Some(_) if part.numbers.is_empty() => "50%".to_owned(),
+            Some(Qualifier::Down | Qualifier::Less) if part.numbers.is_empty() => "50%".to_owned(),
             _ => part.numbers.join("x"),
         };
     };
 
-    let is_factor = part.has(Qualifier::Times) || number.starts_with("0.");
+    // `resize:2` is a stored recipe and counts pixels, but nobody who types `enlarge 2` wants two pixels.
+    let is_small = decimal::parse(number).is_ok_and(|thousandths| thousandths < FACTOR_LIMIT);
+    let is_factor =
+        part.has(Qualifier::Times) || number.starts_with("0.") || (is_small && direction.is_some());
     let is_percent = part.has(Qualifier::Percent);
 
     match (decimal::parse(number), direction) {
         // `25% smaller` and `25% larger`
         (Ok(share @ ..100_000), Some(Qualifier::Down)) if is_percent => format!("{}%", 100 - share / 1000),
-        (Ok(share @ ..100_000), Some(Qualifier::Up)) if is_percent => format!("{}%", 100 + share / 1000),
+        (Ok(share @ ..=100_000), Some(Qualifier::Up)) if is_percent => format!("{}%", 100 + share / 1000),
         _ if is_percent => format!("{number}%"),
-        (Ok(factor @ 1..), Some(Qualifier::Down)) if part.has(Qualifier::Times) => {
+        (Ok(factor @ 1000..), Some(Qualifier::Down | Qualifier::Less)) if is_factor => {
             format!("{}%", 100_000 / factor)
         }
         (Ok(factor), _) if is_factor => format!("{}%", factor / 10),

@@ -91,6 +91,39 @@ fn first_guesses_are_understood() {
 }
 
 #[test]
+fn a_factor_and_a_sign_go_the_way_that_was_typed() {
+    let rows = [
+        ("scale 2", "resize:1200"),
+        ("scale 1.5", "resize:900"),
+        ("scale 300", "resize:300"),
+        ("enlarge 3", "resize:1800"),
+        ("100% bigger", "resize:1200"),
+        ("shrink 2x", "resize:300"),
+        ("scale down by 4", "resize:150"),
+        ("shrink 0.5", "resize:300"),
+        ("shrink to 25%", "resize:150"),
+        ("resize:2", "resize:2"),
+        ("rotate minus 90", "rotate:270"),
+        ("low vignette", "vignette:25"),
+    ];
+    check_all(Lengths::Fixed, PhotoSize::new(600, 400), &rows);
+}
+
+#[test]
+fn asking_for_less_of_an_effect_does_not_add_it() {
+    for (typed, opposite) in [
+        ("reduce blur", Some("sharpen")),
+        ("less sharp", Some("blur")),
+        ("vignette down", None),
+        ("brighter, less sepia", None),
+    ] {
+        let misread = read(&[typed]).unwrap_err();
+        assert!(misread.error.to_string().ends_with("can only add its effect"), "{typed}: {misread:?}");
+        assert_eq!((misread.meant_word, misread.meant_recipe), (opposite, None), "{typed}");
+    }
+}
+
+#[test]
 fn every_name_of_the_editor_can_be_typed() {
     for filter in crate::catalog() {
         let label = FILTER_LABELS.iter().find(|(name, _)| *name == filter.name).map(|(_, label)| *label);

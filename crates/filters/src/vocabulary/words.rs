@@ -30,6 +30,9 @@ pub(super) enum Meaning {
 pub(super) enum Name {
     Filter(&'static str),
     /// A filter with a direction, such as `darker`. The direction is [`Qualifier::Up`] or [`Qualifier::Down`].
+    ///
+    /// `resize` has two more, for words after which a percentage is the new size and not the difference: [`Qualifier::Less`] for
+    /// `shrink`, and [`Qualifier::Times`] for `scale`, which goes either way.
     Directed(&'static str, Qualifier),
     Style(&'static str),
     Look(&'static Look),
@@ -110,7 +113,7 @@ const SYNONYMS: &[(&str, &str)] = &[
     ("flip", "flipped, mirrored, mirror image, flop, reflect"),
     ("rotate", "rotated, rotation, rot"),
     ("crop", "cropped, trim, cut"),
-    ("resize", "scale, rescale, size, shrink, downscale, downsize, scale down, fit, thumbnail"),
+    ("resize", "size, fit, thumbnail"),
     ("background", "bg, replace background, change background"),
     ("like", "like, same as"),
 ];
@@ -134,6 +137,8 @@ const DIRECTED: &[(&str, &str, &str)] = &[
 ];
 
 const OTHER_WORDS: &[(Meaning, &str)] = &[
+    (Meaning::Name(Name::Directed("resize", Qualifier::Times)), "scale, rescale"),
+    (Meaning::Name(Name::Directed("resize", Qualifier::Less)), "shrink, downscale, downsize, scale down"),
     (Meaning::Name(Name::Style("starry")), "starry night, van gogh"),
     (Meaning::Name(Name::Style("glass")), "stained glass"),
     (Meaning::Name(Name::Style("watercolor")), "watercolor painting, aquarelle"),
