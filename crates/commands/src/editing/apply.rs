@@ -2,7 +2,7 @@
 //! `peer/src/doors/apply` does the work.
 
 use clap::value_parser;
-use filters::vocabulary::{self, Lengths, PhotoSize, liked_name};
+use filters::vocabulary::{self, PhotoSize, liked_name};
 use filters::{PictureFeature, Recipe};
 
 use crate::arguments::recipe_words::{failure_of, open_form};
@@ -172,8 +172,7 @@ pub fn spell_recipe(recipe: &str) -> Result<String> {
 /// The steps that a text stands for in the gallery's editor, where lengths grow with the photo.
 #[doc(hidden)]
 pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
-    let wording = vocabulary::read(&[recipe]).map_err(|misread| failure_of(&misread))?;
-    Ok(vocabulary::complete(&wording.text(Lengths::Growing), photo))
+    vocabulary::read_for_editor(recipe, photo).map_err(|misread| failure_of(&misread))
 }
 
 /// Whether a node has refused a recipe because it is of a release that does not know `blur:auto`.

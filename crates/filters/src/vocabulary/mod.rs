@@ -16,6 +16,7 @@ mod labels;
 mod lengths;
 mod open;
 mod parts;
+mod sides;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ mod words;
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
 pub use self::lengths::{AUTO, EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
+pub use self::sides::read_for_editor;
 use self::steps::StepWording;
 use self::tokens::Token;
 use crate::draft::Draft;

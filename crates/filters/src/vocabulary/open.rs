@@ -41,6 +41,10 @@ impl PhotoSize {
         PhotoSize { is_sideways: degrees % 180 == 90, ..self }
     }
 
+    pub(super) fn is_sideways(self) -> bool {
+        self.is_sideways
+    }
+
     fn long_side(self) -> u32 {
         self.width.max(self.height)
     }
