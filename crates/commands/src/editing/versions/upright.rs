@@ -99,8 +99,10 @@ fn degrees_of_steps(album: &Album, picture: &BlobHash, recipe: &Recipe, wording:
                 let is_free = positions.all(|later| centred_crops.contains(&later));
                 if is_free { turn } else { 0 }
             }
-            Step::Resize(fit) if are_sides_swapped && fit.width != fit.height => {
-                if positions.next().is_none() { turn } else { 0 }
+            Step::Resize(fit)
+                if are_sides_swapped && fit.width != fit.height && positions.next().is_none() =>
+            {
+                turn
             }
             _ => 0,
         }
