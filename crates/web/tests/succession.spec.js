@@ -240,6 +240,10 @@ test("a takeover says that the owner is here, both sides see the split, and goin
   await expect.poll(async () => Object.keys(await album.hashes())).toContain("meanwhile.jpg");
   await expect(owners.getByText("2 members, 2 here now")).toBeVisible();
   await expect(owners.getByText("has continued")).toHaveCount(0);
+
+  // The line that the takeover has left in the chat names no command.
+  await owners.getByRole("link", { name: "Activity" }).click();
+  await expect(owners.getByRole("log").getByRole("paragraph")).toHaveText([`This album goes on with ${member.name} as its owner.`]);
 });
 
 for (const [reason, commandFor] of Object.entries({

@@ -9,6 +9,7 @@ import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
+import { successionLine } from "../core/succession_lines.js";
 import { loadUnread, markRead, unreadIn } from "../core/unread.js";
 import { newComments } from "./new_comments.js";
 
@@ -25,6 +26,9 @@ function timeOf(at) {
   return date.toLocaleString(locale, { dateStyle: isToday ? undefined : "medium", timeStyle: "short" });
 }
 
+/** @param {string} text */
+const wordsOf = (text) => h("p", { dir: "auto" }, successionLine(text) ?? text);
+
 /**
  * @param {Line & {isMine: boolean, isFirst: boolean, beginsNew: boolean}} line
  * @param {(() => unknown) | null} onRemove `null` if the user may not remove the line.
@@ -40,7 +44,7 @@ const bubble = ({ user, at, text, isMine, isFirst, beginsNew }, onRemove) =>
       "div",
       { class: "said" },
       onRemove && button({ label: t("Remove this message"), icon: "trash", kind: "plain", iconOnly: true, onClick: onRemove }),
-      h("p", { dir: "auto" }, text),
+      wordsOf(text),
     ),
   );
 
@@ -64,7 +68,7 @@ export async function chat(context) {
 
   /** @param {Line} line */
   async function remove({ text, at }) {
-    if (!(await confirm({ title: t("Remove this message?"), text: h("p", { dir: "auto" }, text), yes: t("Remove"), danger: true }))) return;
+    if (!(await confirm({ title: t("Remove this message?"), text: wordsOf(text), yes: t("Remove"), danger: true }))) return;
 
     await api.run("remove-chat", { text, at });
     toast(t("Message removed. It stays in the album's history on the members' computers."));

@@ -3,12 +3,10 @@
 import { toast } from "./feedback.js";
 import { t, tn } from "./language.js";
 import { nameOf } from "./names.js";
+import { successionLine } from "./succession_lines.js";
 import { withoutRecipes } from "./terminal_talk.js";
 
 /** @typedef {import("./types.js").Notice} Notice */
-
-/** These lines of chat are for older programs. The page has notes of its own, in the user's language. */
-const SUCCESSION_LINE = /^(I hand this album over to |This album goes on as )/;
 
 /** How long a computer has to stay before it is announced. Another member's single command connects only for a moment. */
 const STAY_MIN_MS = 5000;
@@ -27,7 +25,8 @@ const TEXTS = {
   "version-false": ({ name }) => t("{name} does not match its edits", { name }),
   rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
   noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: nameOf(by), name }),
-  chat: ({ user, text }) => !location.hash.endsWith("/activity") && !SUCCESSION_LINE.test(text) && `${nameOf(user)}: ${text}`,
+  // The page has notes of its own about a change of owner.
+  chat: ({ user, text }) => !location.hash.endsWith("/activity") && !successionLine(text) && `${nameOf(user)}: ${text}`,
   "member-added": ({ user }) => t("{who} is a member now", { who: nameOf(user) }),
   "member-removed": ({ user }) => t("{who} is no longer a member", { who: nameOf(user) }),
   "peer-joined": ({ user }) => t("{who} is here", { who: nameOf(user) }),
