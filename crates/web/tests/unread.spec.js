@@ -47,6 +47,7 @@ test("what others say while the page is closed is marked until it is read", asyn
   await goInAlbum(page, "Activity");
   await expect(page.getByRole("log").getByRole("listitem").filter({ hasText: "New messages" })).toContainText("Are you there?");
   await expect(page.getByRole("region", { name: "New comments" }).getByRole("link")).toHaveText([new RegExp(`^bob .*<img src=x`)]);
+  await expect(page.getByRole("heading", { name: "New comments", level: 2 })).toBeVisible();
   await expect(activityTab(page).locator(".unread")).toHaveCount(0);
   await checkAccessible(page);
   await shot(page, "unread-activity");

@@ -15,7 +15,7 @@ export function newComments(api) {
   let unlisted = 0;
   const list = h("ul");
   const more = h("small", { class: "muted" });
-  const element = h("section", { class: "new-comments", "aria-label": t("New comments"), hidden: true }, h("h3", null, t("New comments")), list, more);
+  const element = h("section", { class: "new-comments", "aria-label": t("New comments"), hidden: true }, h("h2", null, t("New comments")), list, more);
 
   /** @param {Comment} comment */
   function row({ hash, turn, user, guest, at, text }) {
