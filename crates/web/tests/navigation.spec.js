@@ -1,6 +1,6 @@
 // The bar, an album's tabs, Settings, the list of albums, and returning to the place that was left.
 import { Album } from "./harness/albums.js";
-import { barOf, checkAccessible, expect, goByBar, goBySettings, goInAlbum, shot, tabsOf, test as base } from "./harness/index.js";
+import { barOf, checkAccessible, expect, fromAlbumMenu, goByBar, goBySettings, goInAlbum, shot, tabsOf, test as base } from "./harness/index.js";
 import { Member } from "./harness/members.js";
 import { isScreenFull, measureScreen } from "./harness/screen.js";
 import { nextNumber } from "./harness/world.js";
@@ -130,6 +130,19 @@ test("albums are searched and sorted, and Back returns to the place in their lis
   await page.reload();
   await expect(names).toHaveText(orders["By name"]);
   await expect.poll(scrolled).toBe(left);
+});
+
+test("the albums to which a photo can be added are in the order of their list @desktop", async ({ page, open, user }) => {
+  const album = await Album.make(user, { name: "Garden", photos: 1 });
+  for (const name of ["Zoo", "Year 10", "Year 9", "Äpfel", "beach"]) await user.run("create-album", name);
+  const address = await open(user, "#/albums");
+  await page.getByLabel("Order").selectOption("By name");
+
+  await page.goto(`${address}#/album/${album.id}`);
+  await fromAlbumMenu(page, "Choose photos");
+  await page.locator(".tile").click();
+  await page.getByRole("button", { name: /^Copy/ }).click();
+  await expect(page.getByRole("dialog").locator(".choice bdi")).toHaveText(["Äpfel", "beach", "Year 9", "Year 10", "Zoo"]);
 });
 
 test("a timeline is where it was left after Back and after a reload, also if photos have come meanwhile", async ({ page, open, alice, newAlbum }) => {

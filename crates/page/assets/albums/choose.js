@@ -10,6 +10,7 @@ import { listed } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { audienceText } from "../sharing/audience.js";
 import { askNewAlbum } from "./actions.js";
+import { inOrder } from "./order.js";
 
 const NAMES_MAX = 4;
 
@@ -23,7 +24,7 @@ export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags 
   const { albums, user } = await home.get("api/home");
   let [chosen, wantsNew] = [/** @type {import("../core/types.js").Album | null} */ (null), false];
   const offered = albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
-  const choices = offered.map((album) => {
+  const choices = inOrder(offered).map((album) => {
     const click = () => {
       chosen = album;
       element.close();

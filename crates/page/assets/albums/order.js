@@ -19,6 +19,18 @@ const ORDERS = {
   size: { label: t("Most photos first"), compare: (a, b) => b.count - a.count },
 };
 
+/** The name of the order that the user has chosen last. */
+const chosenOrder = () => Object.keys(ORDERS).find((name) => name === recall("albums.order")) ?? "newest";
+
+/**
+ * The albums in the order of their list, wherever they are shown. Deleted ones come last.
+ * @param {Album[]} albums
+ * @param {string} [order]
+ */
+export function inOrder(albums, order = chosenOrder()) {
+  return [...albums].sort((a, b) => Number(a.deleted) - Number(b.deleted) || ORDERS[order].compare(a, b));
+}
+
 /** Whether a word is in an album's name, its description or a member's name, or is one of its years. @type {(album: Album, word: string) => boolean} */
 function matches({ name, description, members, first, last }, word) {
   const isOneOfItsYears = /^\d{4}$/.test(word) && first && last && first.slice(0, 4) <= word && word <= last.slice(0, 4);
@@ -44,9 +56,8 @@ export function albumFinder(onChange) {
     onChange();
   };
   const options = Object.entries(ORDERS).map(([value, { label }]) => h("option", { value }, label));
-  const kept = Object.keys(ORDERS).find((name) => name === recall("albums.order"));
   /** @type {HTMLSelectElement} */
-  const order = h("select", { "aria-label": t("Order"), value: kept ?? "newest", on: { change: onChoice } }, options);
+  const order = h("select", { "aria-label": t("Order"), value: chosenOrder(), on: { change: onChoice } }, options);
 
   return {
     element: h("div", { class: "album-finder", role: "search" }, field, order),
@@ -61,11 +72,11 @@ export function albumFinder(onChange) {
       onInput();
     },
 
-    /** The albums that fit the search, in the chosen order. Deleted ones come last. @param {Album[]} albums */
+    /** The albums that fit the search, in the chosen order. @param {Album[]} albums */
     arrange(albums) {
       const words = folded(field.value).split(/\s+/).filter(Boolean);
       const found = albums.filter((album) => words.every((word) => matches(album, word)));
-      return found.sort((a, b) => Number(a.deleted) - Number(b.deleted) || ORDERS[order.value].compare(a, b));
+      return inOrder(found, order.value);
     },
   };
 }
