@@ -132,6 +132,16 @@ test("albums are searched and sorted, and Back returns to the place in their lis
   await expect.poll(scrolled).toBe(left);
 });
 
+test("spaces around the name of a new album are dropped @desktop", async ({ page, open, user }) => {
+  await open(user, "#/albums");
+  await page.getByRole("button", { name: "New album" }).click();
+  await page.getByLabel("Name of the album").fill(" By the sea ");
+  await page.keyboard.press("Enter");
+
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("By the sea");
+  expect((await user.run("list")).albums).toMatchObject([{ name: "By the sea" }]);
+});
+
 test("the albums to which a photo can be added are in the order of their list @desktop", async ({ page, open, user }) => {
   const album = await Album.make(user, { name: "Garden", photos: 1 });
   for (const name of ["Zoo", "Year 10", "Year 9", "Äpfel", "beach"]) await user.run("create-album", name);

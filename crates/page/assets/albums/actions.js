@@ -20,8 +20,8 @@ const DELETIONS_MAX = 8;
 /** @param {string[]} names */
 const firstNames = (names) => names.slice(0, NAMES_SHOWN).join(", ") + (names.length > NAMES_SHOWN ? ", …" : "");
 
-/** @param {string} value */
-export const nameField = (value) => withNameOffer(field(t("Name of the album"), "name", { value, placeholder: t("Summer by the lake") }));
+/** A phone's keyboard puts a space after each word that it completes, and a name cannot end with one. @param {string} value */
+export const nameField = (value) => withNameOffer(field(t("Name of the album"), "name", { value, placeholder: t("Summer by the lake"), "data-trimmed": "yes" }));
 
 /** @param {string} value */
 export function codeField(value) {

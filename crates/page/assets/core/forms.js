@@ -14,7 +14,7 @@ import { t } from "./language.js";
  */
 
 /**
- * A labelled line of text, which is required unless `props` says otherwise.
+ * A labelled line of text, which is required unless `props` says otherwise. With `data-trimmed`, its value has no spaces at its ends.
  * @param {string} label
  * @param {string} name Its key in the form's values.
  * @param {import("./dom.js").Props} [props]
@@ -38,6 +38,10 @@ export function form({ fields, yes, submit, back, signal, error }) {
     /** @type {Record<string, string>} */
     const values = {};
     new FormData(element).forEach((value, name) => (values[name] = String(value)));
+    for (const input of element.querySelectorAll("input")) {
+      if ("trimmed" in input.dataset) values[input.name] = input.value.trim();
+    }
+
     try {
       await submit(values, { signal, onProgress: (progress) => fill(doing, progressText(progress.doing)) });
       forgetDrafts(element);
