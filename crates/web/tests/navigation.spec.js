@@ -47,6 +47,7 @@ test("the bar never changes, and an album has tabs", async ({ page, open, alice,
   await checkAccessible(page);
   await shot(page, "settings");
   await goBySettings(page, "Phones and browsers");
+  await expect(page.getByRole("heading", { name: "Phone backup and folders" })).toBeVisible();
   await expect(page.getByRole("button", { name: "Connect a phone" })).toBeVisible();
   await expect(markedInBar(page)).toHaveText("Settings");
   await goBySettings(page, "Keyboard shortcuts");

@@ -119,7 +119,7 @@ export function connectionsSection() {
   const element = h(
     "section",
     { class: "connections column", hidden: true },
-    h("h2", null, t("Automatic upload and folders")),
+    h("h2", null, t("Phone backup and folders")),
     h("p", { class: "muted" }, t("A phone sends its photos by itself, and a file manager shows your albums.")),
     list,
     h(
