@@ -133,6 +133,20 @@ test("albums are searched and sorted, and Back returns to the place in their lis
   await expect.poll(scrolled).toBe(left);
 });
 
+test("the verdict above the albums has most of a narrow screen, also in German @phone", async ({ open, newPage, user }) => {
+  await Album.make(user, { name: "Sommerferien 2024", photos: 2 });
+  const page = await newPage({ locale: "de", viewport: { width: 320, height: 640 } });
+  await open(user, "#/albums", page);
+  const link = page.getByRole("link", { name: /Sommerferien 2024.* Sicherheit$/ });
+
+  const { x, width } = await link.locator("strong").boundingBox();
+  expect(width).toBeGreaterThan(160);
+  expect(x + width).toBeLessThan(320 - 16);
+  await checkAccessible(page);
+  await shot(page, "albums-german");
+  await page.close();
+});
+
 test("spaces around the name of a new album are dropped @desktop", async ({ page, open, user }) => {
   await open(user, "#/albums");
   await page.getByRole("button", { name: "New album" }).click();

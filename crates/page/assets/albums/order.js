@@ -47,7 +47,7 @@ export function albumFinder(onChange) {
     rememberInTab("albums.search", field.value || null);
     onChange();
   };
-  const fieldProps = { type: "search", "aria-label": t("Search the albums"), placeholder: t("Search the albums"), autocomplete: "off", dir: "auto" };
+  const fieldProps = { type: "search", "aria-label": t("Search the albums"), placeholder: t("Search"), autocomplete: "off", dir: "auto" };
   /** @type {HTMLInputElement} */
   const field = h("input", { ...fieldProps, value: recallInTab("albums.search") ?? "", on: { input: onInput } });
 

@@ -228,7 +228,7 @@ export async function safetyLink(signal) {
   /** @param {Finding} [urgent] */
   function draw(urgent) {
     const state = urgent && h("span", { class: `is-${urgent.level}` }, icon(urgent.level));
-    fill(element, state, h("strong", { class: "grows", dir: "auto" }, urgent?.title), h("span", { class: "muted" }, t("Safety")), icon("right"));
+    fill(element, state, h("strong", { class: "grows", dir: "auto" }, urgent?.title), h("span", { class: "muted safety-link-name" }, t("Safety")), icon("right"));
   }
 
   async function load() {
