@@ -45,6 +45,10 @@ test("a holiday is played in order with five clicks, and the album remembers its
 
   await fromAlbumMenu(page, "Newest first");
   await expect.poll(() => names(page)).toEqual(NEWEST_FIRST);
+
+  await fromAlbumMenu(page, "Play from the beginning");
+  await expect(page.getByRole("dialog")).toContainText("arrival.jpg");
+  await expect(page.getByRole("dialog")).toContainText("beach.jpg");
 });
 
 test("if all photos are only on this computer, that is said once", async ({ page, open, alice, bob, newAlbum }) => {

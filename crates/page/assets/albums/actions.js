@@ -124,7 +124,7 @@ export async function quit({ api, me }) {
   const unconfirmed = question.unconfirmed;
   const vaults = question.only_in_vaults ?? [];
   const text = [
-    h("p", null, t("You are no member any more, and its photos leave this computer. That frees about {size}.", { size: bytes(question.bytes) })),
+    h("p", null, t("You are no member any more, and its photos leave this computer."), question.bytes > 0 && ` ${t("That frees about {size}.", { size: bytes(question.bytes) })}`),
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),

@@ -31,10 +31,12 @@ export function listActions(album, { tiles, turnOrder, startSlideshow }) {
     await turnOrder();
     toast(tiles.isOldestFirst ? t("The oldest photos come first now") : t("The newest photos come first now"), { action: slideshow });
   };
+  const playFromOldest = () => turnOrder().then(startSlideshow).catch(showError);
 
   return [
     { label: tiles.isOldestFirst ? t("Newest first") : t("Oldest first"), icon: "sort", onClick: onTurn },
     slideshow,
+    ...(tiles.isOldestFirst ? [] : [{ label: t("Play from the beginning"), icon: "slideshow", onClick: playFromOldest }]),
     { label: t("Download"), icon: "download", onClick: () => downloadAll(album, tiles).catch(showError) },
   ];
 }
