@@ -44,7 +44,7 @@ test("a paired phone sees and comments through Caddy, and invites nobody @phone"
 
     consoleErrors.allow(/403/);
     await page.goto(`${address}/away/#/browsers`);
-    await expect(page.getByText(/only sees, adds and comments/i)).toBeVisible();
+    await expect(page.getByText("Away from home, a phone can only see, add and comment.")).toBeVisible();
     await page.goto("about:blank");
   } finally {
     caddy.kill();

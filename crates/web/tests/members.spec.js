@@ -6,7 +6,10 @@ test("the owner sees who is here, gives roles, removes, and ends a code", async 
   const carols = await newPage();
   await open(carol, `#/album/${album.id}/members`, carols);
   await expect(carols.getByText("3 members")).toBeVisible();
-  await expect(carols.getByRole("main").locator("button:visible, select")).toHaveAccessibleName("Change your name");
+  const controls = carols.locator("main > .view").locator("button:visible, select");
+  await expect(controls).toHaveCount(2);
+  await expect(controls.first()).toHaveAccessibleName("Change your name");
+  await expect(controls.last()).toHaveAccessibleName("Become the owner");
 
   await open(alice, `#/album/${album.id}/members`);
   const bobs = page.getByRole("list", { name: "Members" }).getByRole("listitem").filter({ hasText: "bob" });
