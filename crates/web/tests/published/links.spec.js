@@ -86,6 +86,7 @@ test("taking a crop back says that the album is public @desktop", async ({ page,
 
   await open(alice, `#/album/${album.id}/activity`);
   await page.getByRole("listitem").filter({ hasText: "chose which version" }).getByRole("button", { name: "Undo" }).click();
+  await page.getByRole("button", { name: "Show it anyway" }).click();
   await expect(page.getByText("The album is public: the picture that replaces the edit")).toBeVisible();
   await alice.run("published", "--end", id);
 });
@@ -102,14 +103,16 @@ test("changing an edit says that the album is public, and the first edit does no
     await control("Edit").press("Enter");
     await editor.getByRole("textbox", { name: "As text" }).fill(recipe);
     await editor.getByRole("button", { name: "Save", exact: true }).click();
-    await expect(editor).toHaveCount(0);
   };
 
   await saveEdit("crop:0,0,40,40");
+  await expect(editor).toHaveCount(0);
   await expect(page.getByText("Saved for everybody. The original is kept.", { exact: true })).toBeVisible();
   await expect(frame).toHaveCSS("--ratio", "1");
 
   await saveEdit("crop:0,0,80,40");
+  await page.getByRole("button", { name: "Show it anyway" }).click();
+  await expect(editor).toHaveCount(0);
   await expect(page.getByText("The album is public: the picture that replaces the edit")).toBeVisible();
   await shot(page, "edit-changed-in-public");
   await alice.run("published", "--end", id);

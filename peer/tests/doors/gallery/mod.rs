@@ -410,8 +410,9 @@ fn the_page_is_told_what_the_commands_print() {
     assert_eq!(picture(format!("small/{hash}")), (4, 2));
     assert_eq!(picture(format!("large/{hash}")), (4, 2));
     let wide = printed["images"][1]["hash"].as_str().unwrap();
-    assert_eq!(picture(format!("small/{wide}")), (512, 10));
-    assert_eq!(picture(format!("large/{wide}")), (2048, 39));
+    // The limits count the area, so a thin strip keeps its size.
+    assert_eq!(picture(format!("small/{wide}")), (2100, 40));
+    assert_eq!(picture(format!("large/{wide}")), (2100, 40));
     // What is not here, or is no hash, is not found.
     for path in [&format!("small/{nowhere}"), &format!("large/{nowhere}"), "small/1.bmp", "api/image/1.bmp"] {
         let answer = browser.get(path);
