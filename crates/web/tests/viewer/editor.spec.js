@@ -221,6 +221,7 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await expectShown(second.hash);
   await control("More").press("Enter");
   await page.getByRole("menuitem", { name: "Back to the original" }).click();
+  await page.getByRole("button", { name: "Show it anyway" }).click();
   await expectShown(original);
   await control("Details").press("Enter");
   await details.getByRole("button", { name: first.name }).press("Enter");
