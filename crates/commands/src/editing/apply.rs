@@ -29,7 +29,7 @@ pub const THREADS_MAX: u32 = 256;
 #[command(after_help = "Example:
   calotype apply sunset.jpg old.jpg sepia
   calotype apply scan.tif small.webp 'grayscale+resize:1024' --json
-  calotype apply sunset.jpg square.jpg black and white, crop square
+  calotype apply sunset.jpg square.jpg 'black and white, crop square'
   calotype apply wide.png soft.png blur:20 --threads 1 --tile 64
   calotype apply dance.gif painted.gif style:starry
   calotype apply beach.mp4 small.webp resize:480+sepia")]
