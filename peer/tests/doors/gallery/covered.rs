@@ -429,7 +429,7 @@ fn a_yes_uncovers_and_so_does_a_name_where_nobody_can_be_asked() {
     assert_eq!(shown(), "edit.png");
     prompt.does("/setTop whole.png --yes", "this shows what edit.png hides in kid.png");
     // The warning is printed before the command has run.
-    crate::world::wait_for("the other picture", || (shown() == "whole.png").then_some(()));
+    wait_for("the other picture", || (shown() == "whole.png").then_some(()));
 
     for line in ["set-top kid.png", "remove-image edit.png"] {
         home.ok(&["set-top", "edit.png"]);
