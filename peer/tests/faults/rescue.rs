@@ -585,3 +585,17 @@ fn an_emptied_database_does_not_forget_the_backup_that_has_a_missing_photo() {
     fs::remove_file(stored(&world, "stick", 1)).unwrap();
     assert!(alice.run(&["status"], "").out.contains("LOST"));
 }
+
+#[test]
+fn an_export_of_all_albums_fails_while_the_database_has_lost_photos() {
+    let world = World::new();
+    let alice = album_of(&world, 2);
+    empty_database(&world);
+    alice.ok(&["create-album", "later"]);
+
+    let run = alice.run(&["export", "tree", "--all-albums"], "");
+    assert!(run.code == 7 && run.err.contains("that no album lists"), "{run:?}");
+
+    failing_fsck(&alice);
+    alice.ok(&["export", "tree", "--all-albums"]);
+}

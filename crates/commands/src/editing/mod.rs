@@ -3,7 +3,7 @@
 pub mod apply;
 pub(crate) mod filter;
 pub(crate) mod filters;
-mod generated_background;
+pub(crate) mod generated_background;
 pub(crate) mod lab;
 mod lab_hints;
 pub(crate) mod nobody;

@@ -10,6 +10,7 @@ use super::line::Line;
 use super::readings::Reader;
 use crate::arguments::recipe_words::{failure_of, first_filter};
 use crate::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
+use crate::editing::generated_background::BackgroundWish;
 use crate::prelude::*;
 use crate::selection::image_choice::looks_like_pattern;
 
@@ -35,6 +36,11 @@ pub(super) fn explain_wrong_recipe(
 
     // Only a job service knows its algorithms.
     if line.has_flag("lab") && first_filter(first_word).is_none() {
+        return None;
+    }
+
+    // The command has explained where the text for a generated background ends.
+    if line.has_flag("lab") && words.iter().any(|word| BackgroundWish::parse(word).is_some()) {
         return None;
     }
 

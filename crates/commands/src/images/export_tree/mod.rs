@@ -69,6 +69,9 @@ impl Command for ExportTree {
         let written_above = self.part.as_ref().map(|part| part.written_above.clone()).unwrap_or_default();
         let mut report = TreeReport { dir: self.dir.display().to_string(), ..TreeReport::default() };
 
+        // After damage to the database, the albums may list fewer photos than this computer has.
+        let unlisted_count = node::unlisted::count_after_loss(node).await?;
+
         if !self.part.as_ref().is_some_and(|part| part.only_changes) {
             // A node that has started for this command has not heard yet which albums it lacks.
             refresh_album_list(node).await?;
@@ -81,7 +84,7 @@ impl Command for ExportTree {
 
         if let Some(part) = &self.part {
             if !part.has_work(node, &self.dir).await? {
-                return report.into_reply(false);
+                return report.into_reply(false, unlisted_count);
             }
         } else if !has_albums && covering::people_of(node).await?.is_empty() {
             let hint = "/list shows your albums, and /enterAlbum NAME fetches one";
@@ -96,7 +99,7 @@ impl Command for ExportTree {
         report.not_entered.extend(trees.not_entered);
         report.missing_albums.extend(trees.missing_albums);
         report.household = trees.people;
-        report.into_reply(progress_sender.is_closed())
+        report.into_reply(progress_sender.is_closed(), unlisted_count)
     }
 }
 

@@ -150,13 +150,17 @@ impl AlbumReport {
 
 impl TreeReport {
     /// The reply, or if some album is not whole, a failure that carries it.
-    pub(super) fn into_reply(self, was_stopped: bool) -> Result<Reply> {
+    pub(super) fn into_reply(self, was_stopped: bool, unlisted_count: u64) -> Result<Reply> {
         let failures: Vec<Failure> = self.albums.iter().filter_map(AlbumReport::failure).collect();
         let lacking_people = covering::shortfall(&self.household, "the export has nothing new of");
         let reply = Reply::ExportedTree(self);
 
         let mut failure = if was_stopped {
             Failure::new(Code::Partial, "stopped", "run it again; it goes on where it was")
+        } else if unlisted_count > 0 {
+            let files = human::count(unlisted_count, "stored file", "stored files");
+            let hint = "end calotype and run `calotype fsck`, which repairs the albums; then export again";
+            Failure::new(Code::Partial, format!("the export lacks {files} that no album lists"), hint)
         } else if let Some(failure) = lacking_people {
             failure
         } else if let Some(first) = failures.first() {
