@@ -68,6 +68,35 @@ fn a_replacement_with_the_same_size_and_time_is_noticed() {
     wait_for_photos(&alice, "camera", 2);
 }
 
+#[test]
+#[cfg(unix)]
+fn a_file_that_is_overwritten_in_place_is_noticed_although_its_time_is_set_back() {
+    let world = World::new();
+    let alice = alice_with_camera(&world);
+    let _up = alice.up(&[]);
+    let watcher = start(&alice, &["watch-folder", "phone"]);
+    wait_for_photos(&alice, "camera", 1);
+
+    let watched = world.path("phone/first.bmp");
+    let before = watched.metadata().unwrap();
+    let overwrite = |seed| {
+        world.image("phone/first.bmp", seed);
+        let file = fs::File::options().write(true).open(&watched).unwrap();
+        file.set_modified(before.modified().unwrap()).unwrap();
+
+        let after = file.metadata().unwrap();
+        assert_eq!((after.len(), after.created().ok()), (before.len(), before.created().ok()));
+    };
+    overwrite(2);
+    wait_for_photos(&alice, "camera", 2);
+
+    // A new watcher has only the notes in the database to go by.
+    drop(watcher);
+    overwrite(3);
+    let _watcher = start(&alice, &["watch-folder", "phone"]);
+    wait_for_photos(&alice, "camera", 3);
+}
+
 fn watch_job(home: &Home<'_>) -> Option<Value> {
     let status = home.json(&["status"]);
     status["jobs"].as_array().unwrap().iter().find(|job| job["kind"] == "watch").cloned()

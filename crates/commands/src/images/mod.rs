@@ -10,6 +10,7 @@ pub(crate) mod export_shown;
 pub(crate) mod export_tree;
 pub(crate) mod export_web;
 pub(crate) mod file_names;
+mod file_stamp;
 pub(crate) mod files;
 pub(crate) mod finished;
 pub(crate) mod get_images;

@@ -4,13 +4,13 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use std::time::SystemTime;
 
 use decoder::DecodeError;
 use node::import::{self, FailedFile, FoundPath};
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
 use crate::images::adding::require_right_to_add;
+use crate::images::file_stamp::{Comparison, FileStamp};
 use crate::prelude::*;
 
 /// The part of the database that notes which files were added, by album and path, so that a restart need not read them all
@@ -81,21 +81,27 @@ impl Command for Appeared {
 
         let (db, archives) = node.with(move |node| (node.db().clone(), node.archives_of(album_id))).await?;
         let paths = self.paths;
-        let find_new_files = move || -> Vec<NewFile> {
-            let new_file = |path: PathBuf| {
-                // A file without a stamp cannot be read now. It goes to the import too, which reports why.
-                let (key, stamp) = (file_key(&album_id, &path), content_stamp(&path));
-                let is_noted = archives.iter().chain([&album_id]).any(|album| {
-                    let noted_stamp = db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten();
+        let find_new_files = move || {
+            let (mut new_files, mut renewed_notes) = (Vec::new(), Vec::new());
+            for path in paths {
+                let (key, stamp) = (file_key(&album_id, &path), FileStamp::read(&path));
+                let albums = [&album_id].into_iter().chain(&archives);
+                let notes = albums
+                    .filter_map(|album| db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten());
 
-                    // An older program has noted the beginning of today's stamp.
-                    stamp.as_ref().zip(noted_stamp).is_some_and(|(stamp, noted)| stamp.starts_with(&noted))
-                });
-                (!is_noted).then_some(NewFile { path, key, stamp })
-            };
-            paths.into_iter().filter_map(new_file).collect()
+                // A file without a stamp cannot be read now. It goes to the import too, which reports why.
+                let mut comparisons = notes.filter_map(|note| Some(stamp.as_ref()?.compare(&path, &note)));
+                let first_match = comparisons.find(|comparison| *comparison != Comparison::Different);
+                match first_match {
+                    Some(Comparison::Same) => {}
+                    Some(Comparison::SameBytes { new_note }) => renewed_notes.push((key, new_note)),
+                    Some(Comparison::Different) | None => new_files.push(NewFile { path, key, stamp }),
+                }
+            }
+            (new_files, renewed_notes)
         };
-        let new_files = blocking(find_new_files).await;
+        let (new_files, renewed_notes) = blocking(find_new_files).await;
+        store_notes(node, renewed_notes).await?;
         if new_files.is_empty() {
             return Ok(Reply::Added(AddedImages::default()));
         }
@@ -117,14 +123,9 @@ impl Command for Appeared {
             && !progress_sender.is_closed()
         {
             let done_files = keep_done(new_files, &failed_files);
-            let note_files = move |node: &mut Node| {
-                for file in done_files {
-                    if let Some(stamp) = file.stamp {
-                        node.put(ADDED_FILES_SPACE, &file.key, stamp);
-                    }
-                }
-            };
-            node.with(note_files).await?;
+            let notes =
+                blocking(move || done_files.into_iter().filter_map(NewFile::into_note).collect()).await;
+            store_notes(node, notes).await?;
         }
         result
     }
@@ -133,9 +134,30 @@ impl Command for Appeared {
 /// A file that was not added yet, or has changed since.
 struct NewFile {
     path: PathBuf,
-    /// The key under which the database notes that the file was added, and what it notes: see [`content_stamp`].
+    /// The key under which the database notes that the file was added.
     key: Vec<u8>,
-    stamp: Option<Vec<u8>>,
+    stamp: Option<FileStamp>,
+}
+
+impl NewFile {
+    /// The key and the note for the database. It blocks.
+    fn into_note(self) -> Option<(Vec<u8>, Vec<u8>)> {
+        Some((self.key, self.stamp?.note(&self.path)?))
+    }
+}
+
+async fn store_notes(node: &Handle, notes: Vec<(Vec<u8>, Vec<u8>)>) -> Result<()> {
+    if notes.is_empty() {
+        return Ok(());
+    }
+
+    let store = move |node: &mut Node| {
+        for (key, note) in notes {
+            node.put(ADDED_FILES_SPACE, &key, note);
+        }
+    };
+    node.with(store).await?;
+    Ok(())
 }
 
 /// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder,
@@ -196,20 +218,6 @@ fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
 
 fn path_hash(path: &Path) -> [u8; 32] {
     *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()
-}
-
-/// Identifies the content of a file by its length, the time of its last change and, on most disks, the time of its creation.
-/// That tells apart a replacement with the same length and time of change. `None` if the file cannot be read.
-fn content_stamp(path: &Path) -> Option<Vec<u8>> {
-    let metadata = std::fs::metadata(path).ok()?;
-    let bytes_of = |time: std::io::Result<SystemTime>| {
-        Some(time.ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_nanos().to_le_bytes())
-    };
-
-    let mut stamp = metadata.len().to_le_bytes().to_vec();
-    stamp.extend(bytes_of(metadata.modified())?);
-    stamp.extend(bytes_of(metadata.created()).into_iter().flatten());
-    Some(stamp)
 }
 
 #[cfg(test)]

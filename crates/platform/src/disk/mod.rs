@@ -7,6 +7,7 @@ mod mounts;
 mod moving;
 mod network;
 mod shared_sync;
+mod status_time;
 #[cfg_attr(unix, path = "unix.rs")]
 #[cfg_attr(windows, path = "windows.rs")]
 mod system;
@@ -23,6 +24,8 @@ pub use mounts::{is_unmounted, mount_point};
 pub use moving::move_without_replacing;
 pub use network::network_file_system;
 pub use shared_sync::SharedSync;
+#[doc(hidden)]
+pub use status_time::status_time;
 pub use system::*;
 
 /// The size of a disk, and how much of it this user may still write.

@@ -30,6 +30,8 @@ pub(super) struct FileState {
     modified: Option<SystemTime>,
     /// It tells apart a replacement with the same size and time of change.
     created: Option<SystemTime>,
+    /// It shows that a file was overwritten in place, even if its time of change was set back.
+    status_time: Option<i128>,
 }
 
 impl FileState {
@@ -42,6 +44,7 @@ impl FileState {
             len: metadata.len(),
             modified: metadata.modified().ok(),
             created: metadata.created().ok(),
+            status_time: platform::disk::status_time(metadata),
         }
     }
 }
