@@ -3,7 +3,8 @@
 //! An album forgets no *op* (signed edit), so the trash is not stored but computed from them. An *entry* is the
 //! statement by which an op adds an image. One image, meaning one name with one file, may have several entries, for
 //! instance if it was removed, restored and removed again. The trash shows it once, with its newest entry and its last
-//! removal.
+//! removal. If the author of a removal saw the image stay, as after the undo of a repeated add, then that entry and that author are
+//! passed over in favour of the removal by which the image really left.
 //!
 //! "Newest" and "last" follow `Graph::order`, on which all devices agree. Only *valid* ops count: those whose authors
 //! had the right.
@@ -18,12 +19,13 @@ use crate::id::{BlobHash, HeaderHash, UserId};
 use crate::limits::HASH_DIGITS_MIN;
 use crate::live;
 use crate::packed::Class;
+use crate::undo::Removals;
 use crate::view::Found;
 
 /// An image in the trash: it was removed, and the album has no other entry with its file and name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GoneView {
-    /// The newest of its removed entries.
+    /// The newest of the entries with which the image left the album.
     pub id: FactId,
     /// The name it is shown under in the trash: `NAME~6hex` where another image there has the same name.
     pub name: String,
@@ -35,7 +37,7 @@ pub struct GoneView {
     pub added_by: UserId,
     /// The op that removed it; of several the last.
     pub removal: HeaderHash,
-    /// Who removed it.
+    /// Who removed it. That is not the author of `removal` if that op only took back a repeated add.
     pub removed_by: UserId,
     /// The lamport clock of the op that removed it.
     pub lamport: u64,
@@ -56,13 +58,18 @@ struct GoneImage {
     newest: FactPosition,
     /// The last op that removed one of them; `None` until it is found.
     removal: Option<OpNumber>,
+    /// Whether there is more than one entry.
+    has_several_entries: bool,
 }
 
 /// One line of the trash.
 #[derive(Clone, Copy)]
 struct TrashItem {
     entry: FactPosition,
+    /// The last removal. The image may have been in the album until then, so the expiry of the trash counts from it.
     removal: OpNumber,
+    /// The removal whose author saw the image leave.
+    real_removal: OpNumber,
 }
 
 impl Album {
@@ -79,10 +86,7 @@ impl Album {
         named_items.sort_by_cached_key(|(item, _)| {
             (Reverse(self.graph.op_order(item.removal)), self.graph.order(item.entry))
         });
-        named_items
-            .into_iter()
-            .filter_map(|(item, name)| self.gone_view(item.entry, item.removal, name))
-            .collect()
+        named_items.into_iter().filter_map(|(item, name)| self.gone_view(item, name)).collect()
     }
 
     /// The files of the images that were removed or purged, and that the album does not have under any name.
@@ -103,10 +107,17 @@ impl Album {
     /// The removed images that the album does not have again, by their names.
     fn trash_by_name(&self) -> BTreeMap<&str, Vec<TrashItem>> {
         let mut by_name: BTreeMap<&str, Vec<TrashItem>> = BTreeMap::new();
-        for GoneImage { newest, removal } in self.gone_images() {
-            if let Some(removal) = removal.filter(|_| !self.is_in_album_again(newest)) {
-                by_name.entry(self.name_now(newest)).or_default().push(TrashItem { entry: newest, removal });
-            }
+        let removals = Removals::of(self);
+
+        for GoneImage { newest, removal, has_several_entries } in self.gone_images() {
+            let Some(removal) = removal.filter(|_| !self.is_in_album_again(newest)) else { continue };
+            let (entry, real_removal) = if has_several_entries {
+                removals.real_departure(newest, removal)
+            } else {
+                (newest, removal)
+            };
+
+            by_name.entry(self.name_now(entry)).or_default().push(TrashItem { entry, removal, real_removal });
         }
         by_name
     }
@@ -121,10 +132,11 @@ impl Album {
         for entry in self.all_facts().filter(|fact| self.is_removed_image(*fact)) {
             let keys = live::image_keys(&self.graph, entry);
             let index = *by_name_and_file.entry((keys.name, keys.hash)).or_insert_with(|| {
-                gone_images.push(GoneImage { newest: entry, removal: None });
+                gone_images.push(GoneImage { newest: entry, removal: None, has_several_entries: false });
                 gone_images.len() - 1
             });
-            let newest = &mut gone_images[index].newest;
+            let GoneImage { newest, has_several_entries, .. } = &mut gone_images[index];
+            *has_several_entries |= *newest != entry;
             if self.graph.order(*newest) < self.graph.order(entry) {
                 *newest = entry;
             }
@@ -157,7 +169,8 @@ impl Album {
         same_file.map(|other| live::image_keys(&self.graph, other).name).any(|name| name == keys.name)
     }
 
-    fn gone_view(&self, entry: FactPosition, removal: OpNumber, name: String) -> Option<GoneView> {
+    fn gone_view(&self, item: TrashItem, name: String) -> Option<GoneView> {
+        let TrashItem { entry, removal, real_removal } = item;
         let image = self.image_now(entry)?;
         Some(GoneView {
             id: self.fact_id(entry),
@@ -166,7 +179,7 @@ impl Album {
             user: self.user_of(entry),
             added_by: self.first_adder(entry),
             removal: self.graph.node(removal).hash,
-            removed_by: self.graph.author(removal),
+            removed_by: self.graph.author(real_removal),
             lamport: self.graph.node(removal).lamport,
         })
     }

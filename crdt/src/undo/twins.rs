@@ -79,12 +79,40 @@ impl<'a> Removals<'a> {
     /// If the author of an op saw a file stay: the removal of it that they had not seen.
     pub fn made_apart_from(&self, op: &HeaderHash, file: &BlobHash) -> Option<HeaderHash> {
         let graph = &self.album.graph;
+        let unseen = self.unseen_removal(graph.find(op)?, file)?;
+        Some(graph.node(unseen).hash)
+    }
+
+    /// The entry and the op with which an image really left the album, given its newest entry and its last removal.
+    pub(crate) fn real_departure(&self, newest: FactPosition, last: OpNumber) -> (FactPosition, OpNumber) {
+        let graph = &self.album.graph;
+        let keys = live::image_keys(graph, newest);
+        let removals = self.of_file(&keys.hash);
+        let real_removal = self.unseen_removal(last, &keys.hash).unwrap_or(last);
+
+        let mut of_newest = removals.iter().filter(|removal| removal.entry == newest);
+        if of_newest.any(|removal| !self.shows_the_same(removal.op, &keys.hash)) {
+            return (newest, real_removal);
+        }
+
+        let entries =
+            removals.iter().filter(|removal| removal.op == real_removal).map(|removal| removal.entry);
+        let twins = entries.filter(|entry| {
+            live::image_keys(graph, *entry).name == keys.name && !self.album.purges.covers(*entry)
+        });
+        (twins.max_by_key(|entry| graph.order(*entry)).unwrap_or(newest), real_removal)
+    }
+
+    fn unseen_removal(&self, op: OpNumber, file: &BlobHash) -> Option<OpNumber> {
+        let graph = &self.album.graph;
         let removals = self.of_file(file);
-        let op = graph.find(op).filter(|op| removals.len() > 1 && self.shows_the_same(*op, file))?;
+        if removals.len() <= 1 || !self.shows_the_same(op, file) {
+            return None;
+        }
 
         let unseen = removals.iter().filter(|other| other.op != other.entry.op && !graph.sees(op, other.op));
         let real = unseen.map(|other| other.op).filter(|other| !self.shows_the_same(*other, file));
-        real.max_by_key(|other| graph.op_order(*other)).map(|other| graph.node(other).hash)
+        real.max_by_key(|other| graph.op_order(*other))
     }
 
     fn shows_the_same(&self, op: OpNumber, file: &BlobHash) -> bool {

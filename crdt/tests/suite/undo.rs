@@ -395,3 +395,34 @@ fn an_image_that_comes_back_is_shown_as_its_first_adders() {
         assert_eq!(users(peer), [user(b'A'), user(b'B')].into());
     }
 }
+
+/// A adds an image. B adds it too and undoes that, before the owner removes it or without knowing of the removal.
+#[test]
+fn the_trash_passes_over_a_repeated_add_that_was_undone() {
+    for is_apart in [false, true] {
+        let mut all = peers(&[(b'A', Role::Contributor), (b'B', Role::Contributor)]);
+        let (o, a, b) = (0, 1, 2);
+        all[a].say(image("x"));
+        meet(&mut all);
+        let first = named(&all[o], "x");
+
+        all[b].say(image("x"));
+        undo(&mut all[b]).unwrap();
+        let undone = newest(&all[b]).id;
+        if !is_apart {
+            meet(&mut all);
+        }
+        all[o].kill(first);
+        meet(&mut all);
+
+        for peer in &all {
+            let [gone] = &peer.album.gone()[..] else { panic!("the trash has one image") };
+            assert_eq!((gone.id, gone.added_by, gone.removed_by), (first, user(b'A'), user(b'O')));
+            assert_eq!(gone.removal == undone, is_apart, "the expiry counts from the last removal");
+        }
+
+        let Peer { album, author } = &mut all[o];
+        album.author_revision(author, &album.restore(&[album.gone()[0].id]).unwrap()).unwrap();
+        assert_eq!(album.images().map(|view| view.added_by).collect::<Vec<_>>(), [user(b'A')]);
+    }
+}

@@ -239,6 +239,9 @@ fn only_an_image_whose_file_is_named_outlives_a_concurrent_removal() {
     let log = bob.ok(&["log", "--by", "bob", "--image", "e.bmp"]);
     assert!(!log.contains("removed") && !log.contains("brought"), "{log}");
     assert!(bob.ok(&["trash"]).contains("removed by alice"));
+    let trash = bob.json(&["trash"]);
+    let removed = trash["images"].as_array().unwrap().iter().find(|image| image["name"] == "e.bmp").unwrap();
+    assert_eq!(removed["author"], "alice");
 }
 
 #[test]

@@ -12,8 +12,6 @@ pub(crate) fn is_inherited_removal(view: &GoneView) -> bool {
 
 pub(crate) struct Removers<'a> {
     node: &'a Snapshot,
-    album: &'a Album,
-    removals: Removals<'a>,
     /// The albums that this one continues, the latest first.
     archives: Vec<(&'a Album, Removals<'a>)>,
 }
@@ -25,7 +23,7 @@ impl<'a> Removers<'a> {
             let Some(archive) = node.engine.album(&id) else { continue };
             archives.push((archive, Removals::of(archive)));
         }
-        Removers { node, album, removals: Removals::of(album), archives }
+        Removers { node, archives }
     }
 
     /// Who put this image into the trash.
@@ -34,10 +32,7 @@ impl<'a> Removers<'a> {
             return self.name_in_archives(&view.image.hash);
         }
 
-        // The last entry may have gone by the undo of a repeated add, while somebody else removed the image.
-        let real_removal = self.removals.made_apart_from(&view.removal, &view.image.hash);
-        let remover = real_removal.and_then(|op| self.album.author_of(&op));
-        self.node.name_of(&remover.unwrap_or(view.removed_by))
+        self.node.name_of(&view.removed_by)
     }
 
     /// Who removed a file in the albums that this one continues, as far as this computer has them. The latest album counts.

@@ -1,7 +1,4 @@
 //! `trash`: lists the removed images, which can be brought back.
-//!
-//! If a repeated add is undone while another member removes the photo, the adder, the time and the right to restore can go by that
-//! add and its undo. They are part of the album's view, which has to be the same in all releases.
 
 use crate::arguments::period;
 use crate::changes::arrivals::{fill_arrival_times, time_text};
