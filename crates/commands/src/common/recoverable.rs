@@ -85,7 +85,31 @@ impl Recoverable {
         found
     }
 
-    /// The same for those entries of a list whose originals no member has.
+    /// As [`Self::find`], but it also looks for originals in connected folders whose lists lack them. A list is that of the last backup
+    /// or export, which may have gone to another disk at the same path. What it finds is remembered for all other reports.
+    pub(crate) fn find_thoroughly(node: &Snapshot, files: BTreeSet<BlobHash>) -> Vec<Self> {
+        if files.is_empty() {
+            return Vec::new();
+        }
+
+        let further = FurtherCopies::of(node);
+        let is_searched = |record: &&CopyRecord| record.presence != Presence::Away && !record.has_lost_list();
+        for record in further.records().filter(is_searched) {
+            let unlisted: Vec<BlobHash> =
+                files.iter().copied().filter(|file| !further.has(record, file)).collect();
+            if unlisted.is_empty() {
+                continue;
+            }
+
+            let (intact, _) = check(node, record, unlisted);
+            if !intact.is_empty() {
+                further.note_found(record, &intact);
+            }
+        }
+        Self::find(node, files)
+    }
+
+    /// The same as [`Self::find`] for those entries of a list whose originals no member has.
     pub(crate) fn among<'a>(node: &Snapshot, images: impl IntoIterator<Item = &'a ImageEntry>) -> Vec<Self> {
         let without_original = images.into_iter().filter(|image| image.lost);
         Self::find(node, without_original.filter_map(|image| BlobHash::from_hex(&image.hash)))

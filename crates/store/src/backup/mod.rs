@@ -52,6 +52,15 @@ pub fn is_backup(path: &Path) -> bool {
     find_mark(path).is_ok_and(|mark| mark.is_some())
 }
 
+/// Whether a backup has a finished state with a database. Without one, a restore brings no album. It reads no file, and takes no lock.
+#[doc(hidden)]
+pub fn has_state(path: &Path) -> bool {
+    let names = names_in(path).unwrap_or_default();
+    let mut states = names.iter().filter(|name| StateName::parse(name).is_some());
+
+    states.any(|state| fs::metadata(path.join(state).join(DATABASE)).is_ok_and(|about| about.len() > 0))
+}
+
 /// Whether a file of this name marks its folder as a backup.
 #[doc(hidden)]
 pub fn is_mark(name: &std::ffi::OsStr) -> bool {

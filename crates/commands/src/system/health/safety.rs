@@ -119,7 +119,7 @@ fn look_for_lost(
         lost_by_album.entry(lost.album).or_default().insert(lost.file);
     }
 
-    let found = Recoverable::find(node, lost_by_album.values().flatten().copied());
+    let found = Recoverable::find_thoroughly(node, lost_by_album.values().flatten().copied().collect());
     if !found.is_empty() {
         report.recoverable = found.iter().map(|recoverable| recoverable.files.len() as u64).sum();
         for (position, lost) in &lost_by_album {

@@ -43,6 +43,15 @@ impl FileList {
         self.buckets[bucket_of(file)].binary_search(&id_of(file)).is_ok()
     }
 
+    pub fn insert(&mut self, file: &BlobHash) {
+        let bucket = &mut self.buckets[bucket_of(file)];
+        if bucket.len() < BUCKET_FILES_MAX
+            && let Err(position) = bucket.binary_search(&id_of(file))
+        {
+            bucket.insert(position, id_of(file));
+        }
+    }
+
     pub fn remove(&mut self, file: &BlobHash) {
         let bucket = &mut self.buckets[bucket_of(file)];
         if let Ok(position) = bucket.binary_search(&id_of(file)) {

@@ -10,7 +10,7 @@ use store::{Blobs, Db, Home};
 
 use super::file_list::FileList;
 use super::memory::Memory;
-use super::record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
+use super::record::{CopyKind, CopyRecord, Presence, has_bytes, is_on_other_disk};
 use super::spare_records;
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
@@ -110,7 +110,8 @@ fn read_backup(folder: &Path) -> Option<FolderContents> {
 
     let mut sample_paths = vec![folder.join(backup.mark())];
     let samples = files.iter().step_by(files.len().div_ceil(BACKUP_SAMPLES).max(1));
-    sample_paths.extend(samples.filter_map(|file| blob_in_backup(folder, file)));
+    sample_paths
+        .extend(samples.filter_map(|file| blob_in_backup(folder, file)).filter(|path| has_bytes(path)));
 
     Some(FolderContents { files, sample_paths })
 }

@@ -24,6 +24,7 @@ use std::sync::Arc;
 
 use crdt::id::{BlobHash, PublicKey};
 
+use file_list::FileList;
 pub(crate) use folders::remember_restored_backup;
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
 use memory::{Memory, Remembered};
@@ -117,6 +118,15 @@ impl<'a> FurtherCopies<'a> {
 
     /// Notes that these files were found missing or damaged in one of [`Self::records`].
     pub fn note_lacking(&self, record: &CopyRecord, lacking: &[BlobHash]) {
+        self.change_list(record, |files| lacking.iter().for_each(|file| files.remove(file)));
+    }
+
+    /// Notes that these files were found in one of [`Self::records`], although its list lacks them.
+    pub fn note_found(&self, record: &CopyRecord, found: &[BlobHash]) {
+        self.change_list(record, |files| found.iter().for_each(|file| files.insert(file)));
+    }
+
+    fn change_list(&self, record: &CopyRecord, change: impl FnOnce(&mut FileList)) {
         // Storing would make the remains of the list pass for all of it.
         if record.has_lost_list() {
             return;
@@ -130,9 +140,8 @@ impl<'a> FurtherCopies<'a> {
         };
 
         let mut files = copy.files(db).clone();
-        for file in lacking {
-            files.remove(file);
-        }
+        change(&mut files);
+
         // Without a version, the next export reads the folder's list again.
         memory.store(db, CopyRecord { version: None, ..copy.record }, &files);
     }

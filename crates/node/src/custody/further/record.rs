@@ -46,7 +46,7 @@ pub struct CopyRecord {
     pub written_ms: u64,
     /// When it was last found intact.
     pub seen_ms: u64,
-    /// A few of its files. If one of them is missing, somebody has deleted there, and the list of its files cannot be believed.
+    /// Its mark, and a few of its files. If one of them is missing or empty, the list of its files cannot be believed.
     pub(super) sample_paths: Vec<PathBuf>,
     /// The writer's name for the state of the folder from which the list was made.
     pub(super) version: Option<String>,
@@ -88,7 +88,7 @@ impl CopyRecord {
         let folder = Path::new(&self.place);
         let mut record = self.clone();
 
-        if self.sample_paths.iter().all(|path| path.exists()) {
+        if self.seems_intact() {
             record.presence = Presence::Connected;
             record.is_separate = is_on_other_disk(folder, home);
             // An idle computer must not write at each look.
@@ -103,6 +103,20 @@ impl CopyRecord {
         }
         record
     }
+
+    fn seems_intact(&self) -> bool {
+        // The first path is the folder's mark, which may be empty.
+        let Some((mark, photos)) = self.sample_paths.split_first() else { return true };
+        let can_be_restored =
+            self.kind != CopyKind::Backup || store::backup::has_state(Path::new(&self.place));
+
+        mark.exists() && can_be_restored && photos.iter().all(|path| has_bytes(path))
+    }
+}
+
+/// A crash or a failed copy can leave files with their names, but without their bytes. Blocks.
+pub(super) fn has_bytes(path: &Path) -> bool {
+    path.metadata().is_ok_and(|about| about.len() > 0)
 }
 
 /// Whether a copy in an existing folder would outlast the home's disk. Blocks.
