@@ -84,7 +84,9 @@ fn flipped_bits_are_found_and_healed_from_a_peer() {
             assert!(home.join("bad").join(hash).exists());
             in_images += 1;
         }
-        assert_eq!(bob.run(&["fsck"], "").code, 0, "it is clean now; {place}");
+        // The damage is gone, but an original is missing until it has been fetched again.
+        let is_original = (0..16).any(|seed| path == stored_file(&world, "bob", &world::bmp(seed)));
+        assert_eq!(bob.run(&["fsck"], "").code, i32::from(is_original), "{place}");
         let up = world.up("bob", &[]);
         bob.ok(&["enter-album", "trip"]);
         world.sync(&["alice", "bob"]);

@@ -112,6 +112,65 @@ fn a_backup_on_another_disk_makes_photos_safe_until_it_is_emptied_and_permits_no
     assert_eq!(verdict(&alice), "2 photos of holidays exist only here");
 }
 
+#[test]
+fn a_backup_without_its_albums_or_with_empty_files_does_not_count() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "a.bmp", 400);
+
+    alice.ok(&["backup", "stick/calotype"]);
+    let database = files_in(stick.disk.path()).into_iter().find(|path| path.ends_with("calotype.db"));
+    fs::remove_dir_all(database.unwrap().parent().unwrap()).unwrap();
+    assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+
+    alice.ok(&["backup", "stick/calotype"]);
+    assert_eq!(verdict(&alice), "1 photo: on 1 computer and in a backup");
+    fs::write(stick.copy_of(&photo), "").unwrap();
+    assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+
+    alice.ok(&["backup", "stick/calotype"]);
+    assert_eq!(verdict(&alice), "1 photo: on 1 computer and in a backup");
+}
+
+#[test]
+fn a_photo_is_not_lost_if_the_other_of_two_alternating_disks_has_it() {
+    let world = World::new();
+    let first = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "stick/copy"]);
+    first.pull_out();
+
+    lose(&world, &photo);
+    let second = Stick::new(&world);
+    assert_eq!(alice.run(&["backup", "stick/copy"], "").code, 7);
+    second.pull_out();
+
+    first.plug_in();
+    let status = alice.ok(&["status"]);
+    assert!(status.starts_with("MISSING") && status.contains("stick/copy has it"), "{status}");
+    assert!(alice.ok(&["get-images"]).contains("stick/copy has it"));
+}
+
+#[test]
+fn fsck_names_an_original_that_was_found_damaged_until_it_is_back() {
+    let world = World::new();
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "copy"]);
+
+    let hash = blake3::hash(&photo).to_hex();
+    fs::write(world.path(&format!("alice/blobs/{}/{hash}", &hash[..2])), vec![0; photo.len()]).unwrap();
+    for _ in 0..2 {
+        let run = alice.run(&["fsck"], "");
+        assert!(run.code == 1 && run.out.contains("gone from this disk: lake.bmp"), "{run:?}");
+    }
+
+    alice.ok(&["backup", "copy"]);
+    alice.ok(&["fsck"]);
+}
+
 /// Loses a photo that `write` has copied to a stick, gets it back by that command, and then loses both copies.
 fn check_way_back(write: &[&str], offered: &str) {
     let world = World::new();

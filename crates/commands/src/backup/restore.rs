@@ -140,6 +140,9 @@ impl Show for RestoreReport {
                 Some(_) => {
                     "all else is restored; start calotype: it fetches what is missing from other members"
                 }
+                None if self.albums == 0 => {
+                    "neither albums nor keys are restored: try another backup, or `calotype recover NAME` with your 24 words"
+                }
                 None => {
                     "the albums are restored, but not the keys: `calotype recover NAME` with your 24 words"
                 }

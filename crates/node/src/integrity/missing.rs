@@ -123,9 +123,7 @@ fn find(
         let is_in_vault = vaults::stored_contents(db, &album);
 
         for Entry { file, name, was_added_here, in_trash } in entries_of(&album, device) {
-            // What was moved to bad/ is reported as damaged.
-            let is_absent = !blobs.has(&file.0) && !home.join("bad").join(file.hex()).exists();
-            if !is_absent && !vanished.contains(&file) {
+            if blobs.has(&file.0) && !vanished.contains(&file) {
                 continue;
             }
 
@@ -145,8 +143,8 @@ fn find(
             // What was freed before it went into the trash does not come back when the limit is lifted.
             let is_awaited = db.get(AWAITED, &file.0).map_err(explain_read_error)?.is_some();
             let may_have_been_freed = is_awaited || (in_trash && has_other_copy);
-            let has_vanished =
-                was_fetched || (was_added_here && !may_have_been_freed) || vanished.contains(&file);
+            let was_here = was_added_here || home.join("bad").join(file.hex()).exists();
+            let has_vanished = was_fetched || (was_here && !may_have_been_freed) || vanished.contains(&file);
 
             let original =
                 MissingOriginal { album: album.name().to_owned(), name, vanished: has_vanished, in_trash };
