@@ -159,6 +159,9 @@ fn explain_home_error(error: &HomeError) -> Failure {
         ),
         HomeError::NotOurs { .. } => (Code::Denied, "run this as that user, or use another --home"),
         HomeError::NotAHome { .. } => (Code::Denied, "use another --home, or move those files away"),
+        HomeError::EmptyDatabase { .. } => {
+            (Code::Denied, "`calotype fsck` moves the log to bad/, and makes a new database")
+        }
         HomeError::DiskFull { .. } => (Code::DiskFull, "free some space and try again"),
         HomeError::Io { path, .. } if path.is_symlink() && !path.exists() => {
             let message = format!("{} is a link to a folder that is not there", path.display());

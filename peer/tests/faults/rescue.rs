@@ -198,6 +198,23 @@ fn an_emptied_database_is_reported_and_filled_from_the_checkpoints() {
 }
 
 #[test]
+fn fsck_repairs_a_database_that_was_emptied_after_a_crash_and_keeps_its_log() {
+    let world = World::new();
+    let alice = album_of(&world, 3);
+    empty_database(&world);
+    fs::write(world.path("alice/calotype.db-wal"), "frames").unwrap();
+
+    let refused = alice.run(&["get-images"], "");
+    assert!(refused.code == 5 && refused.err.contains("`calotype fsck`"), "{refused:?}");
+
+    assert_eq!(failing_fsck(&alice)["rebuilt"], true);
+    assert_eq!(fs::read(world.path("alice/bad/orphaned-1.db-wal")).unwrap(), b"frames");
+    alice.ok(&["enter-album", "trip"]);
+    assert_eq!(alice.names(), all_names()[..3]);
+    alice.ok(&["fsck"]);
+}
+
+#[test]
 fn an_emptied_database_gets_back_the_vaults_in_use_and_none_that_was_removed() {
     let world = World::new();
     let alice = album_of(&world, 1);

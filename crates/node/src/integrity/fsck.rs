@@ -79,7 +79,7 @@ pub fn check_and_rescue(
         let message = format!("{} is not a home folder of calotype", path.display());
         return Err(Failure::new(Code::NotFound, message, "name the right one with --home"));
     }
-    let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
+    let home = Home::open_for_repair(path, lock_wait).map_err(|error| explain_home_error(&error))?;
     let (mut report, mut rescue) = check_database(&home, &usable_checkpoints(&home))?;
     if report.rebuilt {
         let (db, _) = Db::open(&home).map_err(|error| error.failure())?;

@@ -52,6 +52,32 @@ impl Home {
     ///
     /// If another computer had the home open and does not answer, this takes 15 seconds more.
     pub fn open(path: &Path, wait: Duration) -> Result<Home, HomeError> {
+        Self::open_checked(path, wait, refuse_empty_database)
+    }
+
+    /// As [`Home::open`], but it also opens a home whose database is empty while its log is not. The log cannot be read without the
+    /// database, and SQLite would delete it. So it is moved to `bad/`.
+    #[doc(hidden)]
+    pub fn open_for_repair(path: &Path, wait: Duration) -> Result<Home, HomeError> {
+        let home = Self::open_checked(path, wait, |_| Ok(()))?;
+
+        if refuse_empty_database(home.path()).is_err() {
+            let log = home.path().join("calotype.db-wal");
+            let bad = home.path().join("bad");
+            let kept = files::free_path(|number| bad.join(format!("orphaned-{number}.db-wal")));
+
+            platform::disk::rename(&log, &kept).map_err(error_at(&log))?;
+            sync_dir(&bad).map_err(error_at(&bad))?;
+        }
+        Ok(home)
+    }
+
+    /// `check` may refuse the home once its lock is taken, before anything else in it changes.
+    fn open_checked(
+        path: &Path,
+        wait: Duration,
+        check: fn(&Path) -> Result<(), HomeError>,
+    ) -> Result<Home, HomeError> {
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).map_err(error_at(parent))?;
         }
@@ -65,7 +91,7 @@ impl Home {
         let Some(lock) = lock else {
             return Err(HomeError::Busy { pid: lock_owner(&lock_path), path });
         };
-        refuse_empty_database(&path)?;
+        check(&path)?;
         // Only now is an existing folder closed to others: one that is refused keeps its mode.
         private_dir(&path).map_err(error_at(&path))?;
         for name in ["blobs", "parts", "bad", checkpoints::FOLDER, "tmp"] {
