@@ -63,6 +63,16 @@ def export(world: World, computer: Computer, wanted: set[Photo]) -> set[Photo]:
     return wanted & world.photos_below(target)
 
 
+def set_unlisted_aside(world: World, computer: Computer) -> set[Photo]:
+    """A home may have been restored from a backup that was called incomplete. Its user runs `fsck`, but only if `status` says so."""
+    found: set[Photo] = set()
+    for home in computer.homes:
+        if world.ask(home, "status").get("unlisted_files"):
+            world.run(home, "fsck")
+            found |= world.photos_below(home.path / "set-aside")
+    return found
+
+
 def get_back_from_computers(world: World, wanted: set[Photo]) -> set[Photo]:
     stored: set[Photo] = set()
     got: set[Photo] = set()
@@ -73,6 +83,8 @@ def get_back_from_computers(world: World, wanted: set[Photo]) -> set[Photo]:
         if here - got:
             world.find_homes_and_albums(computer)
             got |= export(world, computer, here - got)
+        if here - got:
+            got |= here & set_unlisted_aside(world, computer)
 
     # Only its author or a curator can restore a photo, and they may have no computer left.
     stuck = {photo for photo in stored - got if not (photo.removed_by and photo.destroyed_in)}
