@@ -56,8 +56,8 @@ class Story:
         self.space = storage.data / "album"
         for name, path in zip(("lake.jpg", "boat.jpg", "forest.jpg"), make_photos(world / "small", 3)):
             path.rename(self.alice.folder / name)
-        wide = Image.new("RGB", (4096, 800), "blue")
-        wide.paste("red", (0, 0, 2048, 800))
+        wide = Image.new("RGB", (8192, 2048), "blue")
+        wide.paste("red", (0, 0, 4096, 2048))
         wide.save(self.alice.folder / "wide.jpg")
         film = f"-v error -f lavfi -i testsrc2=d=1 -vf noise=alls=60:allf=t -preset ultrafast -crf 15 -metadata location=+{PLACE}+007.4474/"
         subprocess.run(["ffmpeg", *film.split(), self.alice.folder / "swim.mov"], check=True)
@@ -103,7 +103,9 @@ class Story:
         assert not any(secret in str(visit.items) for secret in (PLACE, PERSON, "between", "alice", "original"))
         wide = Image.open(io.BytesIO(visit.read(visit.items["wide.jpg"]["large"])))
         red = wide.getchannel("R").tobytes()
-        assert wide.size == (2048, 400) and red[-1100] > 240 and red[-1000] < 15
+        # A panorama is scaled to the area of 2048 × 2048 pixels.
+        assert wide.size == (4096, 1024), wide.size
+        assert red[-2100] > 240 and red[-2000] < 15
         film = visit.items["swim.mov"]["film"]
         assert PLACE.encode() not in visit.read(film)
         subprocess.run(["ffmpeg", "-v", "error", "-xerror", "-i", "-", "-f", "null", "-"], input=visit.read(film), check=True)
