@@ -153,6 +153,98 @@ fn a_photo_is_not_lost_if_the_other_of_two_alternating_disks_has_it() {
     assert!(alice.ok(&["get-images"]).contains("stick/copy has it"));
 }
 
+/// Checks that no report calls the photo lost, and that none promises it either.
+fn check_other_disk_is_offered(alice: &Home<'_>, folder: &str) {
+    let status = alice.ok(&["status"]);
+    assert!(status.starts_with("MISSING") && status.contains(&format!("{folder} had it on")), "{status}");
+    assert!(status.contains("if that folder is on another disk") && !status.contains("lost"), "{status}");
+
+    let place = alice.json(&["status"])["further_copies"]["missing"][0]["place"].take();
+    assert_eq!((&place["may_be_deleted"], &place["counts"]), (&json!(true), &json!(false)));
+
+    let run = alice.run(&["get-images"], "");
+    let told = run.out + &run.err;
+    assert!(told.contains(&format!("{folder} had it")) && !told.contains("lost"), "{told}");
+}
+
+/// Two disks take turns at one path, and `write` copies the photos to the one that is connected.
+fn check_disks_that_take_turns(write: &[&str]) {
+    let world = World::new();
+    let first = Stick::new(&world);
+    let alice = begin(&world);
+    add_photo(&world, &alice, "old.bmp", 404);
+    alice.ok(write);
+    first.pull_out();
+
+    // The photo is newer than the first disk, which has all other files.
+    let second = Stick::new(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(write);
+    second.pull_out();
+    first.plug_in();
+    lose(&world, &photo);
+    check_other_disk_is_offered(&alice, "stick/copy");
+
+    // Now the disk that was written last lacks the photo.
+    assert_eq!(alice.run(write, "").code, 7);
+    check_other_disk_is_offered(&alice, "stick/copy");
+    assert_eq!(alice.json(&["status"])["further_copies"]["places"].as_array().unwrap().len(), 1);
+    first.pull_out();
+    check_other_disk_is_offered(&alice, "stick/copy");
+
+    second.plug_in();
+    assert!(alice.ok(&["status"]).contains("stick/copy has it"));
+    alice.ok(write);
+    assert!(verdict(&alice).starts_with("2 photos: all on 1 computer and in a"), "{}", verdict(&alice));
+
+    // Both disks have the photo. It is lost only when each of them was found without it.
+    second.pull_out();
+    first.plug_in();
+    alice.ok(write);
+    lose(&world, &photo);
+    fs::remove_file(first.copy_of(&photo)).unwrap();
+    check_other_disk_is_offered(&alice, "stick/copy");
+
+    first.pull_out();
+    second.plug_in();
+    fs::remove_file(second.copy_of(&photo)).unwrap();
+    let status = alice.ok(&["status"]);
+    assert!(status.starts_with("LOST"), "{status}");
+}
+
+#[test]
+fn a_photo_is_not_lost_while_an_unplugged_disk_at_the_same_path_may_have_it_in_a_backup() {
+    check_disks_that_take_turns(&["backup", "stick/copy"]);
+}
+
+#[test]
+fn a_photo_is_not_lost_while_an_unplugged_disk_at_the_same_path_may_have_it_in_a_tree() {
+    check_disks_that_take_turns(&["export", "stick/copy", "--all-albums"]);
+}
+
+#[test]
+fn a_backup_whose_mount_point_another_disk_has_taken_is_still_named_after_two_months() {
+    let Some(library) = faketime_library() else { return };
+    let world = World::new();
+    let first = Stick::new(&world);
+    let alice = begin(&world);
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "stick/january"]);
+    first.pull_out();
+
+    let _second = Stick::new(&world);
+    assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+    lose(&world, &photo);
+    check_other_disk_is_offered(&alice, "stick/january");
+
+    let mut later = alice.command(&["status"]);
+    later.envs(in_three_days(&library)).env("FAKETIME", "+60d");
+    assert!(later.output().unwrap().status.success());
+
+    assert_eq!(alice.json(&["status"])["further_copies"]["places"], json!([]));
+    check_other_disk_is_offered(&alice, "stick/january");
+}
+
 #[test]
 fn fsck_names_an_original_that_was_found_damaged_until_it_is_back() {
     let world = World::new();

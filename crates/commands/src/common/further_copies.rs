@@ -38,6 +38,10 @@ pub struct FurtherPlace {
     pub is_separate: bool,
     /// Whether it is a second copy of the photos that it has.
     pub counts: bool,
+    /// Whether the folder was not found at its path. It was deleted, or its disk takes turns with another one. Only the place of a
+    /// missing photo says this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_deleted: bool,
 }
 
 /// Images of one album whose originals no member has.
@@ -56,7 +60,12 @@ pub struct MissingImages {
 
 impl FurtherReport {
     pub(crate) fn is_empty(&self) -> bool {
-        self.places.is_empty()
+        self.places.is_empty() && self.missing.is_empty()
+    }
+
+    /// Whether the place of one of the missing photos may have been deleted.
+    pub(crate) fn has_unsure_place(&self) -> bool {
+        self.missing.iter().filter_map(|missing| missing.place.as_ref()).any(|place| place.may_be_deleted)
     }
 
     /// A row of `status` for each place, with its label.
@@ -80,6 +89,7 @@ impl FurtherPlace {
             date: rfc3339(record.written_ms),
             is_separate: record.is_separate,
             counts: record.counts(clock_ms()),
+            may_be_deleted: false,
         }
     }
 
@@ -101,13 +111,20 @@ impl FurtherPlace {
             return format!("download {them} on that computer, from its vault");
         };
 
+        if self.may_be_deleted {
+            return format!(
+                "if that folder is on another disk, connect that disk; then {command} brings {them} back. \
+                 If the folder was deleted, no other copy is known"
+            );
+        }
+
         let first_step = if self.presence == Presence::Away { "connect that disk; then " } else { "" };
         format!("{first_step}{command} brings {them} back")
     }
 
     /// `the backup in /media/stick/calotype has them`. Of a place that is out of reach, only the past is known.
     pub(crate) fn has_text(&self, count: u64) -> String {
-        let verb = if self.presence == Presence::Away { "had" } else { "has" };
+        let verb = if self.presence == Presence::Away || self.may_be_deleted { "had" } else { "has" };
         let them = if count == 1 { "it" } else { "them" };
 
         format!("{} {verb} {them}", self.title())
@@ -158,6 +175,9 @@ impl MissingImages {
         let date = shorten(&terminal::time::date(&place.date), USER_NAME_COLUMNS);
         let found = match (place.kind, place.presence) {
             (CopyKind::Vault, _) => format!("{title} had {them} on {date}"),
+            _ if place.may_be_deleted => {
+                format!("{title} had {them} on {date}, but that folder is not there now")
+            }
             (_, Presence::Away) => {
                 format!("look in {title}, which had {them} on {date} and is not connected")
             }

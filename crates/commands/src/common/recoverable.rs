@@ -47,13 +47,14 @@ impl Recoverable {
         let may_have =
             |record: &CopyRecord, file: &BlobHash| record.has_lost_list() || further.has(record, file);
         let mut candidates: Vec<(&CopyRecord, CopyRecord)> = further
-            .records()
+            .all_records()
             .filter(|record| wanted.iter().any(|file| may_have(record, file)))
             .map(|record| (record, further.look_again(record)))
             .collect();
         candidates.sort_by_key(|(_, current)| current.presence);
 
         let mut found = Vec::new();
+        let mut unsure_records = Vec::new();
         for (remembered, current) in candidates {
             // Of a place that is away, only its list can tell.
             let is_away = current.presence == Presence::Away;
@@ -66,23 +67,44 @@ impl Recoverable {
                 let (intact, lacking) = check(node, &current, listed);
                 listed = intact;
 
-                // A folder that is gone may be on a second disk that takes turns with the connected one.
-                if current.presence == Presence::Connected && !lacking.is_empty() {
-                    further.note_lacking(remembered, &lacking);
+                if !lacking.is_empty() {
+                    // Disks may take turns at one path. What one of them lacks says nothing about the others.
+                    if remembered.may_be_on_other_disk() {
+                        unsure_records.push(remembered);
+                    } else {
+                        further.note_lacking(remembered, &lacking);
+                    }
                 }
             }
-            if listed.is_empty() {
-                continue;
-            }
+            found.extend(Self::take(&mut wanted, &listed, FurtherPlace::of(node, &current)));
+        }
 
-            for file in &listed {
-                wanted.remove(file);
-            }
-            let place = FurtherPlace::of(node, &current);
-            let fix = place.way_back(listed.len() as u64);
-            found.push(Recoverable { place, files: listed.iter().map(BlobHash::hex).collect(), fix });
+        // A folder that may have been deleted is named only for the files that no better place has.
+        for record in unsure_records {
+            let listed: Vec<BlobHash> =
+                wanted.iter().copied().filter(|file| further.has(record, file)).collect();
+            let place = FurtherPlace {
+                presence: Presence::Gone,
+                counts: false,
+                may_be_deleted: true,
+                ..FurtherPlace::of(node, record)
+            };
+            found.extend(Self::take(&mut wanted, &listed, place));
         }
         found
+    }
+
+    /// Takes the files that a place has out of the `wanted` ones. `None` if it has none.
+    fn take(wanted: &mut BTreeSet<BlobHash>, files: &[BlobHash], place: FurtherPlace) -> Option<Self> {
+        if files.is_empty() {
+            return None;
+        }
+
+        for file in files {
+            wanted.remove(file);
+        }
+        let fix = place.way_back(files.len() as u64);
+        Some(Recoverable { place, files: files.iter().map(BlobHash::hex).collect(), fix })
     }
 
     /// As [`Self::find`], but it also looks for originals in connected folders whose lists lack them. A list is that of the last backup
@@ -95,8 +117,11 @@ impl Recoverable {
         let further = FurtherCopies::of(node);
         let is_searched = |record: &&CopyRecord| record.presence != Presence::Away && !record.has_lost_list();
         for record in further.records().filter(is_searched) {
-            let unlisted: Vec<BlobHash> =
-                files.iter().copied().filter(|file| !further.has(record, file)).collect();
+            // If an earlier folder at this path lists a file, the connected folder may be that one, and `find` looks there.
+            let is_listed = |file: &BlobHash| {
+                further.all_records().any(|other| other.place == record.place && further.has(other, file))
+            };
+            let unlisted: Vec<BlobHash> = files.iter().copied().filter(|file| !is_listed(file)).collect();
             if unlisted.is_empty() {
                 continue;
             }
@@ -157,7 +182,7 @@ impl Recoverable {
     /// place is remembered that had the file.
     pub(crate) fn hint_from_memory(node: &Snapshot, file: &BlobHash) -> Option<String> {
         let further = FurtherCopies::of(node);
-        let record = further.records().find(|record| further.has(record, file))?;
+        let record = further.all_records().find(|record| further.has(record, file))?;
         let place = FurtherPlace::of(node, record);
 
         // Such a failure may reach any browser, so it names no folder.

@@ -62,8 +62,13 @@ function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_o
   if (kind === "lost" && further?.recoverable) {
     const places = further.missing.flatMap(({ place }) => (place ? [place] : []));
     const where = someOf([...new Set(places.map(({ name }) => name))]);
-    const found = tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where });
-    return [found, ...new Set(places.map(({ kind: placeKind }) => wayBack(placeKind)))].join(" ");
+    const ways = new Set(places.map(({ kind: placeKind }) => wayBack(placeKind)));
+
+    const unsureNames = new Set(places.filter((place) => place.may_be_deleted).map(({ name }) => name));
+    const found = unsureNames.size > 0
+      ? t("A copy was in {where}, but that folder is not there now. If it is on another disk, connect that disk.", { where: someOf([...unsureNames]) })
+      : tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where });
+    return [found, ...ways].join(" ");
   }
   if (kind === "lost") return t("No member has it. Add the file again, from a memory card or a backup.");
   if (kind === "unlocated") return t("The files arrive when a member who has them is online.");

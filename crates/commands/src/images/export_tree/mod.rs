@@ -179,6 +179,8 @@ async fn write_tree(
         reports.push(report);
     }
 
+    // The mark gets the tree's id, and on Windows a locked file can be neither read nor written.
+    drop(root);
     remembering::remember(node, &dir).await;
     Ok(reports)
 }

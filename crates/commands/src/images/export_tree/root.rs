@@ -9,7 +9,7 @@ use crate::images::writing::{create_folder, io_failure};
 use crate::prelude::*;
 use crate::progress::report_progress;
 
-/// An empty file that marks a folder as a tree.
+/// The file that marks a folder as a tree.
 const MARK_NAME: &str = node::import::TREE_MARK;
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 

@@ -110,7 +110,7 @@ fn look_for_lost(
 ) -> FurtherReport {
     let places = copies.records().map(|record| FurtherPlace::of(node, record)).collect();
     let mut report = FurtherReport { places, ..FurtherReport::default() };
-    if report.is_empty() {
+    if copies.all_records().next().is_none() {
         return report;
     }
 
@@ -300,6 +300,9 @@ impl Risk {
             }
         };
         let state = match self.kind {
+            RiskKind::Lost if further.has_unsure_place() => {
+                format!("{are} on no computer; look for a copy on your other disks")
+            }
             RiskKind::Lost if further.recoverable >= self.photos => {
                 format!("{are} on no computer, but a copy is known")
             }

@@ -9,16 +9,16 @@ use store::backup::Backup;
 use store::{Blobs, Db, Home};
 
 use super::file_list::FileList;
-use super::memory::Memory;
+use super::memory::{Memory, Remembered};
 use super::record::{CopyKind, CopyRecord, Presence, has_bytes, is_on_other_disk};
-use super::spare_records;
+use super::{folder_id, spare_records};
 use crate::common::blocking;
 use crate::jobs::DAY_MS;
 use crate::run::{Handle, Node, clock_ms};
 
 /// How long a report waits for the disks. After that, the last look still holds.
 const LOOK_WAIT: Duration = Duration::from_secs(1);
-/// A folder that is gone is forgotten this long after it was last seen.
+/// Reports name a folder that is gone until this long after it was last seen.
 const GONE_KEPT_MS: u64 = 30 * DAY_MS;
 /// About how many of a backup's files each look checks.
 const BACKUP_SAMPLES: usize = 8;
@@ -50,17 +50,46 @@ pub async fn remember_folder(
         if let Some(old) = memory.find(&db, kind, &record.place)
             && record.version.is_some()
             && record.version == old.record.version
+            && !old.record.may_be_on_other_disk()
         {
             record.sample_paths.clone_from(&old.record.sample_paths);
             record.digests.clone_from(&old.record.digests);
+            record.folder_id = old.record.folder_id;
             memory.update(&db, &old.record, record);
         } else if let Some(contents) = read(&folder) {
+            record.folder_id = contents.sample_paths.first().and_then(|mark| folder_id::read_or_create(mark));
             record.sample_paths = contents.sample_paths;
-            spare_records::note(&home, &record);
-            memory.store(&db, record, &FileList::new(contents.files));
+            store_as_current(&memory, &home, &db, record, &FileList::new(contents.files));
         }
     };
     blocking(remember).await;
+}
+
+/// Makes a record the current one of its path. If that path had another folder before, that folder may be on a disk in a drawer,
+/// so its list is kept. Blocks.
+fn store_as_current(memory: &Memory, home: &Home, db: &Db, record: CopyRecord, files: &FileList) {
+    for copy in memory.all(db) {
+        let old = &copy.record;
+        if old.kind != record.kind || old.place != record.place {
+            continue;
+        }
+
+        let is_same_folder = old.folder_id.is_some() && old.folder_id == record.folder_id;
+        if old.is_earlier && is_same_folder {
+            memory.forget(db, old);
+        } else if !old.is_earlier && !is_same_folder && old.is_separate {
+            keep_as_earlier(memory, db, &copy);
+        }
+    }
+
+    spare_records::note(home, &record);
+    memory.store(db, record, files);
+}
+
+/// Blocks.
+fn keep_as_earlier(memory: &Memory, db: &Db, copy: &Remembered) {
+    let record = CopyRecord { is_earlier: true, presence: Presence::Gone, ..copy.record.clone() };
+    memory.store(db, record, copy.files(db));
 }
 
 /// The record of a folder that was written just now, still without its files. Blocks.
@@ -80,6 +109,8 @@ fn record_of(kind: CopyKind, folder: &Path, home: &Path) -> CopyRecord {
         sample_paths: Vec::new(),
         version: None,
         digests: Vec::new(),
+        folder_id: None,
+        is_earlier: false,
     }
 }
 
@@ -92,11 +123,11 @@ pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, writ
 
     let record = CopyRecord {
         written_ms,
+        folder_id: contents.sample_paths.first().and_then(|mark| folder_id::read(mark)),
         sample_paths: contents.sample_paths,
         ..record_of(CopyKind::Backup, folder, home.path())
     };
-    spare_records::note(home, &record);
-    Memory::default().store(db, record, &FileList::new(arrived));
+    store_as_current(&Memory::default(), home, db, record, &FileList::new(arrived));
 }
 
 /// Remembers the backup that was just finished in a folder.
@@ -140,9 +171,16 @@ pub async fn look_at_folders(handle: &Handle) {
             let _turn = turn;
             let now = clock_ms();
 
-            for copy in state.memory.all(&db).iter().filter(|copy| copy.record.kind != CopyKind::Vault) {
+            for copy in state.memory.all(&db) {
+                if copy.record.kind == CopyKind::Vault || copy.record.is_earlier {
+                    continue;
+                }
+
                 let record = copy.record.after_look(home.path(), now);
                 if record.presence == Presence::Gone && now.saturating_sub(record.seen_ms) >= GONE_KEPT_MS {
+                    if record.may_be_on_other_disk() {
+                        keep_as_earlier(&state.memory, &db, &copy);
+                    }
                     state.memory.forget(&db, &copy.record);
                     spare_records::forget(&home, &copy.record);
                 } else {

@@ -12,7 +12,7 @@ use super::record::{CopyKind, CopyRecord};
 const RECORDS_SPACE: &str = "further_copies";
 /// The space of the lists. The key is that of the record, and then the number of the bucket.
 const FILES_SPACE: &str = "further_files";
-/// Most records of one kind. Beyond that, the one that was written longest ago is forgotten.
+/// Most records of one kind, and most earlier ones. Beyond that, the one that was written longest ago is forgotten.
 pub(super) const RECORDS_OF_KIND_MAX: usize = 16;
 
 /// A record with its list.
@@ -33,10 +33,6 @@ impl Remembered {
             files
         })
     }
-
-    fn is(&self, kind: CopyKind, place: &str) -> bool {
-        self.record.kind == kind && self.record.place == place
-    }
 }
 
 /// `None` until the records are first needed.
@@ -48,15 +44,20 @@ impl Memory {
         self.lock().get_or_insert_with(|| load(db)).clone()
     }
 
+    /// The current record of a place.
     pub fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
-        self.all(db).into_iter().find(|copy| copy.is(kind, place))
+        let is_wanted =
+            |record: &CopyRecord| record.kind == kind && record.place == place && !record.is_earlier;
+
+        self.all(db).into_iter().find(|copy| is_wanted(&copy.record))
     }
 
     /// Stores a record with a new list.
     pub fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
         let mut guard = self.lock();
         let all = guard.get_or_insert_with(|| load(db));
-        let old = all.extract_if(.., |copy| copy.is(record.kind, &record.place)).next();
+        let record_key = key_of(&record);
+        let old = all.extract_if(.., |copy| key_of(&copy.record) == record_key).next();
 
         // The stored buckets are compared, and not their digests, so that one that `fsck` has dropped is written again.
         let mut writes = Vec::new();
@@ -74,7 +75,9 @@ impl Memory {
             writes.push(write_of(&record));
         }
 
-        let of_kind = || all.iter().map(|copy| &copy.record).filter(|other| other.kind == record.kind);
+        let is_of_kind =
+            |other: &&CopyRecord| other.kind == record.kind && other.is_earlier == record.is_earlier;
+        let of_kind = || all.iter().map(|copy| &copy.record).filter(is_of_kind);
         if of_kind().count() >= RECORDS_OF_KIND_MAX
             && let Some(oldest) = of_kind().min_by_key(|other| other.written_ms).cloned()
         {
@@ -129,7 +132,14 @@ fn load(db: &Db) -> Vec<Remembered> {
 }
 
 fn key_of(record: &CopyRecord) -> Vec<u8> {
-    let name = serde_json::to_vec(&(record.kind, &record.place)).expect("plain data has a JSON text");
+    // A place has one current record, and an earlier one for each other folder that was there.
+    let name = if record.is_earlier {
+        serde_json::to_vec(&(record.kind, &record.place, record.folder_id))
+    } else {
+        serde_json::to_vec(&(record.kind, &record.place))
+    };
+    let name = name.expect("plain data has a JSON text");
+
     blake3::hash(&name).as_bytes().to_vec()
 }
 

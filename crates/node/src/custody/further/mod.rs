@@ -10,9 +10,11 @@
 //! | `memory` | keeps that in the database |
 //! | `spare_records` | keeps the places of backups and trees outside the database too |
 //! | `folders` | remembers a backup or a tree, and looks whether it is still there |
+//! | `folder_id` | tells apart folders on disks that take turns at one path |
 //! | `told_vaults` | asks the user's other computers what their vaults have |
 
 mod file_list;
+mod folder_id;
 mod folders;
 mod memory;
 mod record;
@@ -71,7 +73,13 @@ impl<'a> FurtherCopies<'a> {
         FurtherCopies { node, copies, now: clock_ms() }
     }
 
+    /// The places that reports name.
     pub fn records(&self) -> impl Iterator<Item = &CopyRecord> {
+        self.all_records().filter(|record| !record.is_earlier)
+    }
+
+    /// The places in which to look for a missing photo. These include earlier folders, whose paths other folders have taken since.
+    pub fn all_records(&self) -> impl Iterator<Item = &CopyRecord> {
         self.copies.iter().map(|copy| &copy.record)
     }
 
@@ -81,12 +89,12 @@ impl<'a> FurtherCopies<'a> {
         record.disk.clone()
     }
 
-    /// Whether one of [`Self::records`] had a file when it was last written.
+    /// Whether one of [`Self::all_records`] had a file when it was last written.
     pub fn has(&self, record: &CopyRecord, file: &BlobHash) -> bool {
         self.copies.iter().any(|copy| std::ptr::eq(&copy.record, record) && self.lists(copy, file))
     }
 
-    /// One of [`Self::records`] as a look at its folder finds it now. Its disk may have come or gone since the last look. Blocks.
+    /// One of [`Self::all_records`] as a look at its folder finds it now. Its disk may have come or gone since the last look. Blocks.
     pub fn look_again(&self, record: &CopyRecord) -> CopyRecord {
         if record.kind == CopyKind::Vault {
             return record.clone();
@@ -116,12 +124,12 @@ impl<'a> FurtherCopies<'a> {
         verdict.is_safe() || self.second_place(file, verdict).is_some()
     }
 
-    /// Notes that these files were found missing or damaged in one of [`Self::records`].
+    /// Notes that these files were found missing or damaged in one of [`Self::all_records`].
     pub fn note_lacking(&self, record: &CopyRecord, lacking: &[BlobHash]) {
         self.change_list(record, |files| lacking.iter().for_each(|file| files.remove(file)));
     }
 
-    /// Notes that these files were found in one of [`Self::records`], although its list lacks them.
+    /// Notes that these files were found in one of [`Self::all_records`], although its list lacks them.
     pub fn note_found(&self, record: &CopyRecord, found: &[BlobHash]) {
         self.change_list(record, |files| found.iter().for_each(|file| files.insert(file)));
     }
@@ -134,10 +142,7 @@ impl<'a> FurtherCopies<'a> {
 
         let db = self.node.db();
         let memory = &self.node.handle.further.memory;
-        let Some(copy) = memory.find(db, record.kind, &record.place).filter(|copy| copy.record == *record)
-        else {
-            return;
-        };
+        let Some(copy) = memory.all(db).into_iter().find(|copy| copy.record == *record) else { return };
 
         let mut files = copy.files(db).clone();
         change(&mut files);

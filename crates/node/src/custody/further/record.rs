@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use platform::disk::{is_unmounted, may_share_disk, mount_point};
 use serde::{Deserialize, Serialize};
 
+use super::folder_id;
 use crate::custody::{SILENT_DAYS, shares_disk_with_home};
 use crate::jobs::DAY_MS;
 
@@ -52,6 +53,11 @@ pub struct CopyRecord {
     pub(super) version: Option<String>,
     /// The digest of each bucket of the list.
     pub(super) digests: Vec<u64>,
+    /// Tells the folder from one on another disk that is mounted at the same place.
+    pub(super) folder_id: Option<u64>,
+    /// Whether another folder has taken its path since, or it has been gone for long. It is then kept only to find missing photos.
+    #[serde(default)]
+    pub(super) is_earlier: bool,
 }
 
 impl CopyRecord {
@@ -59,7 +65,16 @@ impl CopyRecord {
     pub fn counts(&self, now: u64) -> bool {
         let is_silent = now.saturating_sub(self.seen_ms) >= SILENT_DAYS * DAY_MS;
 
-        self.is_separate && self.presence != Presence::Gone && !is_silent
+        self.is_separate && self.presence != Presence::Gone && !is_silent && !self.is_earlier
+    }
+
+    /// Whether the folder may be on a disk other than the one that is at its path now. If so, a file that is missing at that path
+    /// may still be in the folder. Blocks.
+    pub fn may_be_on_other_disk(&self) -> bool {
+        let present_id = self.sample_paths.first().and_then(|mark| folder_id::read(mark));
+        let is_present = present_id.is_some() && present_id == self.folder_id;
+
+        self.is_separate && !is_present
     }
 
     /// Whether a damaged database has lost the list of its files. Until it is written again, only a look into it tells what it has.
@@ -141,11 +156,14 @@ mod tests {
             sample_paths: Vec::new(),
             version: None,
             digests: Vec::new(),
+            folder_id: None,
+            is_earlier: false,
         };
 
         assert!(stick.counts(180 * DAY_MS - 1));
         assert!(!stick.counts(180 * DAY_MS));
         assert!(!CopyRecord { is_separate: false, ..stick.clone() }.counts(0));
+        assert!(!CopyRecord { is_earlier: true, ..stick.clone() }.counts(0));
         assert!(!CopyRecord { presence: Presence::Gone, ..stick }.counts(0));
     }
 }

@@ -184,6 +184,8 @@ fn record_of(peer: PublicKey, head: &Head) -> CopyRecord {
         sample_paths: Vec::new(),
         version: None,
         digests: Vec::new(),
+        folder_id: None,
+        is_earlier: false,
     }
 }
 
