@@ -82,13 +82,15 @@ async fn check_home(home: PathBuf, ui: Ui) -> Result<(HomeReport, CheckKeys, Opt
         Ok(reply) => (
             (reply.keys::<CheckKeys>()?, HomeReport::try_from(reply)?),
             "calotype fetches it again from other members or a vault; \
-             or run `calotype backup` with the folder of your last backup, which copies it back",
+             or run `calotype backup` with the folder of your last backup, which copies it back. \
+             `calotype status` says which backup or export has it",
         ),
         // No node runs, it has ended meanwhile, or it is too old to know the request.
         Err(failure) if matches!(failure.code, Code::Unreachable | Code::Usage | Code::Denied) => (
             run_blocking(check_here).await??,
             "start calotype: it fetches what is missing from other members or a vault; \
-             or run `calotype backup` with the folder of your last backup, which copies it back",
+             or run `calotype backup` with the folder of your last backup, which copies it back. \
+             `calotype status` says which backup or export has it",
         ),
         Err(failure) => return Err(failure),
     };

@@ -157,7 +157,7 @@ fn a_photo_is_not_lost_if_the_other_of_two_alternating_disks_has_it() {
 fn check_other_disk_is_offered(alice: &Home<'_>, folder: &str) {
     let status = alice.ok(&["status"]);
     assert!(status.starts_with("MISSING") && status.contains(&format!("{folder} had it on")), "{status}");
-    assert!(status.contains("if that folder is on another disk") && !status.contains("lost"), "{status}");
+    assert!(status.contains("if that copy is on another disk") && !status.contains("lost"), "{status}");
 
     let place = alice.json(&["status"])["further_copies"]["missing"][0]["place"].take();
     assert_eq!((&place["may_be_deleted"], &place["counts"]), (&json!(true), &json!(false)));
@@ -182,8 +182,11 @@ fn check_disks_that_take_turns(write: &[&str]) {
     alice.ok(write);
     second.pull_out();
     first.plug_in();
+    assert!(verdict(&alice).starts_with("2 photos: all on 1 computer and in a"), "{}", verdict(&alice));
+
     lose(&world, &photo);
-    check_other_disk_is_offered(&alice, "stick/copy");
+    let status = alice.ok(&["status"]);
+    assert!(status.starts_with("MISSING") && status.contains("connect that disk"), "{status}");
 
     // Now the disk that was written last lacks the photo.
     assert_eq!(alice.run(write, "").code, 7);
@@ -243,6 +246,79 @@ fn a_backup_whose_mount_point_another_disk_has_taken_is_still_named_after_two_mo
 
     assert_eq!(alice.json(&["status"])["further_copies"]["places"], json!([]));
     check_other_disk_is_offered(&alice, "stick/january");
+}
+
+#[test]
+fn a_backup_that_was_copied_to_a_second_disk_does_not_pass_for_the_first() {
+    let world = World::new();
+    let first = Stick::new(&world);
+    let alice = begin(&world);
+    alice.ok(&["backup", "stick/copy"]);
+
+    let second = Stick { disk: other_disk(), link: first.link.clone() };
+    let copied = Command::new("cp").arg("-a").arg(first.link.join("copy")).arg(second.disk.path()).status();
+    assert!(copied.unwrap().success());
+
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "stick/copy"]);
+    first.pull_out();
+    second.plug_in();
+    lose(&world, &photo);
+    check_other_disk_is_offered(&alice, "stick/copy");
+}
+
+/// Loses a photo, and damages its copy without changing the copy's size or time, as a failing disk does.
+fn lose_and_damage_copy(world: &World, stick: &Stick, photo: &[u8]) -> PathBuf {
+    lose(world, photo);
+    let copy = stick.copy_of(photo);
+    let modified = copy.metadata().unwrap().modified().unwrap();
+
+    fs::remove_file(&copy).unwrap();
+    fs::write(&copy, vec![0; photo.len()]).unwrap();
+    fs::File::open(&copy).unwrap().set_modified(modified).unwrap();
+    copy
+}
+
+#[test]
+fn a_copy_that_was_found_damaged_does_not_count_until_a_backup_has_replaced_it() {
+    for finder in [&["status"][..], &["backup", "stick/copy"]] {
+        let world = World::new();
+        let stick = Stick::new(&world);
+        let alice = begin(&world);
+        let photo = add_photo(&world, &alice, "lake.bmp", 400);
+        alice.ok(&["backup", "stick/copy"]);
+
+        let copy = lose_and_damage_copy(&world, &stick, &photo);
+        alice.run(finder, "");
+        alice.ok(&["add-image", "lake.bmp"]);
+        assert_eq!(verdict(&alice), "1 photo of holidays exists only here", "{finder:?}");
+
+        alice.ok(&["backup", "stick/copy"]);
+        assert!(fs::read(copy).unwrap() == photo, "{finder:?}");
+        assert_eq!(verdict(&alice), "1 photo: on 1 computer and in a backup");
+    }
+}
+
+#[test]
+fn an_exported_copy_that_was_found_damaged_does_not_count_until_it_is_replaced() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    let export = ["export", "stick/copy", "--all-albums"];
+    let photo = add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&export);
+
+    let copy = lose_and_damage_copy(&world, &stick, &photo);
+    assert!(alice.ok(&["status"]).starts_with("LOST"));
+    alice.ok(&["add-image", "lake.bmp"]);
+    for _ in 0..2 {
+        alice.run(&export, "");
+        assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+    }
+
+    fs::remove_file(copy).unwrap();
+    alice.ok(&export);
+    assert_eq!(verdict(&alice), "1 photo: on 1 computer and in an export");
 }
 
 #[test]

@@ -254,7 +254,8 @@ impl Show for BackupReport {
             // A photo of several albums is listed for each.
             let files: BTreeSet<&String> = self.lacking.iter().map(|image| &image.hash).collect();
             let lacking = human::count(files.len() as u64, "original", "originals");
-            let hint = "all else is in it; back up again once they are here, or on a machine that has them";
+            let hint = "all else is in it; `calotype status` says where they may be. \
+                        Back up again once they are here, or on a machine that has them";
             Failure::new(Code::Partial, format!("the backup lacks {lacking}"), hint)
         })
     }

@@ -113,8 +113,8 @@ impl FurtherPlace {
 
         if self.may_be_deleted {
             return format!(
-                "if that folder is on another disk, connect that disk; then {command} brings {them} back. \
-                 If the folder was deleted, no other copy is known"
+                "if that copy is on another disk, connect that disk; then {command} brings {them} back. \
+                 If it was deleted, no other copy is known"
             );
         }
 
@@ -141,7 +141,9 @@ impl FurtherPlace {
         }
 
         let state = match self.presence {
-            Presence::Gone => "but files are missing there, so it does not count".to_owned(),
+            Presence::Gone => {
+                "but it is missing there, or some of its files are, so it does not count".to_owned()
+            }
             _ if !self.is_separate => "on this computer's own disk, so it is no second copy".to_owned(),
             _ if !self.counts => format!("but the disk {disk} has been away too long to count"),
             Presence::Connected => format!("on the disk {disk}"),
@@ -176,7 +178,7 @@ impl MissingImages {
         let found = match (place.kind, place.presence) {
             (CopyKind::Vault, _) => format!("{title} had {them} on {date}"),
             _ if place.may_be_deleted => {
-                format!("{title} had {them} on {date}, but that folder is not there now")
+                format!("{title} had {them} on {date}, but that copy is on another disk or was deleted")
             }
             (_, Presence::Away) => {
                 format!("look in {title}, which had {them} on {date} and is not connected")

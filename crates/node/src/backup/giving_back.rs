@@ -9,6 +9,9 @@ use store::{Blobs, Hash};
 
 use crate::run::Snapshot;
 
+/// Why a file is not given back if its bytes do not have its hash.
+pub(super) const DAMAGED_IN_BACKUP: &str = "damaged in the backup";
+
 /// The files that this home waits for, and the originals that no place has. One that was freed and is safe elsewhere stays away.
 pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
     let mut missed = BTreeSet::new();
@@ -33,7 +36,7 @@ pub(super) fn give_back(blobs: &Blobs, path: &Path, hash: &Hash) -> Result<(), S
     let size = file.metadata().map_err(|error| failed(&error))?.len();
     let staged = blobs.stage(&mut file, path, size).map_err(|error| failed(&error))?;
     if staged.blob().hash != *hash {
-        return Err("damaged in the backup".to_owned());
+        return Err(DAMAGED_IN_BACKUP.to_owned());
     }
     blobs.store_staged(staged).map(drop).map_err(|error| failed(&error))
 }

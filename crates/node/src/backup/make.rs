@@ -9,11 +9,12 @@ use serde::{Deserialize, Serialize};
 use store::backup::{BackupError, Flaw, NewBackup};
 use store::{Blobs, Hash, Home};
 
-use super::giving_back::{give_back, missed_files};
+use super::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
 use super::other_files::OtherFiles;
 use super::{ACCOUNT, HISTORY, SETTINGS, central_files, disk, explain, lost_edits, people};
 use crate::blobs::discard_if_damaged;
 use crate::common::blocking;
+use crate::custody::further::FurtherCopies;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, Household, other_homes};
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 use crate::{CentralChoice, ProgressSender};
@@ -33,7 +34,7 @@ pub struct BackupReport {
     pub kept: u64,
     /// The images whose originals are not in the backup, and other files of the home that it cannot take. Those have no hash.
     pub lacking: Vec<LackingImage>,
-    /// With `--verify`: how many files were damaged in the backup.
+    /// How many files were found damaged in the backup. Only `--verify` reads them all.
     pub damaged: u64,
     pub has_settings: bool,
     /// Whether the accounts of the built-in central are in it; `null` if the home uses another central.
@@ -167,6 +168,7 @@ pub async fn make_and_recover(
     })?;
 
     let folder = dir.clone();
+    let backup_folder = dir.clone();
     handle.read_snapshot(move |node| disk::require_mounted(node, &folder)).await??;
     let _ = progress_sender.try_send(Progress::new("copying the database", 0, 0, "nothing"));
 
@@ -205,11 +207,19 @@ pub async fn make_and_recover(
     crate::file_check::discard_vanished(handle).await?;
 
     let blobs = handle.blobs.clone();
+    let here = blocking(move || blobs.list()).await.map_err(|error| {
+        Failure::new(Code::Damaged, format!("cannot list the stored files: {error}"), "check the disk")
+    })?;
+
+    let find_unlisted = move |node: &Snapshot| {
+        let files = here.iter().map(|(hash, _)| BlobHash(*hash));
+        let unlisted = FurtherCopies::of(node).unlisted_in_backup(&backup_folder, files);
+        (here, unlisted)
+    };
+    let (here, unlisted) = handle.read_snapshot(find_unlisted).await?;
+
     let copy = move || {
-        let here = blobs.list().map_err(|error| {
-            Failure::new(Code::Damaged, format!("cannot list the stored files: {error}"), "check the disk")
-        })?;
-        run.report.stopped = !run.copy_files(&here, &named).map_err(explain)?;
+        run.report.stopped = !run.copy_files(&here, &unlisted, &named).map_err(explain)?;
         Ok::<_, Failure>((run, named))
     };
     let (run, mut named) = blocking(copy).await?;
@@ -375,18 +385,26 @@ impl Run {
         people::add_list(&mut self.backup, &self.home)
     }
 
-    /// Copies the blobs that are `here`, and all other files. Returns false if it was stopped.
-    fn copy_files(&mut self, here: &[(Hash, u64)], named: &Named) -> Result<bool, BackupError> {
+    /// Copies the blobs that are `here`, and all other files. Of the `unlisted` blobs, a copy that the backup has already is not
+    /// trusted until it has been read. Returns false if it was stopped.
+    fn copy_files(
+        &mut self,
+        here: &[(Hash, u64)],
+        unlisted: &[BlobHash],
+        named: &Named,
+    ) -> Result<bool, BackupError> {
         let hashes_here: BTreeSet<Hash> = here.iter().map(|(hash, _)| *hash).collect();
         let hashes_named: BTreeSet<Hash> =
             named.images.iter().map(|image| image.hash).chain(named.others.iter().copied()).collect();
 
-        if self.verify {
-            let hashes: Vec<Hash> = hashes_here.union(&hashes_named).copied().collect();
-            match self.backup.verify_blobs(&hashes, &mut progress_of("verifying", &self.progress_sender))? {
-                Some(damaged) => self.report.damaged = damaged,
-                None => return Ok(false),
-            }
+        let to_verify: Vec<Hash> = if self.verify {
+            hashes_here.union(&hashes_named).copied().collect()
+        } else {
+            unlisted.iter().map(|file| file.0).collect()
+        };
+        match self.backup.verify_blobs(&to_verify, &mut progress_of("verifying", &self.progress_sender))? {
+            Some(damaged) => self.report.damaged = damaged,
+            None => return Ok(false),
         }
 
         let progress = &mut progress_of("copying", &self.progress_sender);
@@ -443,6 +461,14 @@ impl Run {
         returned: &Returned,
     ) -> Result<(BackupReport, Recovered), BackupError> {
         let Run { mut backup, mut report, other_files, flaws, home, .. } = self;
+
+        // A file that was found damaged gets another name. Otherwise it would count as a copy, and no later backup would replace it.
+        let is_damaged =
+            |result: &Result<(), String>| result.as_ref().is_err_and(|why| why == DAMAGED_IN_BACKUP);
+        let damaged: Vec<Hash> =
+            returned.iter().filter(|(_, result)| is_damaged(result)).map(|(hash, _)| *hash).collect();
+        backup.verify_blobs(&damaged, &mut |_, _| true)?;
+
         for hash in &named.others {
             backup.keep_blob(hash);
         }

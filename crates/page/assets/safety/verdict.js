@@ -66,7 +66,7 @@ function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_o
 
     const unsureNames = new Set(places.filter((place) => place.may_be_deleted).map(({ name }) => name));
     const found = unsureNames.size > 0
-      ? t("A copy was in {where}, but that folder is not there now. If it is on another disk, connect that disk.", { where: someOf([...unsureNames]) })
+      ? t("A copy was in {where} earlier. If that copy is on another disk, connect that disk.", { where: someOf([...unsureNames]) })
       : tn(further.recoverable, "{n} file can be brought back from {where}.", "{n} files can be brought back from {where}.", { where });
     return [found, ...ways].join(" ");
   }

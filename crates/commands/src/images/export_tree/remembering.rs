@@ -50,5 +50,6 @@ fn contents_of(tree: &Path) -> Option<FolderContents> {
     let step = originals.len().div_ceil(SAMPLED_PHOTOS).max(1);
     sample_paths.extend(originals.iter().step_by(step).map(|(_, path)| path.clone()));
 
-    Some(FolderContents { files: originals.into_iter().map(|(file, _)| file).collect(), sample_paths })
+    let files = originals.iter().map(|(file, _)| *file).collect();
+    Some(FolderContents { files, sample_paths, unchecked_paths: originals })
 }

@@ -9,7 +9,7 @@ use store::backup::Backup;
 use store::{Blobs, Db, Home};
 
 use super::file_list::FileList;
-use super::memory::{Memory, Remembered};
+use super::memory::{Memory, Remembered, folder_ids};
 use super::record::{CopyKind, CopyRecord, Presence, has_bytes, is_on_other_disk};
 use super::{folder_id, spare_records};
 use crate::common::blocking;
@@ -28,6 +28,8 @@ pub struct FolderContents {
     pub files: Vec<BlobHash>,
     /// The folder's mark and a few of its files, by which a later look tells that nobody has emptied it.
     pub sample_paths: Vec<PathBuf>,
+    /// The paths of the files, if the writer leaves a file in place that is known to be damaged. A backup replaces such a file.
+    pub unchecked_paths: Vec<(BlobHash, PathBuf)>,
 }
 
 /// Remembers a folder that was just written. If its `version` is the remembered one, it has the same files, and `read` is not called.
@@ -42,6 +44,7 @@ pub async fn remember_folder(
         return;
     };
     let memory = handle.further.memory.clone();
+    let blobs = handle.blobs.clone();
     let folder = folder.to_owned();
 
     let remember = move || {
@@ -57,27 +60,64 @@ pub async fn remember_folder(
             record.folder_id = old.record.folder_id;
             memory.update(&db, &old.record, record);
         } else if let Some(contents) = read(&folder) {
-            record.folder_id = contents.sample_paths.first().and_then(|mark| folder_id::read_or_create(mark));
+            let ids = contents.sample_paths.first().map(|mark| folder_id::renew(mark)).unwrap_or_default();
+            record.folder_id = ids.current;
+
+            let mut files = FileList::new(contents.files);
+            let same_folder =
+                memory.all(&db).into_iter().find(|old| is_same_folder(&old.record, &record, ids.previous));
+            if let Some(old) = same_folder {
+                for file in still_damaged(&old, &db, &blobs, &contents.unchecked_paths) {
+                    files.remove(&file);
+                    // Without a version, the next export checks the file again.
+                    record.version = None;
+                }
+            }
+
             record.sample_paths = contents.sample_paths;
-            store_as_current(&memory, &home, &db, record, &FileList::new(contents.files));
+            store_as_current(&memory, &home, &db, (record, &files), ids.previous);
         }
     };
     blocking(remember).await;
 }
 
+/// Whether an old record is of the folder of a new record, whose id was `previous_id` before it was written.
+fn is_same_folder(old: &CopyRecord, new: &CopyRecord, previous_id: Option<u64>) -> bool {
+    old.kind == new.kind && old.place == new.place && previous_id.is_some() && old.folder_id == previous_id
+}
+
+/// The files that a report has taken off a tree's list, and that an export has not replaced. Blocks.
+fn still_damaged(old: &Remembered, db: &Db, blobs: &Blobs, paths: &[(BlobHash, PathBuf)]) -> Vec<BlobHash> {
+    // A list that has its version is as the last export has left it, so no report has changed it.
+    if old.record.version.is_some() || old.record.has_lost_list() {
+        return Vec::new();
+    }
+
+    let is_damaged =
+        |file: &BlobHash, path: &Path| blobs.read_copy_in_pieces(path, &file.0, &mut |_| Ok(())).is_err();
+    let unlisted = paths.iter().filter(|(file, _)| !old.files(db).has(file));
+    unlisted.filter(|(file, path)| is_damaged(file, path)).map(|(file, _)| *file).collect()
+}
+
 /// Makes a record the current one of its path. If that path had another folder before, that folder may be on a disk in a drawer,
 /// so its list is kept. Blocks.
-fn store_as_current(memory: &Memory, home: &Home, db: &Db, record: CopyRecord, files: &FileList) {
+fn store_as_current(
+    memory: &Memory,
+    home: &Home,
+    db: &Db,
+    (record, files): (CopyRecord, &FileList),
+    previous_id: Option<u64>,
+) {
     for copy in memory.all(db) {
         let old = &copy.record;
         if old.kind != record.kind || old.place != record.place {
             continue;
         }
 
-        let is_same_folder = old.folder_id.is_some() && old.folder_id == record.folder_id;
-        if old.is_earlier && is_same_folder {
+        let is_same = is_same_folder(old, &record, previous_id);
+        if old.is_earlier && is_same {
             memory.forget(db, old);
-        } else if !old.is_earlier && !is_same_folder && old.is_separate {
+        } else if !old.is_earlier && !is_same && old.is_separate {
             keep_as_earlier(memory, db, &copy);
         }
     }
@@ -121,13 +161,14 @@ pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, writ
     let blobs = Blobs::open(home);
     let arrived = contents.files.into_iter().filter(|file| blobs.has(&file.0));
 
+    let ids = contents.sample_paths.first().map(|mark| folder_id::read(mark)).unwrap_or_default();
     let record = CopyRecord {
         written_ms,
-        folder_id: contents.sample_paths.first().and_then(|mark| folder_id::read(mark)),
+        folder_id: ids.current,
         sample_paths: contents.sample_paths,
         ..record_of(CopyKind::Backup, folder, home.path())
     };
-    store_as_current(&Memory::default(), home, db, record, &FileList::new(arrived));
+    store_as_current(&Memory::default(), home, db, (record, &FileList::new(arrived)), ids.previous);
 }
 
 /// Remembers the backup that was just finished in a folder.
@@ -144,7 +185,7 @@ fn read_backup(folder: &Path) -> Option<FolderContents> {
     sample_paths
         .extend(samples.filter_map(|file| blob_in_backup(folder, file)).filter(|path| has_bytes(path)));
 
-    Some(FolderContents { files, sample_paths })
+    Some(FolderContents { files, sample_paths, unchecked_paths: Vec::new() })
 }
 
 /// The path of a file in a backup, if it is there. Its bytes are not checked. Blocks.
@@ -171,12 +212,15 @@ pub async fn look_at_folders(handle: &Handle) {
             let _turn = turn;
             let now = clock_ms();
 
-            for copy in state.memory.all(&db) {
+            let copies = state.memory.all(&db);
+            let known_ids = folder_ids(&copies);
+
+            for copy in copies {
                 if copy.record.kind == CopyKind::Vault || copy.record.is_earlier {
                     continue;
                 }
 
-                let record = copy.record.after_look(home.path(), now);
+                let record = copy.record.after_look(home.path(), now, &known_ids);
                 if record.presence == Presence::Gone && now.saturating_sub(record.seen_ms) >= GONE_KEPT_MS {
                     if record.may_be_on_other_disk() {
                         keep_as_earlier(&state.memory, &db, &copy);

@@ -35,6 +35,11 @@ impl Remembered {
     }
 }
 
+/// The ids of those copies that are folders.
+pub(super) fn folder_ids(copies: &[Remembered]) -> Vec<u64> {
+    copies.iter().filter_map(|copy| copy.record.folder_id).collect()
+}
+
 /// `None` until the records are first needed.
 #[derive(Default)]
 pub(super) struct Memory(Mutex<Option<Vec<Remembered>>>);

@@ -99,7 +99,26 @@ impl<'a> FurtherCopies<'a> {
         if record.kind == CopyKind::Vault {
             return record.clone();
         }
-        record.after_look(self.node.home.path(), self.now)
+        record.after_look(self.node.home.path(), self.now, &memory::folder_ids(&self.copies))
+    }
+
+    /// Those of these files that the backup in `folder` is not known to have, although its list is remembered. If the backup has a
+    /// file of such a name, a report or a restore may have found that file damaged. Blocks.
+    pub(crate) fn unlisted_in_backup(
+        &self,
+        folder: &Path,
+        files: impl Iterator<Item = BlobHash>,
+    ) -> Vec<BlobHash> {
+        let is_there = |record: &CopyRecord| {
+            record.kind == CopyKind::Backup
+                && Path::new(&record.place) == folder
+                && !record.may_be_on_other_disk()
+        };
+
+        match self.copies.iter().find(|copy| is_there(&copy.record) && !copy.record.has_lost_list()) {
+            Some(copy) => files.filter(|file| !self.lists(copy, file)).collect(),
+            None => Vec::new(),
+        }
     }
 
     /// The kind of copy that makes a file safe which has only one place by its verdict.

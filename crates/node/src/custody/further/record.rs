@@ -71,10 +71,14 @@ impl CopyRecord {
     /// Whether the folder may be on a disk other than the one that is at its path now. If so, a file that is missing at that path
     /// may still be in the folder. Blocks.
     pub fn may_be_on_other_disk(&self) -> bool {
-        let present_id = self.sample_paths.first().and_then(|mark| folder_id::read(mark));
-        let is_present = present_id.is_some() && present_id == self.folder_id;
+        let is_present = self.folder_id.is_some() && self.folder_id == self.present_id();
 
         self.is_separate && !is_present
+    }
+
+    /// The id of the folder that is at its path now. Blocks.
+    fn present_id(&self) -> Option<u64> {
+        folder_id::read(self.sample_paths.first()?).current
     }
 
     /// Whether a damaged database has lost the list of its files. Until it is written again, only a look into it tells what it has.
@@ -98,12 +102,18 @@ impl CopyRecord {
         !is_in_use && mount_point(folder).is_some_and(|present| is_unmounted(disk, &present))
     }
 
-    /// The record after a look at its folder. Blocks.
-    pub(super) fn after_look(&self, home: &Path, now: u64) -> Self {
+    /// The record after a look at its folder. `known_ids` are those of all remembered folders. Blocks.
+    pub(super) fn after_look(&self, home: &Path, now: u64, known_ids: &[u64]) -> Self {
         let folder = Path::new(&self.place);
         let mut record = self.clone();
 
-        if self.seems_intact() {
+        // Another known folder at this path means that another disk has its turn, and that this one is in a drawer.
+        let other_id = self.present_id().filter(|id| Some(*id) != self.folder_id);
+        let is_other_disks_turn = self.is_separate && other_id.is_some_and(|id| known_ids.contains(&id));
+
+        if is_other_disks_turn {
+            record.presence = self.presence.max(Presence::Away);
+        } else if self.seems_intact() {
             record.presence = Presence::Connected;
             record.is_separate = is_on_other_disk(folder, home);
             // An idle computer must not write at each look.
