@@ -267,6 +267,19 @@ fn a_backup_that_was_copied_to_a_second_disk_does_not_pass_for_the_first() {
     check_other_disk_is_offered(&alice, "stick/copy");
 }
 
+#[test]
+fn a_backup_that_was_written_by_two_paths_does_not_count_once_it_is_emptied() {
+    let world = World::new();
+    let stick = Stick::new(&world);
+    let alice = begin(&world);
+    add_photo(&world, &alice, "lake.bmp", 400);
+    alice.ok(&["backup", "stick/copy"]);
+    alice.ok(&["backup", stick.disk.path().join("copy").to_str().unwrap()]);
+
+    fs::remove_dir_all(stick.link.join("copy/blobs")).unwrap();
+    assert_eq!(verdict(&alice), "1 photo of holidays exists only here");
+}
+
 /// Loses a photo, and damages its copy without changing the copy's size or time, as a failing disk does.
 fn lose_and_damage_copy(world: &World, stick: &Stick, photo: &[u8]) -> PathBuf {
     lose(world, photo);

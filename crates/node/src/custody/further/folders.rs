@@ -213,17 +213,16 @@ pub async fn look_at_folders(handle: &Handle) {
             let now = clock_ms();
 
             let copies = state.memory.all(&db);
-            let known_ids = folder_ids(&copies);
-
-            for copy in copies {
+            for copy in &copies {
                 if copy.record.kind == CopyKind::Vault || copy.record.is_earlier {
                     continue;
                 }
 
+                let known_ids = folder_ids(&copies, &copy.record.place);
                 let record = copy.record.after_look(home.path(), now, &known_ids);
                 if record.presence == Presence::Gone && now.saturating_sub(record.seen_ms) >= GONE_KEPT_MS {
                     if record.may_be_on_other_disk() {
-                        keep_as_earlier(&state.memory, &db, &copy);
+                        keep_as_earlier(&state.memory, &db, copy);
                     }
                     state.memory.forget(&db, &copy.record);
                     spare_records::forget(&home, &copy.record);

@@ -35,9 +35,10 @@ impl Remembered {
     }
 }
 
-/// The ids of those copies that are folders.
-pub(super) fn folder_ids(copies: &[Remembered]) -> Vec<u64> {
-    copies.iter().filter_map(|copy| copy.record.folder_id).collect()
+/// The ids of the folders that were written at this path. One that was written at another path may be the same folder, by a link.
+pub(super) fn folder_ids(copies: &[Remembered], place: &str) -> Vec<u64> {
+    let at_place = copies.iter().filter(|copy| copy.record.place == place);
+    at_place.filter_map(|copy| copy.record.folder_id).collect()
 }
 
 /// `None` until the records are first needed.

@@ -99,7 +99,9 @@ impl<'a> FurtherCopies<'a> {
         if record.kind == CopyKind::Vault {
             return record.clone();
         }
-        record.after_look(self.node.home.path(), self.now, &memory::folder_ids(&self.copies))
+
+        let known_ids = memory::folder_ids(&self.copies, &record.place);
+        record.after_look(self.node.home.path(), self.now, &known_ids)
     }
 
     /// Those of these files that the backup in `folder` is not known to have, although its list is remembered. If the backup has a

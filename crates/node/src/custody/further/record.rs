@@ -102,7 +102,7 @@ impl CopyRecord {
         !is_in_use && mount_point(folder).is_some_and(|present| is_unmounted(disk, &present))
     }
 
-    /// The record after a look at its folder. `known_ids` are those of all remembered folders. Blocks.
+    /// The record after a look at its folder. `known_ids` are those of the folders that were written at its path. Blocks.
     pub(super) fn after_look(&self, home: &Path, now: u64, known_ids: &[u64]) -> Self {
         let folder = Path::new(&self.place);
         let mut record = self.clone();
