@@ -11,8 +11,8 @@ use crdt::keys::{Certificate, Revocation};
 use super::{Client, ClientError, normal_user_name};
 use crate::limits::CLIENT_PAGES_MAX;
 use crate::proto::{
-    AlbumEntry, AlbumPeersOk, AlbumPutOk, AlbumsOk, AnnounceOk, Ask, DevicesOk, Genesis, LookupOk, PeerEntry,
-    RelayOk, Ticket,
+    AlbumEntry, AlbumPeersOk, AlbumPutOk, AlbumsPage, AnnounceOk, Ask, DevicesOk, Genesis, LookupOk,
+    PeerEntry, RelayOk, Ticket,
 };
 
 impl Client {
@@ -62,15 +62,25 @@ impl Client {
 
     /// All lists that name this session's user. Check each with [`crate::lists::verify`] before use.
     pub async fn albums(&self) -> Result<Vec<AlbumEntry>, ClientError> {
-        let (mut albums, mut after) = (Vec::new(), None);
+        Ok(self.albums_and_revocations().await?.0)
+    }
+
+    /// As [`Client::albums`], with the revocations of the users whom the lists name. Nothing of it is checked.
+    #[doc(hidden)]
+    pub async fn albums_and_revocations(&self) -> Result<(Vec<AlbumEntry>, Vec<Revocation>), ClientError> {
+        let mut albums = Vec::new();
+        let mut revocations = Vec::new();
+        let mut after = None;
         for _ in 0..CLIENT_PAGES_MAX {
-            let page: AlbumsOk = self.0.send_request(Ask::Albums { after }).await?;
-            let last = page.albums.last().map(|entry| entry.album);
-            albums.extend(page.albums);
+            let page: AlbumsPage = self.0.send_request(Ask::Albums { after }).await?;
+            let last = page.lists.albums.last().map(|entry| entry.album);
+            albums.extend(page.lists.albums);
+            revocations.extend(page.revocations);
+
             // A page that does not go on after the one before counts as the last.
-            match (page.more, last) {
+            match (page.lists.more, last) {
                 (true, last) if last > after => after = last,
-                _ => return Ok(albums),
+                _ => return Ok((albums, revocations)),
             }
         }
         Err(self.0.protocol_error("its albums do not end".to_owned()))

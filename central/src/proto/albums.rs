@@ -4,7 +4,7 @@
 //! that their devices announce. Each type `…Ok` is what an answer has under the key `ok`; `ask.rs` has the requests.
 
 use crdt::id::{AlbumId, Signature, UserId};
-use crdt::keys::Certificate;
+use crdt::keys::{Certificate, Revocation};
 use serde::{Deserialize, Serialize};
 
 /// The first signed change of an album, as the central sees it: only the header, without the content. It says who owns the
@@ -75,6 +75,15 @@ pub struct AlbumsOk {
     /// Whether there is another page, after the last album of this one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub more: bool,
+}
+
+/// The whole `ok` of `albums`: a page of lists, and the revocations of the users whom these name. Older centrals send none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct AlbumsPage {
+    #[serde(flatten)]
+    pub(crate) lists: AlbumsOk,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) revocations: Vec<Revocation>,
 }
 
 /// An album list as the central has it. Check it with [`crate::lists::verify`] before use.

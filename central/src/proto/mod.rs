@@ -23,6 +23,7 @@ mod values;
 pub use accounts::{
     AnnounceOk, DeviceEntry, DevicesOk, EscrowOk, HelloOk, LookupOk, RelayOk, SessionOk, StartOk,
 };
+pub(crate) use albums::AlbumsPage;
 pub use albums::{
     AlbumEntry, AlbumList, AlbumPeersOk, AlbumPutOk, AlbumsOk, Genesis, Member, PeerEntry, Role,
 };

@@ -33,7 +33,8 @@ pub enum Push {
         album: AlbumId,
         /// The device's certificate.
         cert: Certificate,
-        /// Where it can be reached.
+        /// Where it can be reached. Without addresses, the push says that this device has removed a member or revoked a device,
+        /// so that it is worth asking for the lists again.
         addresses: Vec<String>,
     },
     /// Somebody knocked at a mailbox that this device may answer for.

@@ -54,7 +54,11 @@ impl RequestHandler {
     pub(super) async fn on_device_revoke(&mut self, revocation: Revocation) -> AnswerResult {
         let (id, planned_revocation) = (self.id, revocation.clone());
         let answer = self.make_change(move |registry| registry.plan_revoke(id, &planned_revocation)).await?;
-        self.hub.core.lock().end_device(&revocation);
+
+        let mut state = self.hub.core.lock();
+        state.end_device(&revocation);
+        let deliveries = state.registry.pushes_about_revocation(id);
+        self.extra_cost = state.deliver_pushes(&deliveries) as u64 / COST_DIVISOR;
         Ok(answer)
     }
 
@@ -89,8 +93,8 @@ impl RequestHandler {
     }
 
     pub(super) fn on_albums(&mut self, after: Option<AlbumId>) -> AnswerResult {
-        let page = self.hub.core.lock().registry.albums(self.id, after)?;
-        self.extra_cost = page.albums.len() as u64 / COST_DIVISOR;
+        let page = self.hub.core.lock().registry.albums_page(self.id, after)?;
+        self.extra_cost = (page.lists.albums.len() + page.revocations.len()) as u64 / COST_DIVISOR;
         ok(&page)
     }
 

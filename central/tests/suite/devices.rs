@@ -207,3 +207,29 @@ async fn guesses_at_the_escrow_are_counted() {
     let nonce = raw.nonce;
     assert_eq!(raw.ask(start(nonce)).await.error.unwrap().code, Code::Busy);
 }
+
+#[tokio::test]
+async fn those_who_share_an_album_hear_of_a_revocation_and_strangers_do_not() {
+    let folder = tempfile::tempdir().unwrap();
+    let server = start_central(folder.path()).await;
+    let (alice, bob, carol) = (Home::new("alice"), Home::new("bob"), Home::new("carol"));
+    let at_alices = registered_client(&server, &alice).await;
+    let at_bobs = registered_client(&server, &bob).await;
+    let at_carols = registered_client(&server, &carol).await;
+
+    let (album, genesis) = alice.genesis();
+    let (list, sig) = alice.list(album, 1, &[(&alice, Role::Owner), (&bob, Role::Viewer)]);
+    let mut bobs_pushes = at_bobs.pushes().unwrap();
+    at_alices.album_put(&list, &sig, &alice.cert, Some(&genesis)).await.unwrap();
+
+    let revocation = Revocation::issue(&alice.root, &alice.second().device.public());
+    at_alices.revoke_device(&revocation).await.unwrap();
+
+    let hint = central::Push::Peer { album, cert: alice.cert.clone(), addresses: Vec::new() };
+    within_deadline("the hint", async { while bobs_pushes.recv().await.unwrap() != hint {} }).await;
+    assert_eq!(at_bobs.albums_and_revocations().await.unwrap().1, std::slice::from_ref(&revocation));
+    assert_eq!(at_carols.albums_and_revocations().await.unwrap().1, []);
+
+    // The central fills its pages by this length, with a comma.
+    assert_eq!(serde_json::to_string(&revocation).unwrap().len() + 1, 205);
+}

@@ -10,7 +10,7 @@
 mod pages;
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
@@ -170,7 +170,8 @@ impl Registry {
     }
 
     /// Applies a list that was written. Returns the pushes: for users whom it newly names, for those whom it no longer
-    /// names, and for all members about the devices of the new ones. The session `by` sent the list, and gets no push.
+    /// names, and for all members about the devices of the new ones and about a removal. The session `by` sent the list, and gets
+    /// no push.
     pub(super) fn apply_list(&mut self, entry: AlbumEntry, by: SessionId, now_ms: u64) -> Vec<Delivery> {
         // This cannot fail: the list was read before it was written.
         let Ok(list) = crate::lists::read(&entry.list) else { return Vec::new() };
@@ -200,6 +201,43 @@ impl Registry {
         }
         for user in &added_users {
             deliveries.extend(self.pushes_about_devices(user, &album, by, now_ms, &mut pushes_left));
+        }
+        if !removed_users.is_empty() {
+            deliveries.extend(self.pushes_to_read_lists([&album], by, pushes_left));
+        }
+        deliveries
+    }
+
+    /// The pushes after the session `by` has revoked a device, for all who share an album with its user.
+    pub(crate) fn pushes_about_revocation(&self, by: SessionId) -> Vec<Delivery> {
+        let albums = self.session_user(by).ok().and_then(|user| self.albums_of_user.get(&user));
+        self.pushes_to_read_lists(albums.into_iter().flatten(), by, PUSHES_PER_REQUEST_MAX)
+    }
+
+    /// The pushes that make the members of these albums ask for their lists again, one for each session but `by`. They have a form
+    /// that older clients know, and that means nothing to them.
+    fn pushes_to_read_lists<'a>(
+        &self,
+        albums: impl IntoIterator<Item = &'a AlbumId>,
+        by: SessionId,
+        pushes_max: usize,
+    ) -> Vec<Delivery> {
+        let Ok(cert) = self.certificate(by) else { return Vec::new() };
+        let mut pushes_left = pushes_max;
+        let mut told = BTreeSet::from([by]);
+
+        let mut deliveries = Vec::new();
+        for album in albums {
+            let members = self.albums.get(album).into_iter().flat_map(|listed| listed.members.keys());
+            let sessions = members.flat_map(|member| self.sessions_of_user.get(member).into_iter().flatten());
+            let to: Vec<SessionId> =
+                sessions.copied().filter(|id| told.insert(*id)).take(pushes_left).collect();
+            pushes_left -= to.len();
+
+            if !to.is_empty() {
+                let push = Push::Peer { album: *album, cert: cert.clone(), addresses: Vec::new() };
+                deliveries.push(Delivery { to, push });
+            }
         }
         deliveries
     }

@@ -5,29 +5,65 @@
 //! An answer must fit into one frame, so it comes in pages. The entries are sorted, and for the next page the client passes the
 //! last one that it got as `after`.
 
+use std::collections::BTreeSet;
+
 use crdt::id::{AlbumId, PublicKey, UserId};
-use crdt::keys::{Certificate, user_id};
+use crdt::keys::{Certificate, Revocation, user_id};
 
 use crate::limits::PAGE_BYTES_MAX;
-use crate::proto::{AlbumEntry, AlbumPeersOk, AlbumsOk, Code, Failure, PeerEntry};
+use crate::proto::{AlbumEntry, AlbumPeersOk, AlbumsOk, AlbumsPage, Code, Failure, PeerEntry};
 use crate::registry::{Registry, Result, SessionId};
+
+/// The length of every revocation in JSON, with its comma: two keys of 43 digits, a signature of 86, and 33 bytes around them.
+const REVOCATION_BYTES: usize = 205;
 
 impl Registry {
     /// A page of the lists that name the session's user.
     pub fn albums(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsOk> {
+        Ok(self.albums_page(session, after)?.lists)
+    }
+
+    /// As [`Registry::albums`], with the revocations of the users whom those lists name.
+    pub(crate) fn albums_page(&self, session: SessionId, after: Option<AlbumId>) -> Result<AlbumsPage> {
         let user = self.session_user(session)?;
-        let mut page = AlbumsOk { albums: Vec::new(), more: false };
+        let mut lists = AlbumsOk { albums: Vec::new(), more: false };
+        let mut revocations = Vec::new();
         let mut page_size = PageSize::default();
+        let mut covered_users = BTreeSet::new();
+
         let listed = self.albums_of_user.get(&user).into_iter().flatten();
         for id in listed.filter(|id| after.is_none_or(|after| **id > after)) {
             let album = &self.albums[id];
-            if !page_size.fits_after_adding(album.wire_bytes) {
-                page.more = true;
+            let new_users = album.members.keys().filter(|member| covered_users.insert(**member));
+            let mut of_members = self.revocations_of(new_users);
+
+            // The first list of a page has to fit, so it gets only as many revocations as there is room for.
+            if lists.albums.is_empty() {
+                of_members.truncate(PAGE_BYTES_MAX.saturating_sub(album.wire_bytes) / REVOCATION_BYTES);
+            }
+            if !page_size.fits_after_adding(album.wire_bytes + of_members.len() * REVOCATION_BYTES) {
+                lists.more = true;
                 break;
             }
-            page.albums.push(AlbumEntry::clone(&album.entry));
+
+            lists.albums.push(AlbumEntry::clone(&album.entry));
+            revocations.extend(of_members);
         }
-        Ok(page)
+        Ok(AlbumsPage { lists, revocations })
+    }
+
+    /// The revocations of these users, as many as a page could hold. Those of the users who have the fewest come first, so that
+    /// nobody can push the others' out of a page.
+    fn revocations_of<'a>(&self, users: impl Iterator<Item = &'a UserId>) -> Vec<Revocation> {
+        let mut accounts: Vec<_> = users.filter_map(|user| self.account_of(user)).collect();
+        accounts.retain(|account| !account.revoked.is_empty());
+        accounts.sort_by_key(|account| account.revoked.len());
+
+        let revocations = accounts.into_iter().flat_map(|account| {
+            let root = account.root;
+            account.revoked.iter().map(move |(device, sig)| Revocation { root, device: *device, sig: *sig })
+        });
+        revocations.take(PAGE_BYTES_MAX / REVOCATION_BYTES).collect()
     }
 
     /// A page of the devices of an album's members, and the number of all these devices, by which the caller judges
