@@ -48,17 +48,11 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
         let why = "you are not let in yet: that happens by itself when a curator has been online";
         return Err(Failure::new(Code::Denied, why, "/sync looks for it"));
     }
-    // The album may never learn of a removal, since members no longer send anything to somebody who was removed. Then only
-    // the central server tells who did it.
-    let remover_by_central = node.uninvited(album);
-    match remover_by_central {
-        Some(remover) if own_role > Role::None => {
-            let mut failure = removal_failure(album, remover);
-            failure.message = format!("the central server says: {}", failure.message);
-            failure.hint =
-                "no member has confirmed it; the images that you have stay: /getImages, /export".into();
-            Err(failure)
-        }
+    if let Some(failure) = refusal_of_removed(node, album).filter(|_| own_role > Role::None) {
+        return Err(failure);
+    }
+
+    match own_role {
         _ if own_role >= needed_role => Ok(()),
         _ if own_role > Role::None && needed_role < Role::Owner => Err(Failure {
             hint: promotion_hint(node, album, needed_role),
@@ -66,6 +60,27 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
         }),
         _ => Err(missing_role_failure(needed_role, own_role)),
     }
+}
+
+/// A revoked device was shut out of its account. Other members would refuse all that it writes.
+pub(crate) async fn refuse_if_revoked(node: &Handle) -> Result<()> {
+    match node.with(|node| node.is_revoked()).await? {
+        true => Err(edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked))),
+        false => Ok(()),
+    }
+}
+
+/// The failure for a user who is said to be removed. The album may never learn of that, since members no longer send them anything.
+/// Then a member's proof or the central server tells who did it.
+pub(crate) fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failure> {
+    let mut failure = removal_failure(album, node.uninvited(album)?);
+
+    if !node.was_told_of_removal(album.id()) {
+        failure.message = format!("the central server says: {}", failure.message);
+        failure.hint =
+            "no member has confirmed it; the images that you have stay: /getImages, /export".into();
+    }
+    Some(failure)
 }
 
 /// A hint for a member whose role is too low: who can do it instead, and how the owner gives the role.
@@ -93,6 +108,11 @@ fn refuse_if_archive(node: &Snapshot, album: &Album) -> Result<()> {
     let (old, new) = (node.name_with_owner(album), node.name_with_owner(followed));
     let hint = format!("type it again with --album {}", quote_if_needed(&new));
     Err(Failure::new(Code::Denied, format!("{old} goes on as {new}, and can only be read"), hint))
+}
+
+/// The user's role as lists show it: none after a removal that a member has proved, even if the album here lacks that change.
+pub(crate) fn shown_role(node: &Snapshot, album: &Album) -> Role {
+    if node.was_told_of_removal(album.id()) { Role::None } else { node.my_role(album) }
 }
 
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say

@@ -23,7 +23,7 @@
 //! | when the bytes of purged images are deleted | [`purge`] |
 //! | albums that are hidden because another one is used instead | `shelves` |
 //! | with whom to keep links, and who is online | `neighbours` |
-//! | peers, requests and answers | `links`, `membership`, `requests`, `serve`, [`wire`] |
+//! | peers, requests and answers | `links`, `membership`, `exclusions`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
 //!
 //! Two invariants hold:
@@ -35,6 +35,7 @@ mod changes;
 mod cost;
 mod edit;
 mod event;
+mod exclusions;
 mod gossip;
 mod keep;
 pub mod limits;
@@ -68,6 +69,8 @@ use rand::{Rng as _, SeedableRng as _};
 pub use cost::{Cost, Sizes};
 pub use edit::{EditError, Written};
 pub use event::{Access, Action, AskId, CallId, Event, FetchId, Held, LinkTraits, Me, Outcome, Token};
+#[doc(hidden)]
+pub use exclusions::Exclusions;
 pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
@@ -105,6 +108,8 @@ pub struct Engine {
     being_freed: BTreeSet<BlobHash>,
     /// See [`Engine::set_housemates`].
     housemates: BTreeSet<PublicKey>,
+    /// See [`Engine::set_exclusions`].
+    exclusions: std::sync::Arc<Exclusions>,
     outbox: Outbox,
     /// Number of refused messages and ops, by kind.
     refused: BTreeMap<&'static str, u64>,
@@ -162,6 +167,7 @@ impl Engine {
             transfer: Transfer::new(u16::from_le_bytes([seed[0], seed[1]])),
             being_freed: BTreeSet::new(),
             housemates: BTreeSet::new(),
+            exclusions: Default::default(),
             outbox: Outbox::default(),
             refused: BTreeMap::new(),
             fresh_refusals: BTreeMap::new(),
@@ -182,6 +188,7 @@ impl Engine {
             transfer: self.transfer.clone(),
             being_freed: self.being_freed.clone(),
             housemates: self.housemates.clone(),
+            exclusions: self.exclusions.clone(),
             ..Self::new(self.config, [0; 32])
         }
     }

@@ -22,7 +22,8 @@ pub(crate) enum Membership {
     Member,
     /// The album here does not name its user. The user may be a member whose admission has not arrived.
     Unknown,
-    /// Its user was a member and is none now, or has revoked the device.
+    /// Its user was a member and is none now, or has revoked the device. A device also counts as this while it is among the
+    /// `exclusions`, and all do while this device is.
     Former,
 }
 
@@ -95,7 +96,12 @@ impl Engine {
     /// What a linked device is to an album. `None` if the device is not linked or the album is not here.
     pub(crate) fn membership(&self, peer: &PublicKey, album: &AlbumId) -> Option<Membership> {
         let user = self.links.user(peer)?;
-        self.albums.get(album).map(|replica| membership(&replica.album, &user, peer))
+        let replica = self.albums.get(album)?;
+
+        if self.exclusions.covers(*album, user, *peer) || self.is_excluded_from(*album) {
+            return Some(Membership::Former);
+        }
+        Some(membership(&replica.album, &user, peer))
     }
 
     /// The linked devices of an album's members.

@@ -58,14 +58,16 @@ impl Gathering {
 }
 
 fn covers_household(task: &DoorTask) -> bool {
-    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. } | DoorTask::AddVault { request, .. }) =
-        task
+    let (DoorTask::Ask(request)
+    | DoorTask::Confirm { request, .. }
+    | DoorTask::CutOff { request, .. }
+    | DoorTask::AddVault { request, .. }) = task
     else {
         return false;
     };
 
     match request {
-        Request::Backup(_) | Request::AddLibrary(_) => true,
+        Request::Backup(_) | Request::AddLibrary(_) | Request::RevokeDevice(_) => true,
         Request::Status | Request::Doctor => true,
         Request::RemoveVault(remove) => remove.all_albums,
         _ => false,

@@ -6,6 +6,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::pin::Pin;
 use std::time::SystemTime;
 
 use crdt::id::{AlbumId, PublicKey};
@@ -40,7 +41,19 @@ pub trait Policy: Send + Sync + 'static {
 
     /// Whether gossip about this album may pass between us and that device, in either direction.
     fn may_read(&self, device: &PublicKey, topic: &AlbumId) -> bool;
+
+    /// What to tell a device for which [`Policy::may_link`] has just said no: at most [`limits::REQUEST_FRAME_BYTES_MAX`] bytes.
+    /// Its policy gets them in [`Policy::take_farewell`].
+    fn farewell(&self, _certificate: &Certificate) -> Farewell {
+        Box::pin(std::future::ready(None))
+    }
+
+    /// Takes what a peer has said when it refused this device. The peer has proved its key, and nothing else is checked.
+    fn take_farewell(&self, _peer: PublicKey, _farewell: Vec<u8>) {}
 }
+
+/// The result of [`Policy::farewell`]. `None` says nothing.
+pub type Farewell = Pin<Box<dyn Future<Output = Option<Vec<u8>>> + Send>>;
 
 /// What happened. The caller chooses the length of the channel. While it is full, gossip and requests wait, and so do the peers
 /// that send them; heartbeats go on.

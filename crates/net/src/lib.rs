@@ -86,8 +86,8 @@ use state::{Counters, Shared};
 use transport::{TlsEndpoint, WindowBudget};
 
 pub use api::{
-    Config, DialError, Event, LinkInfo, Policy, PublishError, Replies, ReplyError, RequestError, Responder,
-    StartError,
+    Config, DialError, Event, Farewell, LinkInfo, Policy, PublishError, Replies, ReplyError, RequestError,
+    Responder, StartError,
 };
 pub use guests::{GUEST_FIRST_BYTE, Guest};
 pub use relay::{GREETING as RELAY_GREETING, Meeting, Relays};

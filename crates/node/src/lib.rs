@@ -12,7 +12,7 @@
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
 //! | the user's keys, devices and login | [`account`] |
 //! | finding members | `discovery`: [`central`](mod@crate::central) (the server), [`lan`], [`internet`], [`address_book`] |
-//! | who may connect | `access`: [`gate`], [`reach`]; [`code`] has invitations |
+//! | who may connect | `access`: [`gate`], [`reach`], `shut_out`; [`code`] has invitations |
 //! | with whom to keep links in a large album | [`swarm`] |
 //! | renamed, deleted and quit albums | [`albums`] |
 //! | albums that go on under another owner | `succession` |
@@ -98,6 +98,8 @@ pub mod vaults;
 mod verify;
 
 // Short paths for the modules in these folders: `crate::NAME` instead of `crate::FOLDER::NAME`.
+#[doc(hidden)]
+pub use access::shut_out;
 pub use access::{gate, reach, refused};
 #[doc(hidden)]
 pub use account::program_versions;

@@ -191,6 +191,7 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     chores.spawn(boxed(crate::vaults::keep_searching(handle.clone())));
     chores.spawn(boxed(version_audit::run(handle.clone())));
     chores.spawn(boxed(crate::household::run(handle.clone())));
+    chores.spawn(boxed(crate::account::revoke_ops::run(handle.clone())));
     chores.spawn(boxed(crate::file_check::run(handle.clone())));
     chores.spawn(boxed(crate::find::run(handle.clone())));
     chores.spawn(boxed(crate::overruled::run(handle.clone())));

@@ -75,7 +75,19 @@ impl Survey {
     /// The next file to write; `None` if the vault has all ops and `news`, and each reader can reach them. All of the album must
     /// be durable.
     pub fn next_log(&self, album: &Album, writer: &Writer, news: &PackNews) -> Option<Draft> {
-        let mut draft = Draft { log: self.blank_log(album, writer), ops: Vec::new() };
+        self.next_log_without(album, writer, news, &|_| false)
+    }
+
+    /// As [`Survey::next_log`]. The file is not sealed for a device that `is_shut_out`, even if the album takes it for a member's.
+    #[doc(hidden)]
+    pub fn next_log_without(
+        &self,
+        album: &Album,
+        writer: &Writer,
+        news: &PackNews,
+        is_shut_out: &dyn Fn(&Certificate) -> bool,
+    ) -> Option<Draft> {
+        let mut draft = Draft { log: self.blank_log(album, writer, is_shut_out), ops: Vec::new() };
         if !is_member(album, &writer.certificate) {
             let has_claimed = self.claims.iter().any(|(_, claim)| Some(claim) == writer.claim.as_ref());
             let is_guest = !album.members().any(|member| member.user == writer.certificate.user());
@@ -118,7 +130,7 @@ impl Survey {
         album.op_views().filter(move |view| view.needed && !logged.contains(&view.hash))
     }
 
-    fn blank_log(&self, album: &Album, writer: &Writer) -> Log {
+    fn blank_log(&self, album: &Album, writer: &Writer, is_shut_out: &dyn Fn(&Certificate) -> bool) -> Log {
         // A clock that was set back must not leave an old visit as the last.
         let earliest =
             self.visits.get(&writer.certificate.device).map_or(0, |last| last.at.saturating_add(1));
@@ -128,7 +140,8 @@ impl Survey {
         log.heads = album.heads().into_iter().map(|head| head.hash).collect();
         let others =
             self.visits.values().map(|visit| &visit.by).chain(&writer.known).chain([&writer.certificate]);
-        let members = album.certificates().chain(others.cloned()).filter(|it| is_member(album, it));
+        let members =
+            album.certificates().chain(others.cloned()).filter(|it| is_member(album, it) && !is_shut_out(it));
         for reader in members.flat_map(|it| [it.root, it.device]).chain(writer.links.iter().copied()) {
             if log.readers.len() < READERS_MAX {
                 log.readers.insert(reader);

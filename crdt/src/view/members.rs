@@ -4,12 +4,15 @@
 //! gives their name. The *genesis*, the album's first edit, names the owner. A member fact is *in force* if the owner
 //! or a curator had the right to make it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use crate::album::Album;
 use crate::fact::{Called, Fact, Role};
-use crate::id::{PublicKey, UserId};
+use crate::id::{HeaderHash, PublicKey, UserId};
+use crate::keys::Certificate;
 use crate::name::clean_for_display;
+use crate::op::Op;
 
 /// How many of a user's names to show are compared, from the last on. The limit keeps a cheat from making pages slow.
 const CALLED_RIVALS_MAX: usize = 16;
@@ -62,6 +65,44 @@ impl Album {
             _ => None,
         });
         names.max()
+    }
+
+    /// Whether a grant in force for this user has at least this Lamport time, or was written after `at_ms` by its author's clock.
+    #[doc(hidden)]
+    pub fn has_grant_since(&self, user: &UserId, lamport: u64, at_ms: u64) -> bool {
+        let Some(number) = self.graph.user(user) else { return false };
+
+        self.rights.grants(number).any(|grant| {
+            let is_later = matches!(self.graph.read_fact(grant), Fact::Grant { at, .. } if at > at_ms);
+            is_later || self.graph.node(grant.op).lamport >= lamport
+        })
+    }
+
+    /// The op that removed a former member, and the certificate of the device that signed it.
+    #[doc(hidden)]
+    pub fn removal_of(&self, user: &UserId) -> Option<(Arc<Op>, Certificate)> {
+        if self.role_of(user) > Role::None {
+            return None;
+        }
+
+        let limit = self.rights.last_limit(&self.graph, self.graph.user(user)?)?;
+        let node = self.graph.node(limit.op);
+        let signer = self.graph.actors[node.actor as usize].intro.certificate();
+        Some((self.op(&node.hash)?.clone(), signer))
+    }
+
+    /// The devices that are known to have an op, because they have written another one that builds on it.
+    #[doc(hidden)]
+    pub fn devices_that_saw(&self, op: &HeaderHash) -> BTreeSet<PublicKey> {
+        let Some(op) = self.graph.find(op) else { return BTreeSet::new() };
+
+        let mut devices = BTreeSet::new();
+        for (number, actor) in (0..).zip(&self.graph.actors) {
+            if self.graph.branch_tips(number).any(|tip| self.graph.sees(tip, op)) {
+                devices.insert(actor.intro.device);
+            }
+        }
+        devices
     }
 
     /// Devices that were revoked by their users' root keys.

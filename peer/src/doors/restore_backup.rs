@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 use super::interrupt::Interrupt;
 use super::perform::fail_if_incomplete;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
-use commands::api::{Progress, Reply, RestoreBackup, Result};
+use commands::api::{Progress, RestoreBackup, Result};
 use commands::paths::resolve_path;
 use commands::ui::Meter;
 
@@ -35,7 +35,8 @@ pub fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
             }
         };
         let was_stopped = report.stopped;
-        let code = exit_code_of_output(ui.print_reply(&fail_if_incomplete(Reply::RestoredBackup(report))?));
+        let reply = run_blocking(move || RestoreBackup::reply_for(report)).await?;
+        let code = exit_code_of_output(ui.print_reply(&fail_if_incomplete(reply)?));
         Ok(if was_stopped { CANCELLED } else { code })
     })
 }

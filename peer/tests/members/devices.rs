@@ -259,6 +259,9 @@ fn a_stolen_machine() {
     assert_eq!(revoked["device"], laptop_key);
     assert_eq!((&revoked["albums"][0], &revoked["announced"]), (&"trip".into(), &true.into()));
 
+    // The thief keeps his program from the central, so that it is not told.
+    laptop.ok(&["add-image", "more.bmp", "--no-sync", "--central", "127.0.0.1:1"]);
+
     let desk_up = desk.up(&[]);
     let bob_up = bob.up(&[]);
     world.sync(&["alice", "bob"]);
@@ -267,9 +270,8 @@ fn a_stolen_machine() {
     }
     let digest = bob.digest();
 
-    // The thief keeps his program from the central, so that it is not told, and knows where Bob is.
+    // It knows where Bob is.
     let thief = laptop.up(&["--central", "127.0.0.1:1"]);
-    laptop.ok(&["add-image", "more.bmp", "--no-sync"]);
     wait_for("Bob's no", || {
         let refused = bob.json(&["status"])["refused"]["unknown_key"].as_u64();
         (refused > Some(0)).then_some(())

@@ -46,6 +46,8 @@ enum Albums {
     Old,
     /// Lists that nobody signed: with one more member.
     Unsigned,
+    /// Lists that nobody signed: newer ones without bob, and beside them a revocation of each list's signer.
+    Expelling,
 }
 
 #[derive(Default, Clone, Copy, PartialEq)]
@@ -170,6 +172,11 @@ impl Lies {
             Some(_) if what == self.withholds => false,
             None => self.albums == Albums::Honest && self.peers == Peers::Honest,
             Some("albums") if said["ok"].is_object() => {
+                if self.albums == Albums::Expelling {
+                    // A certificate has the form of a revocation, and a signature of the same key.
+                    let entries = said["ok"]["albums"].as_array().unwrap();
+                    said["ok"]["revocations"] = entries.iter().map(|entry| entry["cert"].clone()).collect();
+                }
                 self.change_albums(&mut said["ok"]["albums"]);
                 true
             }
@@ -202,6 +209,14 @@ impl Lies {
             Albums::Old => {
                 let most = self.remembered.iter().max_by_key(|entry| entry["list"].as_str().unwrap().len());
                 *albums = json!([most.unwrap()]);
+            }
+            Albums::Expelling => {
+                for entry in albums.as_array_mut().unwrap() {
+                    let mut list: Value = serde_json::from_str(entry["list"].as_str().unwrap()).unwrap();
+                    list["lamport"] = json!(1_000);
+                    list["members"].as_array_mut().unwrap().retain(|member| member["name"] != "bob");
+                    entry["list"] = json!(list.to_string());
+                }
             }
             Albums::Unsigned => {
                 for entry in albums.as_array_mut().unwrap() {
@@ -389,6 +404,24 @@ fn no_central_revokes_a_device() {
     up.control().add("after.jpg").unwrap();
     world.sync(&["alice", "laptop"]);
     assert!(desk.names().contains(&"after.jpg".into()));
+}
+
+#[test]
+fn no_central_expels_a_member_or_a_members_computer() {
+    let world = World::new();
+    let liar = Liar::start(&world);
+    let (mut peers, at) = trip(&liar, &world, &["alice", "bob", "carol"]);
+
+    // Carol reads the lists when she starts.
+    liar.says(|lies| lies.albums = Albums::Expelling);
+    assert_eq!(peers.pop().unwrap().end(), 0);
+    let carols_peer = world.up("carol", &at);
+    wait_for("the lies to be counted", || (!carols_peer.control().status().refused.is_empty()).then_some(()));
+
+    carols_peer.control().add("after.jpg").unwrap();
+    world.sync(&["carol", "alice", "bob"]);
+    let synced = world.home("carol").ok(&["sync"]);
+    assert!(synced.contains("alice") && synced.contains("bob"), "{synced}");
 }
 
 /// The central makes bob's account, and its answer is lost. He registers once more: he is the same user, the name is his, and

@@ -31,6 +31,7 @@ mod published_warnings;
 mod quitting;
 mod roles;
 mod set_aside;
+mod staying_out;
 mod swarm;
 mod true_reports;
 mod vault_bad_days;

@@ -204,19 +204,15 @@ fn what_a_removed_member_does_is_held_alike() {
     world.sync(&["alice", "bob", "carol"]);
 
     // Alice hears nobody; her removal comes to Carol after Carol has seen what Bob did without it.
-    for other in ["bob", "carol"] {
-        alice.ok(&["block", other]);
-    }
+    alice.ok(&["offline"]);
     alice.ok(&["remove-user", "bob"]);
-    assert_eq!(news_of_bob.next("uninvited")["by"], "alice");
     for (name, digit) in [("late.jpg", "c"), ("later.jpg", "d")] {
         bob.ok(&["add-image", name, &digit.repeat(64), "7"]);
     }
     world.sync(&["bob", "carol"]);
     carol.ok(&["rate-image", "kept.bmp", "5"]);
-    for other in ["bob", "carol"] {
-        alice.ok(&["unblock", other]);
-    }
+    alice.ok(&["online"]);
+    assert_eq!(news_of_bob.next("uninvited")["by"], "alice");
     world.sync(&["alice", "carol"]);
     let held = news_of_carol.next("held");
     assert_eq!((&held["user"], &held["images"]), (&"bob".into(), &2.into()));

@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 use crate::account::client_with_session;
 use crate::common::codes;
-use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unlock_account, with_password};
 use crate::prelude::*;
 
 /// How long a code for a machine works: enough to walk to the other room.
@@ -94,7 +94,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<Reply> {
     if !node.with(|node| node.signed_in).await? {
         return Err(edit_failure(EditError::NoUser));
     }
-    let root = unseal_root_key(&account, &password).await?;
+    let root = unlock_account(node, &account, &password).await?;
     let client = client_with_session(node, &account).await.map_err(offer_other_server)?;
     let access = reach::open_to_guests(node, CODE_TTL).await?;
     let mut random = [0; invite_words::RANDOM_BYTES];

@@ -19,7 +19,7 @@ use node::recovery;
 use crate::account::CENTRAL_WAIT;
 use crate::account::escrow::put_in_escrow;
 use crate::arguments::context::{OwnerProof, PasswordSource, RecoveryWordsSource};
-use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unlock_account, with_password};
 use crate::prelude::*;
 
 /// Change the password of your account
@@ -114,7 +114,7 @@ impl Command for ChangePassword {
         match self.root_key_from {
             RootKeySource::Password(old_password) => {
                 let attempt = |spelling: Secret| async move {
-                    let root = unseal_root_key(account, &spelling).await?;
+                    let root = unlock_account(node, account, &spelling).await?;
                     change(node, account, root, new_password, progress_sender).await
                 };
                 with_password(old_password, attempt).await

@@ -1,6 +1,6 @@
 //! `devices`: lists the machines of this account. The list joins what this node knows with what the central says, the server
-//! that keeps the accounts. A revoked device was shut out of the account by `revoke-device`; each album has to learn of that
-//! separately.
+//! that keeps the accounts. A revoked device was shut out of the account by `revoke-device`, which also records that in each
+//! album.
 
 use crdt::keys::Certificate;
 
@@ -88,7 +88,7 @@ fn list_devices(node: &Node, certificate: &Certificate, online: &[PublicKey]) ->
     };
     let user = certificate.user();
     let other_devices = node.my_devices().map(|(device, known)| {
-        let revoked = is_revoked(node, device);
+        let revoked = node.is_device_revoked(&user, device);
         let unaware = if revoked { node.unaware_albums(&user, device) } else { Vec::new() };
         let unaware = unaware.iter().filter_map(|id| node.engine.album(id));
         Device {
@@ -104,13 +104,6 @@ fn list_devices(node: &Node, certificate: &Certificate, online: &[PublicKey]) ->
     let mut other_devices: Vec<Device> = other_devices.collect();
     other_devices.sort_by(|a, b| (a.revoked, &a.label, &a.device).cmp(&(b.revoked, &b.label, &b.device)));
     std::iter::once(this_device).chain(other_devices).collect()
-}
-
-/// Whether a device of this account was revoked, according to this node or to an album here.
-fn is_revoked(node: &Node, device: &PublicKey) -> bool {
-    let Some(user) = node.user() else { return false };
-    node.revocations.contains_key(device)
-        || node.engine.all_albums().any(|album| album.device_revoked(&user, device))
 }
 
 impl Show for DeviceList {
@@ -152,7 +145,7 @@ fn state_word(device: &Device) -> &'static str {
 fn remark(device: &Device) -> String {
     if !device.unaware.is_empty() {
         return format!(
-            "not known yet in {}; /revokeDevice again tells them",
+            "not recorded in {}; /revokeDevice again does that",
             human::list_names(&device.unaware, 3)
         );
     }

@@ -9,7 +9,7 @@ use crdt::keys::KeyPair;
 use node::account::{Account, escrow};
 
 use crate::account::{CENTRAL_WAIT, client_with_session};
-use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unlock_account, with_password};
 use crate::prelude::*;
 
 /// Choose whether a password alone can log in on a new computer
@@ -84,7 +84,7 @@ impl Command for EscrowOn {
 async fn turn_on(node: &Handle, password: Secret, progress_sender: &ProgressSender) -> Result<Reply> {
     let account = own_account(node).await?;
     let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
-    let root = unseal_root_key(&account, &password).await?;
+    let root = unlock_account(node, &account, &password).await?;
     put_in_escrow(&client, &account, &root, &password).await?;
     let ask_state = Escrow { off: false };
     ask_state.run(node, progress_sender).await

@@ -10,7 +10,7 @@ use node::sign_in;
 
 use crate::account::new_device::adopt_account;
 use crate::account::{CENTRAL_WAIT, Session, home_owner, keep_confirmed_account, login_failure};
-use crate::common::password::with_password;
+use crate::common::password::{unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// Log in to your account
@@ -86,8 +86,8 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         }
         return Err(explain_missing_account(node, user, &password, home_owner).await);
     };
-    let (account_copy, secret) = (account.clone(), password.clone());
-    let opens_root = blocking(move || account_copy.is_password(&secret.0)).await;
+    let root = unseal_root_key(&account, &password).await.ok();
+    let opens_root = root.is_some();
     let needs_change_password = !opens_root || account.is_changing_password();
     match central::wait_for_client(node, CENTRAL_WAIT).await {
         Ok(client) => {
@@ -112,6 +112,10 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         }
     }
     sign_in(node).await?;
+    if let Some(root) = root {
+        Box::pin(node::account::revoke_ops::record_revocations(node, &root)).await;
+    }
+
     let no_recovery_words = None;
     Ok(Reply::Session(Session { needs_change_password, ..Session::read(node, no_recovery_words).await? }))
 }

@@ -22,6 +22,7 @@ pub(crate) mod recovery_words;
 pub(crate) mod register;
 pub(crate) mod returning;
 pub(crate) mod revoke_device;
+pub(crate) mod revoking_household;
 pub(crate) mod set_name;
 
 use ::central::{Client, ClientError};

@@ -6,6 +6,7 @@
 
 use crdt::keys::KeyPair;
 use node::account::Account;
+use node::account::revoke_ops::record_revocations;
 use node::recovery;
 
 use crate::account::CENTRAL_WAIT;
@@ -131,7 +132,10 @@ impl Command for Recover {
                 note_confirmed(node).await?;
             }
             join_household(node, user.clone()).await?;
-            return Box::pin(found.bring_here(node, root.clone(), progress_sender)).await;
+
+            let reply = Box::pin(found.bring_here(node, root.clone(), progress_sender)).await;
+            Box::pin(record_revocations(node, &root)).await;
+            return reply;
         }
         let account = make_account.await?;
         let tell = Box::pin(tell_central(node, &account, &password, &root, anew));
@@ -145,6 +149,7 @@ impl Command for Recover {
         if let Reply::Recovered(account) = &mut reply {
             search_albums(node, account, progress_sender).await?;
         }
+        Box::pin(record_revocations(node, &root)).await;
         Ok(reply)
     }
 }

@@ -4,7 +4,7 @@
 use node::recovery;
 
 use crate::account::recovery_words_text;
-use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unlock_account, with_password};
 use crate::prelude::*;
 
 /// Show the 24 words with which you can recover your account
@@ -51,7 +51,7 @@ impl Command for RecoveryWords {
 
 async fn read_words(node: &Handle, password: Secret) -> Result<Reply> {
     let account = own_account(node).await?;
-    let root = unseal_root_key(&account, &password).await?;
+    let root = unlock_account(node, &account, &password).await?;
     Ok(Reply::RecoveryWords(AccountWords {
         user: account.name,
         central: account.central,

@@ -1,17 +1,20 @@
 //! `revoke-device`: shuts a lost machine out of the account.
 //!
 //! The password unlocks the account's root key, which certifies its devices and so can also revoke them. The command then
-//! tells this node, each album that does not know yet, and last the central, the server that keeps the accounts.
+//! tells this node, each album that does not know yet, and the central, the server that keeps the accounts. Last it revokes the
+//! other accounts on that computer (`revoking_household`).
 
-use crdt::id::Incarnation;
 use crdt::keys::Revocation;
 use messages::wording::Elsewhere;
-use rand::RngCore as _;
+use node::account::revoke_ops::record_revocations;
+use node::shut_out::Subject;
 
+use super::revoking_household::OtherAccounts;
 use crate::account::CENTRAL_WAIT;
 use crate::account::devices::LIST_WAIT;
 use crate::common::named::find_device;
 use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::shut_out_receipt::ShutOutReceipt;
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
@@ -19,8 +22,9 @@ use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 /// Permanently revoke the access of a lost or stolen computer
 ///
 /// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
-/// is on its disk cannot be taken back. Asks whether you are sure, and for the password. Type it again for the same
-/// device to tell albums that you joined since. Images that only it has are named; on a terminal you can fetch these first.
+/// is on its disk cannot be taken back. Asks whether you are sure, and for the password. The accounts of your household on that
+/// computer are revoked too; whoever's is not is named (exit code 7). The reply says which of the members' computers have not heard
+/// yet. Images that only it has are named; on a terminal you can fetch these first.
 /// The vaults are read first, so that what it has put there stays.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
@@ -66,15 +70,36 @@ pub struct RevokedDevice {
     pub unread_vaults: Vec<String>,
 }
 
+/// The added keys of `revoke-device`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RevocationKeys {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) shut_out: Option<ShutOutReceipt>,
+    #[serde(flatten)]
+    pub(crate) other_accounts: OtherAccounts,
+}
+
+impl ReplyKeys for RevocationKeys {}
+
 impl Command for RevokeDevice {
     const ACCESS: Access = Access::Local;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        with_password(self.password, |password| revoke(node, &self.device, password)).await
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        with_password(self.password, |password| {
+            Box::pin(revoke(node, &self.device, password, progress_sender))
+        })
+        .await
     }
 }
 
-async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Reply> {
+async fn revoke(
+    node: &Handle,
+    device_name: &str,
+    password: Secret,
+    progress_sender: &ProgressSender,
+) -> Result<Reply> {
     let account = own_account(node).await?;
     if let Ok(client) = central::wait_for_client(node, LIST_WAIT).await {
         // The central may know devices that this one never met.
@@ -90,22 +115,20 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
     drop(lent_root);
 
     let revocation = Revocation::issue(&root, &device);
-    let revocation_for_albums = revocation.clone();
+    let user = account.certificate.user();
+    let subject = Subject::Device(user, device);
+
+    let (revocation_for_albums, root_for_albums) = (revocation.clone(), root.clone());
     let tell_albums = move |node: &mut Node| {
         let before = Box::new(node.snapshot());
         // This also stores the revocation. So if anything fails from here on, the central still gets it when this node
         // signs in there next.
         node.learn_revocation(&revocation_for_albums);
-        let user = account.certificate.user();
+        node.begin_receipt(subject);
+
         let mut written_ops = Vec::new();
         for album in node.unaware_albums(&user, &device) {
-            // The root key signs this edit, not a device. The random incarnation makes it a new writer each time.
-            let mut incarnation = [0; 16];
-            rand::rngs::OsRng.fill_bytes(&mut incarnation);
-            let author = crdt::Author::root(root.clone(), Incarnation(incarnation));
-            let now = node.now();
-            let token = node.engine.revoke_device(now, album, &author, device, clock_ms());
-            written_ops.push(node.durable(token.map_err(edit_failure)?));
+            written_ops.push(node.write_revoke_op(&root_for_albums, album, device).map_err(edit_failure)?);
         }
         Ok::<_, Failure>((written_ops, before))
     };
@@ -117,10 +140,14 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
         Ok(client) => client.revoke_device(&revocation).await.is_ok(),
         Err(_) => false,
     };
+    record_revocations(node, &root).await;
+
+    let other_accounts = Box::pin(OtherAccounts::revoke(node, device, &root, progress_sender)).await?;
+    let shut_out = ShutOutReceipt::await_answers(node, subject).await?;
+
     let last_copies = before.read_off_loop(move |node| LastCopy::of_device(node, device)).await;
     let build_reply = move |node: &mut Node| {
-        let user = node.user();
-        let is_aware = |album: &&Album| user.is_some_and(|user| album.device_revoked(&user, &device));
+        let is_aware = |album: &&Album| album.device_revoked(&user, &device);
         let aware_albums = node.engine.albums().filter(is_aware);
         Reply::Revoked(RevokedDevice {
             label: node.known_devices.get(&device).and_then(|known| known.label.clone()),
@@ -131,7 +158,13 @@ async fn revoke(node: &Handle, device_name: &str, password: Secret) -> Result<Re
             unread_vaults,
         })
     };
-    node.with(build_reply).await
+
+    let shortfall = other_accounts.shortfall();
+    let reply = node.with(build_reply).await?.with_keys(&RevocationKeys { shut_out, other_accounts });
+    match shortfall {
+        Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+        None => Ok(reply),
+    }
 }
 
 impl Show for RevokedDevice {
@@ -150,11 +183,22 @@ impl Show for RevokedDevice {
         let name = shorten(self.label.as_deref().unwrap_or("the machine"), DEVICE_NAME_COLUMNS);
         let mut out = format!("{name} ({}) is no longer your device", human::short_id(&self.device));
         if !self.albums.is_empty() {
-            out.push_str(&format!("; members of {} are told", human::list_names(&self.albums, 5)));
+            out.push_str(&format!("; that is recorded in {}", human::list_names(&self.albums, 5)));
         }
         if !self.announced {
             out.push_str("; the central server is told when it can be reached");
         }
         Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, "/devices") }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: RevocationKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        keys.other_accounts.add_to(&mut page);
+        if let Some(receipt) = keys.shut_out {
+            receipt.add_to(&mut page);
+        }
+        Ok(page)
     }
 }

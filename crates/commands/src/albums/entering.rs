@@ -4,6 +4,7 @@
 //! The central server only says which albums a user may enter ([`refresh_album_list`]), and where their members are. The
 //! album itself, its history of edits, comes from a member who is online ([`open_album`]).
 
+use node::custody::was_removed_from;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::albums::succession_texts::FollowedAlbum;
@@ -21,6 +22,8 @@ const LIST_INTERVAL: Duration = Duration::from_millis(20);
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
 /// How long an album's history may stand still while it arrives.
 const HISTORY_PAUSE_MAX: Duration = Duration::from_secs(5);
+/// How long a member who was removed waits for the news that they were let in again.
+const READMISSION_WAIT: Duration = Duration::from_secs(2);
 
 /// Asks the central and the linked devices which albums this user may enter, since the last list may be older than an
 /// invitation. The command goes on without those that do not answer soon.
@@ -76,11 +79,12 @@ impl EnteredAlbum {
         let album = node.album(Some(&id.hex()))?;
         let owner = album.owner().map(|owner| node.name_of(&owner));
         let members = album.members().filter(|member| member.role > Role::None);
+        let role = if was_removed_from(node, album) { Role::None } else { node.my_role(album) };
         Ok(Self {
             album: album.name().to_owned(),
             album_id: id.hex(),
             owner: owner.unwrap_or_default(),
-            role: node.my_role(album).to_string(),
+            role: role.to_string(),
             members: members.count() as u64,
             images: album.image_count() as u64,
             distinct: twins::count_if_fewer(album),
@@ -144,11 +148,31 @@ pub async fn open_album(
         }
         sleep(SEARCH_INTERVAL).await;
     }
+
+    // A member who was removed and is listed again has yet to hear that from another member.
+    if node.with(move |node| node.central.listed_albums.iter().any(|listed| listed.album == id)).await? {
+        wait_until_readmitted(node, id, Instant::now() + READMISSION_WAIT).await?;
+    }
+
     let make_current = move |node: &mut Node| {
         node.enter_album(id);
         EnteredAlbum::read(node, node.followed(id))
     };
     node.with(make_current).await?
+}
+
+/// Waits while this user is said to be removed from an album, and asks its members meanwhile.
+pub(crate) async fn wait_until_readmitted(node: &Handle, id: AlbumId, deadline: Instant) -> Result<()> {
+    let is_out =
+        move |node: &mut Node| node.engine.album(&id).is_some_and(|album| node.uninvited(album).is_some());
+    if node.with(is_out).await? {
+        node.with(|node| node.redial_now()).await?;
+    }
+
+    while node.with(is_out).await? && Instant::now() < deadline {
+        sleep(LIST_INTERVAL).await;
+    }
+    Ok(())
 }
 
 /// The added keys of `enter-album`.
@@ -175,6 +199,12 @@ impl Show for EnteredAlbum {
         let (owner, role) = (clean(&self.owner), clean(&self.role));
         let images = human::count(self.distinct.unwrap_or(self.images), "image", "images");
         let members = human::count(self.members, "member", "members");
+        if self.role == "none" {
+            let out = format!("entered {name} of {owner}: {images}; you are not a member");
+            let notes = "your copy can be read, but it gets nothing new and cannot be changed\n".to_owned();
+            return Page { notes, ..page_with_next(out, "/getImages, /export DIR, /quitAlbum") };
+        }
+
         let out = format!("entered {name} of {owner}: {images}, {members}, you are {role}");
         if self.deleted {
             let notes = "it is deleted, so it cannot be changed\n".to_owned();

@@ -177,7 +177,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
             name: album.name().to_owned(),
             album_id: album.id().hex(),
             owner: owner.unwrap_or_default(),
-            role: node.my_role(album).to_string(),
+            role: rights::shown_role(node, album).to_string(),
             here: true,
             current: node.current_album == Some(album.id()),
             images: Some(album.image_count() as u64),

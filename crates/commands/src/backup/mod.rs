@@ -3,7 +3,7 @@
 
 pub(crate) mod first_start;
 mod moving_out;
-mod restore;
+pub(crate) mod restore;
 
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
 pub use restore::RestoreBackup;

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
+use node::shut_out::Recipients;
 
 use crate::common::covering;
 use crate::prelude::*;
@@ -45,6 +46,47 @@ impl RestoreBackup {
         }
         Ok(report)
     }
+
+    /// The reply to a restore. It also names who will get the new photos of that home. Blocks.
+    #[doc(hidden)]
+    pub fn reply_for(report: RestoreReport) -> Reply {
+        let home = Path::new(&report.home);
+        let recipients =
+            if report.stopped { Recipients::default() } else { node::backup::recipients_of(home) };
+
+        Reply::RestoredBackup(report).with_keys(&RestoreKeys { recipients })
+    }
+}
+
+/// The added key of `restore-backup`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RestoreKeys {
+    /// The members and computers that the backup names.
+    #[serde(skip_serializing_if = "Recipients::is_empty")]
+    pub(crate) recipients: Recipients,
+}
+
+impl ReplyKeys for RestoreKeys {}
+
+/// `new photos go to bob (trip and family), and to your computer laptop`
+pub(crate) fn recipients_text(recipients: &Recipients) -> String {
+    /// How many members, and how many albums of each, are named. `--json` has all.
+    const MEMBERS_NAMED: usize = 20;
+    const ALBUMS_NAMED: usize = 3;
+
+    let describe = |(name, albums): (&String, &BTreeSet<String>)| {
+        let albums = Vec::from_iter(albums.iter().cloned());
+        format!("{} ({})", shorten(name, USER_NAME_COLUMNS), human::list_names(&albums, ALBUMS_NAMED))
+    };
+    let mut parts: Vec<String> = recipients.members.iter().take(MEMBERS_NAMED).map(describe).collect();
+    if recipients.members.len() > MEMBERS_NAMED {
+        parts.push(format!("{} more members", recipients.members.len() - MEMBERS_NAMED));
+    }
+
+    let computers = recipients.computers.iter();
+    parts.extend(computers.map(|name| format!("your computer {}", shorten(name, DEVICE_NAME_COLUMNS))));
+    format!("new photos go to {}", parts.join(", "))
 }
 
 /// Returns whether `file` has the restored settings now. All homes of this user read it, so an existing one stays.
@@ -120,6 +162,19 @@ impl Show for RestoreReport {
             notes += "this is the same device as the old home: do not run both\n";
         }
         Page { out, notes, next: Some("calotype".into()) }
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let RestoreKeys { recipients } = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        if !recipients.is_empty() {
+            page.notes += &format!(
+                "as on the day of the backup, {}; if you have shut one of them out since, do that again before you add photos\n",
+                recipients_text(&recipients)
+            );
+        }
+        Ok(page)
     }
 
     fn shortfall(&self) -> Option<Failure> {

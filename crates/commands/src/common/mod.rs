@@ -13,4 +13,5 @@ pub(crate) mod password;
 pub(crate) mod persons_report;
 pub(crate) mod recoverable;
 pub(crate) mod safety;
+pub(crate) mod shut_out_receipt;
 pub(crate) mod transfers;

@@ -55,6 +55,13 @@ pub async fn unseal_root_key(account: &Account, password: &Secret) -> Result<Key
     blocking(move || account.unseal_root(&password.0)).await
 }
 
+/// As [`unseal_root_key`], for the account of this node. While the key is at hand, the revocations that albums lack are recorded.
+pub(crate) async fn unlock_account(node: &Handle, account: &Account, password: &Secret) -> Result<KeyPair> {
+    let root = unseal_root_key(account, password).await?;
+    Box::pin(node::account::revoke_ops::record_revocations(node, &root)).await;
+    Ok(root)
+}
+
 /// The account of this home.
 /// Errors: `auth` if it has none.
 pub async fn own_account(node: &Handle) -> Result<Account> {

@@ -51,8 +51,8 @@ impl Command for AddUser {
             let (id, old_role) = (album.id(), album.role_of(&user));
             // Refuses a name that this machine knows with another key.
             node.claim_name(&name, user)?;
-            if old_role == Role::None {
-                return RoleChange::write(node, id, user, name, new_role);
+            if old_role == Role::None || node.is_paused(id, user) {
+                return RoleChange::admit(node, id, user, name, new_role);
             }
             if self.role.is_some() && old_role != new_role {
                 let message = format!("{name} is {old_role} of {} already", album.name());

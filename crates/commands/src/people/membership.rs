@@ -7,8 +7,10 @@ use std::cmp::Ordering;
 
 use clap::ValueEnum;
 use messages::wording::Elsewhere;
+use node::shut_out::Subject;
 
 use crate::common::named::find_member;
+use crate::common::shut_out_receipt::{ReceiptKeys, ShutOutReceipt};
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
@@ -72,8 +74,29 @@ impl RoleChange {
     /// Gives a user a role, or takes it away (`Role::None`), if this user may do that. `name` is the user's name from
     /// then on, if they are let in or get a higher role.
     pub fn write(node: &mut Node, album_id: AlbumId, user: UserId, name: String, role: Role) -> Result<Self> {
+        let was = album_here(node, album_id)?.role_of(&user);
+        Self::write_over(node, album_id, user, name, (was, role))
+    }
+
+    /// Lets a user in who is no member, or who is paused: said to be removed, although the album here still has them.
+    pub(super) fn admit(
+        node: &mut Node,
+        album_id: AlbumId,
+        user: UserId,
+        name: String,
+        role: Role,
+    ) -> Result<Self> {
+        Self::write_over(node, album_id, user, name, (Role::None, role))
+    }
+
+    fn write_over(
+        node: &mut Node,
+        album_id: AlbumId,
+        user: UserId,
+        name: String,
+        (was, role): (Role, Role),
+    ) -> Result<Self> {
         let album = album_here(node, album_id)?;
-        let was = album.role_of(&user);
         rights::require_role_for_change(node, album, was, role)?;
         let before = (role == Role::None).then(|| Box::new(node.snapshot()));
         let now = clock_ms();
@@ -149,6 +172,7 @@ pub async fn change_role(
     };
     let change = node.with(write_change).await??;
     let is_lowered = change.role < change.was;
+    let subject = Subject::Member(change.album, change.user);
 
     let mut reply = change.finish(node).await?;
     if let Reply::Membership(membership) = &mut reply
@@ -156,7 +180,14 @@ pub async fn change_role(
     {
         membership.unread_vaults = unread_vaults;
     }
-    Ok(reply)
+    if role > Role::None {
+        return Ok(reply);
+    }
+
+    // Peers are told only now, since nobody may learn of an op before it is on the disk.
+    node.with(move |node| node.begin_receipt(subject)).await?;
+    let shut_out = ShutOutReceipt::await_answers(node, subject).await?;
+    Ok(reply.with_keys(&ReceiptKeys { shut_out }))
 }
 
 impl Show for Membership {
@@ -206,5 +237,15 @@ impl Show for Membership {
         }
         page.notes.extend(self.warning());
         page
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: ReceiptKeys = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        if let Some(receipt) = keys.shut_out {
+            receipt.add_to(&mut page);
+        }
+        Ok(page)
     }
 }

@@ -7,7 +7,8 @@ use crate::prelude::*;
 /// Remove a member from the album
 ///
 /// What they added so far stays, if it has arrived here; what they add from now on does not count. They keep their own
-/// copies. Images that only they have are named; on a terminal you can fetch these first.
+/// copies. Images that only they have are named; on a terminal you can fetch these first. The reply says which of the members'
+/// computers have not heard of the removal yet.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype remove-user bob
@@ -37,6 +38,7 @@ impl RemoveUser {
 
 impl Command for RemoveUser {
     const ACCESS: Access = Access::Paired;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         change_role(node, self.album, self.user, Role::None).await

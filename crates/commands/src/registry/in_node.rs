@@ -15,7 +15,6 @@ use super::{Reply, Request};
 use crate::account::new_device::RecoveryKeys;
 use crate::albums::heir_warning::WarningsBefore;
 use crate::api::{Code, Failure, Result};
-use crate::edits;
 use crate::extension::AddedFlags;
 use crate::published::still_shown::ShownBefore;
 use crate::selection::short_names;
@@ -74,7 +73,7 @@ impl Request {
         progress_sender: ProgressSender,
     ) -> Result<Reply> {
         if self.changes() {
-            refuse_if_revoked(&node).await?;
+            crate::rights::refuse_if_revoked(&node).await?;
         }
 
         short_names::complete_names(&mut self, &node).await?;
@@ -161,14 +160,6 @@ fn without_keys(mut failure: Failure) -> Failure {
         failure.reply = reply.without_keys().for_failure();
     }
     failure
-}
-
-/// A revoked device was shut out of its account. Other members would refuse all that it writes.
-async fn refuse_if_revoked(node: &Handle) -> Result<()> {
-    match node.with(|node| node.is_revoked()).await? {
-        true => Err(edits::edit_failure(engine::EditError::Author(crdt::AuthorError::Revoked))),
-        false => Ok(()),
-    }
 }
 
 /// Whatever could not be reached, other advice does not help while the node is offline.

@@ -267,7 +267,11 @@ fn write_members(
         return Err(Failure::new(Code::Exists, message, hint));
     }
 
-    let statement = successor.inherit_members(album_here(node, old)?, without, clock_ms());
+    // Somebody whose removal has not arrived yet must not come back through the successor.
+    let paused = node.paused_members().into_iter().filter(|paused| paused.album == old);
+    let without = paused.map(|paused| paused.user).chain(without.iter().copied()).collect();
+
+    let statement = successor.inherit_members(album_here(node, old)?, &without, clock_ms());
     succession::write(node, new, &statement).map_err(edit_failure)
 }
 

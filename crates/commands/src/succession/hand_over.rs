@@ -4,7 +4,7 @@ use messages::wording::Elsewhere;
 
 use crate::arguments::context::PasswordSource;
 use crate::common::named::find_member;
-use crate::common::password::{own_account, unseal_root_key, with_password};
+use crate::common::password::{own_account, unlock_account, with_password};
 use crate::people::set_role::OWNER;
 use crate::prelude::*;
 use crate::selection::all_albums::AllAlbumsFlag;
@@ -96,7 +96,7 @@ impl HandOver {
 
     async fn sign(self, node: &Handle, password: Secret) -> Result<Reply> {
         let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
-        let root = unseal_root_key(&own_account(node).await?, &password).await?;
+        let root = unlock_account(node, &own_account(node).await?, &password).await?;
 
         for id in albums {
             let root = root.clone();

@@ -177,6 +177,11 @@ impl Command for Sync {
         }
         report.jobs.retain(|job| job.state != node::jobs::JobState::Fine);
 
+        // Nobody links with a revoked computer, which would look as if nobody were there to sync with.
+        let refusal = if quiet { None } else { rights::refuse_if_revoked(node).await.err() };
+        report.synced &= refusal.is_none();
+        let failure = refusal.or(failure);
+
         // The sync after a change only warns of a job, since the change itself has succeeded.
         let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
         let missing_albums =
@@ -290,7 +295,16 @@ impl Sync {
                 return Err(no_copy_failure(state));
             }
             if is_late {
-                return Err(timeout_failure(state.report, is_nobody_online, timeout_ms));
+                let failure = timeout_failure(state.report, is_nobody_online, timeout_ms);
+
+                // Members do not answer a removed one, so they only seem to be offline.
+                let refusal = node
+                    .with(move |node| rights::refusal_of_removed(node, album_here(node, id).ok()?))
+                    .await?;
+                return Err(match refusal {
+                    Some(Failure { message, hint, .. }) => Failure { message, hint, ..failure },
+                    None => failure,
+                });
             }
             let behind = &state.report.behind;
             let behind_bytes = behind.iter().fold(0, |sum: u64, it| sum.saturating_add(it.missing_bytes));

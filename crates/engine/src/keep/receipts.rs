@@ -251,7 +251,8 @@ impl Engine {
     /// Whether members can go on fetching from a device.
     pub(super) fn stays_in(&self, album: &Album, user: &UserId, device: &PublicKey) -> bool {
         membership(album, user, device) == Membership::Member
-            // Guards refuse a device for all albums if it was revoked in one.
+            && !self.exclusions.covers(album.id(), *user, *device)
+            // A device that was revoked in one album is refused for all, also before the shell has renewed the exclusions.
             && !self.all_albums().any(|album| album.device_revoked(user, device))
             && !self.albums.get(&album.id()).is_some_and(|replica| replica.quitters.includes(user, device))
     }

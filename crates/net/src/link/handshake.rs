@@ -11,9 +11,11 @@
 //! The result is an [`EstablishedLink`], which the caller hands to [`super::run_link`].
 
 use crdt::id::PublicKey;
+use crdt::keys::Certificate;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 
+use super::farewell::{self, NOT_PERMITTED};
 use super::{AcceptedPeer, EstablishedLink, STREAM_CONTROL};
 use crate::frame::{self, FrameError};
 use crate::hello::{self, ControlMessage, FirstMessage, Hello};
@@ -42,6 +44,9 @@ pub(crate) async fn greet_peer(
     let accepted = match read_first_message(&mut control, shared).await? {
         FirstMessage::Hello(hello) => accept_peer(shared, &link, *hello, route, dialled),
         FirstMessage::Other(ControlMessage::Bye(reason)) => {
+            if reason == NOT_PERMITTED {
+                farewell::receive(shared, peer, &mut control).await;
+            }
             return Err(HelloError::Bye(hello::clean_reason(&reason)));
         }
         FirstMessage::Other(ControlMessage::Beat(_) | ControlMessage::Got(..)) => Err(HelloError::Form),
@@ -125,7 +130,7 @@ fn accept_peer(
         return Err(HelloError::Certificate);
     }
     if !shared.policy.may_link(&peer, &hello.cert) {
-        return Err(HelloError::Policy);
+        return Err(HelloError::Policy(Box::new(hello.cert)));
     }
     let details = LinkDetails {
         peer,
@@ -141,8 +146,14 @@ fn accept_peer(
 
 /// Says goodbye to a peer that may not stay, and ends the connection. Returns the error.
 async fn turn_away(shared: &Shared, link: Link, mut control: Stream, error: HelloError) -> HelloError {
+    let farewell = match &error {
+        HelloError::Policy(certificate) => farewell::prepare(shared, certificate).await,
+        _ => None,
+    };
+
     let goodbye = hello::encode(&hello::goodbye(&error.to_string()));
     let _ = frame::write(&mut control, &goodbye, shared.times.goodbye).await;
+    farewell::send(shared, &mut control, farewell).await;
     drop(control);
     link.close().await;
     error
@@ -155,8 +166,8 @@ pub(crate) enum HelloError {
     Transport(#[from] TransportError),
     #[error("{0}")]
     Refused(Refusal),
-    #[error("the device may not be here")]
-    Policy,
+    #[error("{NOT_PERMITTED}")]
+    Policy(Box<Certificate>),
     #[error("the certificate is not one for the device")]
     Certificate,
     #[error("hello: {0}")]
@@ -183,7 +194,7 @@ impl HelloError {
             }
             HelloError::Transport(_) => "handshake",
             HelloError::Refused(refusal) => refusal.kind(),
-            HelloError::Policy => "unknown_key",
+            HelloError::Policy(_) => "unknown_key",
             HelloError::Certificate => "certificate",
             HelloError::Frame(_) | HelloError::Form => "hello",
             HelloError::Bye(_) => "refused_by_peer",

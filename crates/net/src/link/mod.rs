@@ -6,6 +6,7 @@
 //!
 //! This file has the kinds of streams, and [`EstablishedLink`], which the first step hands to the second.
 
+mod farewell;
 mod handshake;
 mod run;
 mod streams;

@@ -6,8 +6,7 @@
 //!
 //! The program that uses this crate gets [`Event::LinkUp`] once gossip works, and after that one [`Event::LinkDown`] at the end.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
@@ -17,6 +16,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::farewell::{self, NO_LONGER_PERMITTED};
 use super::streams::{accept_streams, follow_gossip, serve_gossip};
 use super::{AcceptedPeer, EstablishedLink};
 use crate::frame::{self, FrameError};
@@ -30,12 +30,14 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
     let EstablishedLink { mut link, control, peer: accepted, route, dialled } = established;
     let AcceptedPeer { certificate, extra, topics_max, mut registration } = accepted;
     let peer = link.remote;
-    let (control_read, mut control_write) = tokio::io::split(control);
+    let (mut control_read, mut control_write) = tokio::io::split(control);
     // Whether our subscriptions are active at the peer.
     let gossip_active = watch::Sender::new(false);
     // Whether `Event::LinkUp` has been sent.
     let link_up = watch::Sender::new(false);
-    let got_goodbye = AtomicBool::new(false);
+    // The reason in the peer's goodbye, once that has come.
+    let peers_goodbye = OnceLock::new();
+    let mut own_farewell = None;
     let predecessor_ended = registration.predecessor_ended.take();
     // Takes the gossip stream that the peer opens from `accept_streams` to `serve_gossip`.
     let (gossip_stream_sender, gossip_streams) = mpsc::channel(1);
@@ -62,11 +64,11 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
             Ok(reason) => reason.clone().unwrap_or_default(),
             Err(_) => "closed".to_owned(),
         },
-        reason = read_control_stream(&shared, control_read, is_paced.then_some(&*meter), &got_goodbye) => reason,
+        reason = read_control_stream(&shared, &mut control_read, is_paced.then_some(&*meter), &peers_goodbye) => reason,
         reason = report_link_up(&shared, peer, up_event, &gossip_active, predecessor_ended, &link_up) => reason,
         reason = send_heartbeats(&shared, &mut control_write, &meter, is_paced) => reason,
         reason = watch_silence(&shared, &meter) => reason,
-        reason = watch_policy(&shared, &peer, &certificate) => reason,
+        reason = watch_policy(&shared, &peer, &certificate, &mut own_farewell) => reason,
         reason = follow_gossip(&shared, peer, &opener, topics_max, &gossip_active) => reason,
         reason = serve_gossip(&shared, peer, registration.id, topics_max, gossip_streams) => reason,
         reason = accept_streams(&shared, &mut link, gossip_stream_sender, link_up.subscribe()) => reason,
@@ -74,7 +76,14 @@ pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) 
     // The stop can come after its branch was polled, and then one of its effects is seen first.
     let reason = if shared.stop.is_cancelled() { "shutting down".to_owned() } else { reason };
     tracing::debug!(%peer, reason, "link ends");
-    say_goodbye(&shared, &mut link, &mut control_write, &reason, &got_goodbye).await;
+
+    if peers_goodbye.get().is_some_and(|reason| reason == NO_LONGER_PERMITTED) {
+        farewell::receive(&shared, peer, &mut control_read).await;
+    }
+    drop(control_read);
+
+    let got_goodbye = peers_goodbye.get().is_some();
+    say_goodbye(&shared, &mut link, &mut control_write, &reason, own_farewell, got_goodbye).await;
     drop(control_write);
     link.close().await;
     // From here on the peer can have a new link. Its `LinkUp` waits until `registration` is dropped.
@@ -116,12 +125,15 @@ async fn say_goodbye(
     link: &mut Link,
     control: &mut WriteHalf<Stream>,
     reason: &str,
-    got_goodbye: &AtomicBool,
+    own_farewell: Option<Vec<u8>>,
+    got_goodbye: bool,
 ) {
     // If a heartbeat was cut off half-way, the peer cannot read this goodbye. Then it only sees the link end.
     let goodbye = hello::encode(&hello::goodbye(reason));
     let sent = frame::write(control, &goodbye, shared.times.goodbye).await;
-    if sent.is_ok() && !got_goodbye.load(Ordering::Relaxed) {
+    if sent.is_ok() && !got_goodbye {
+        farewell::send(shared, control, own_farewell).await;
+
         // The peer gets a moment to hang up first. If this side closed the connection while bytes of the peer are unread,
         // TCP would send a reset, which can overtake the goodbye.
         let peer_hangs_up = async { while link.incoming.recv().await.is_some() {} };
@@ -133,15 +145,15 @@ async fn say_goodbye(
 /// forwarded port the peer may take it for paced, but it stops reporting to a side that does not.
 async fn read_control_stream(
     shared: &Shared,
-    mut control: ReadHalf<Stream>,
+    control: &mut ReadHalf<Stream>,
     meter: Option<&Meter>,
-    got_goodbye: &AtomicBool,
+    peers_goodbye: &OnceLock<String>,
 ) -> String {
     // Silence is noticed by `watch_silence`, which counts any byte. So a pause on this stream is no fault, and the wait for
     // it is practically without end.
     let patience = shared.times.dead.saturating_mul(1000);
     loop {
-        let json = match frame::read(&mut control, limits::CONTROL_FRAME_BYTES_MAX, patience).await {
+        let json = match frame::read(control, limits::CONTROL_FRAME_BYTES_MAX, patience).await {
             Ok(frame::ReadItem::Frame(json)) => json,
             Ok(frame::ReadItem::EndMark) => return "the peer broke the control stream's form".to_owned(),
             Err(FrameError::Ended) => return "the connection was lost".to_owned(),
@@ -153,8 +165,8 @@ async fn read_control_stream(
                 meter.into_iter().for_each(|meter| meter.on_report(bytes, at))
             }
             Ok(ControlMessage::Bye(reason)) => {
-                got_goodbye.store(true, Ordering::Relaxed);
-                return format!("the peer said: {}", hello::clean_reason(&reason));
+                let reason = peers_goodbye.get_or_init(|| hello::clean_reason(&reason));
+                return format!("the peer said: {reason}");
             }
             // A later version may say more.
             Err(_) => shared.counters.add("control_unknown"),
@@ -209,12 +221,18 @@ async fn watch_silence(shared: &Shared, meter: &Meter) -> String {
     }
 }
 
-/// Asks the policy again whenever it may have changed its mind.
-async fn watch_policy(shared: &Shared, peer: &PublicKey, certificate: &Certificate) -> String {
+/// Asks the policy again whenever it may have changed its mind. If it refuses the peer, `own_farewell` gets what to tell it.
+async fn watch_policy(
+    shared: &Shared,
+    peer: &PublicKey,
+    certificate: &Certificate,
+    own_farewell: &mut Option<Vec<u8>>,
+) -> String {
     let mut rights_changes = shared.rights_changes.subscribe();
     loop {
         if !shared.policy.may_link(peer, certificate) {
-            return "no longer permitted".to_owned();
+            *own_farewell = farewell::prepare(shared, certificate).await;
+            return NO_LONGER_PERMITTED.to_owned();
         }
         if rights_changes.changed().await.is_err() {
             return "stopped".to_owned();

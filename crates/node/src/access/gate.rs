@@ -5,7 +5,7 @@
 //! The members of the albums here may connect. But a user who has just joined an album does not have it yet, so its members are
 //! not known here. So the devices that are *expected* to send it may connect too: those that the central server names, or that
 //! answered the invitation code. The user's other computers may connect without a common album, to tell this one of their albums.
-//! Revoked devices may never connect, nor those of users whom this user has blocked.
+//! Revoked devices may never connect, nor those of users whom this user has blocked. `shut_out` decides who is revoked or paused.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -34,7 +34,7 @@ struct Rules {
     own_user: Option<UserId>,
     /// Devices that might have albums which have not arrived here.
     expected: BTreeMap<PublicKey, ExpectedDevice>,
-    /// Devices whose revocation by their root key was seen, however it came. The albums' ops need not know of it.
+    /// Devices that a caller of [`Gate::revoke`] has shut out. The node's own revocations are part of `access`.
     revoked: BTreeSet<PublicKey>,
     /// Users whose devices may not connect, also those that they add later.
     blocked_users: BTreeSet<UserId>,
@@ -134,6 +134,17 @@ impl Gate {
     pub fn admits(&self, certificate: &Certificate) -> bool {
         let rules = self.rules();
         !rules.revoked.contains(&certificate.device) && rules.access.may_link(certificate)
+    }
+
+    /// Whether this device was revoked or its user removed from an album, and may be told so. A blocked user is told nothing.
+    pub(crate) fn has_shut_out(&self, certificate: &Certificate) -> bool {
+        let rules = self.rules();
+        let user = certificate.user();
+        let was_removed = rules.access.former.values().any(|users| users.contains(&user));
+
+        !rules.is_closed
+            && !rules.blocked_users.contains(&user)
+            && (was_removed || rules.access.is_revoked(certificate))
     }
 }
 

@@ -49,6 +49,9 @@ impl Handle {
 
         self.with(move |node| {
             node.handle.offline.0.store(is_offline, Ordering::SeqCst);
+            if !is_offline {
+                node.begin_holding_back();
+            }
             node.follow_offline_switch();
             node.dial_known_devices();
         })

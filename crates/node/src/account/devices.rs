@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 
 use super::program_versions;
 use crate::common::KnownDevice;
-use crate::news;
 use crate::run::{Node, Snapshot};
 
 /// What devices say about themselves when a link begins (docs/internals/protocol.md §10).
@@ -40,6 +39,9 @@ struct Hello {
     /// Whether it answers the request `vaults`.
     #[serde(default)]
     vaults: bool,
+    /// Whether it answers the request `shut-out`.
+    #[serde(default, rename = "shut-out")]
+    takes_proofs: bool,
     /// The same for all homes on one computer (`computers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     computer: Option<String>,
@@ -61,6 +63,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
         index: true,
         takes_own_albums: true,
         vaults: true,
+        takes_proofs: true,
         computer,
         version,
     };
@@ -91,6 +94,10 @@ pub(crate) fn tells_vaults(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.vaults)
 }
 
+pub(crate) fn takes_proofs(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_proofs)
+}
+
 pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {
     serde_json::from_slice::<Hello>(hello).ok()?.computer
 }
@@ -110,12 +117,12 @@ impl Snapshot {
     }
 
     /// Whether this device itself was revoked by its root key, according to an album here or to a message that the
-    /// central passed on.
+    /// central or a peer passed on.
     pub fn is_revoked(&self) -> bool {
         let (Some(user), Some(device)) = (self.user(), self.device()) else {
             return false;
         };
-        self.revocations.contains_key(&device) || self.is_revoked_in_any_album(&user, &device)
+        self.is_device_revoked(&user, &device)
     }
 }
 
@@ -161,34 +168,22 @@ impl Node {
     /// passed the message on. Returns `false` if it was known already, or is not signed by this user's root key.
     pub fn learn_revocation(&mut self, revocation: &Revocation) -> bool {
         let own_root = self.account.as_ref().map(|account| account.certificate.root);
-        let is_new = !self.revocations.contains_key(&revocation.device);
-        if own_root != Some(revocation.root) || !is_new || !revocation.is_valid() {
-            return false;
-        }
-        self.put_json("revoked", &revocation.device.0, revocation);
-        self.enforce_revocation(revocation.clone());
-        if let Some(net) = &self.net {
-            net.recheck();
-        }
-        true
+        let is_own = own_root == Some(revocation.root) && revocation.is_valid();
+
+        is_own && !self.keep_revocations(vec![revocation.clone()]).is_empty()
     }
 
     /// Refuses the device's connections from now on. Unlike [`Node::learn_revocation`], it neither checks nor stores anything.
     pub fn enforce_revocation(&mut self, revocation: Revocation) {
-        self.gate.revoke(revocation.device);
-        self.revocations.insert(revocation.device, revocation);
+        self.add_to_revocations(revocation);
+        self.gate_changed();
     }
 
     /// Notes that the central refuses this device and shows the root key's signature: nobody accepts what the device
     /// writes from now on.
     pub fn learn_own_revocation(&mut self, revocation: &Revocation) {
-        if Some(revocation.device) == self.device() && self.learn_revocation(revocation) {
-            news::warn(
-                self,
-                "this device was revoked on another of yours: nobody accepts what it adds, and no member connects with it. Its \
-                 albums stay here to be read; /export saves them"
-                    .to_owned(),
-            );
+        if Some(revocation.device) == self.device() {
+            self.take_revocations(vec![revocation.clone()]);
         }
     }
 

@@ -15,6 +15,8 @@ pub(crate) mod new_devices;
 pub mod program_versions;
 pub mod recovery;
 pub mod returning;
+#[doc(hidden)]
+pub mod revoke_ops;
 pub mod safety_words;
 pub(crate) mod signing_in;
 

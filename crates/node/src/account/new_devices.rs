@@ -54,8 +54,7 @@ impl Snapshot {
     }
 
     fn is_own_device_revoked(&self, device: &PublicKey) -> bool {
-        let is_revoked_in_album = |user| self.is_revoked_in_any_album(&user, device);
-        self.revocations.contains_key(device) || self.user().is_some_and(is_revoked_in_album)
+        self.user().is_some_and(|user| self.is_device_revoked(&user, device))
     }
 }
 

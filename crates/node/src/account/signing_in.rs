@@ -13,6 +13,7 @@ use net::{Net, StartError};
 use crate::account::Account;
 use crate::code::hosting;
 use crate::run::{Handle, Node};
+use crate::shut_out::exchange::GateWithFarewells;
 use crate::{ANY_PORT, devices};
 
 /// Logs the home's account in. Does nothing if there is no account.
@@ -35,7 +36,10 @@ pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
             hello: devices::encode_hello(&node.config.device_name, node.config.share_work),
         };
         let configs: Vec<net::Config> = node.addresses_to_try().into_iter().map(config_for).collect();
-        Some((configs, node.gate.clone(), node.net_events()))
+
+        // This begins before the network layer listens.
+        node.begin_holding_back();
+        Some((configs, GateWithFarewells::of(node), node.net_events()))
     });
     // There is no account, or the network layer runs already.
     let Some((configs, gate, events)) = network_parts.await? else {

@@ -9,6 +9,7 @@ mod lost_edits;
 mod make;
 mod other_files;
 mod people;
+mod recipients;
 mod restore;
 
 use std::io::ErrorKind;
@@ -20,6 +21,8 @@ pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
 #[doc(hidden)]
 pub use make::{Recovered, make_and_recover};
 pub use other_files::RESTORED_RECORD;
+#[doc(hidden)]
+pub use recipients::recipients_of;
 pub(crate) use restore::refuse_unfinished_restore;
 pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};
 

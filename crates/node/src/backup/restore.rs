@@ -21,6 +21,7 @@ use crate::custody::further::remember_restored_backup;
 use crate::household::{CoveredPerson, FIRST_PASSWORD, siblings_of};
 use crate::integrity::albums_in_use;
 use crate::run::rfc3339;
+use crate::shut_out::note_restore;
 use crate::{explain_home_error, explain_read_error, fsck, incarnation};
 
 /// The file that marks an unfinished restore. It holds the backup's mark.
@@ -207,7 +208,11 @@ fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Re
     let (db, _) = Db::open(home).map_err(|error| error.failure())?;
     // The old home may have written on. The new file may even have its disk and inode, and so not look like a copy.
     incarnation::forget(&db).map_err(|error| error.failure())?;
-    report.albums = db.albums().map_err(explain_read_error)?.len() as u64;
+
+    let albums = db.albums().map_err(explain_read_error)?;
+    report.albums = albums.len() as u64;
+    note_restore(&db, albums.into_iter().map(AlbumId).collect()).map_err(|error| error.failure())?;
+
     let files = [
         (SETTINGS, SETTINGS_IN_HOME),
         (HISTORY, HISTORY),

@@ -150,6 +150,23 @@ pub fn check_may_answer(
     if album.role_of(own_user) < needed_role { Err(CannotAnswer::AnswererMayNot) } else { Ok(()) }
 }
 
+impl crate::run::Snapshot {
+    /// As [`check_may_answer`] for this home's user, with all that is known here of who is shut out.
+    pub(crate) fn check_may_answer(
+        &self,
+        invite: &Invite,
+        inviter: &Certificate,
+        album: &Album,
+    ) -> Result<(), CannotAnswer> {
+        let Some(own_user) = self.user().filter(|_| !self.engine.is_excluded_from(album.id())) else {
+            return Err(CannotAnswer::AnswererMayNot);
+        };
+        check_may_answer(invite, inviter, album, &own_user, crate::run::clock_ms())?;
+
+        if self.is_shut_out(album.id(), inviter) { Err(CannotAnswer::InviterMayNot) } else { Ok(()) }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use crdt::fact::Fact;

@@ -75,7 +75,7 @@ impl Node {
             let certificate = Certificate { root: intro.root, device: intro.device, sig: intro.cert };
             let (user, device) = (intro.user(), intro.device);
             let is_members_device = self.engine.album(&album).is_some_and(|album| {
-                album.role_of(&user) > Role::None && !album.device_revoked(&user, &device)
+                album.role_of(&user) > Role::None && !self.is_device_revoked(&user, &device)
             });
             let is_new = Some(device) != self.device() && !self.known_devices.contains_key(&device);
             if is_members_device && is_new {

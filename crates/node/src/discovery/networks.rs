@@ -117,6 +117,7 @@ impl Node {
         self.internet.on_network_change();
         // The connection to the central server is made anew, unless the settings choose one on this machine.
         self.readable.central.on_network_change(&self.readable.config.central);
+        self.begin_holding_back();
     }
 }
 

@@ -81,7 +81,7 @@ impl OneAlbum {
         album.entry_refs().all(|entry| {
             let crdt::Outline { file, media, .. } = entry.outline();
             let has_revoked_holder =
-                custody.holders(&file).any(|home| node.left_out.revokes(&home.user, &home.device));
+                custody.holders(&file).any(|home| node.is_device_revoked(&home.user, &home.device));
             let has_place = match self.usage {
                 AlbumUse::ReadsFiles => node.engine.is_here(&file),
                 // An entry without a media type was added without a file.

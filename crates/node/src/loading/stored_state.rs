@@ -4,7 +4,6 @@
 //! skipped; an error of the database itself stops the start.
 
 use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
-use crdt::keys::Revocation;
 use engine::Event;
 use messages::{Code, Failure};
 
@@ -71,17 +70,16 @@ impl Node {
         Ok(())
     }
 
-    /// The members' devices with their addresses, and the devices that were revoked.
+    /// The members' devices with their addresses, and who is shut out.
     fn load_devices(&mut self) -> Result<(), Failure> {
         let known_devices = self.read_space("devices")?.into_iter().filter_map(|(key, value)| {
             Some((PublicKey(key.try_into().ok()?), serde_json::from_slice(&value).ok()?))
         });
         self.known_devices = known_devices.collect();
-        for (_, value) in self.read_space("revoked")? {
-            if let Some(revocation) = serde_json::from_slice(&value).ok().filter(Revocation::is_valid) {
-                self.enforce_revocation(revocation);
-            }
-        }
+
+        self.shut_out = crate::shut_out::ShutOut::load(self.db()).map_err(explain_read_error)?;
+        self.list_own_revocations();
+        self.gate_changed();
         Ok(())
     }
 

@@ -98,7 +98,7 @@ impl Stubs {
         self.albums.contains_key(album)
     }
 
-    pub(super) fn revokes(&self, user: &UserId, device: &PublicKey) -> bool {
+    fn revokes(&self, user: &UserId, device: &PublicKey) -> bool {
         self.albums.values().any(|stub| stub.revoked.contains(&(*user, *device)))
     }
 }

@@ -180,6 +180,11 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact
         record.update(findings, clock_ms());
         store_record(node, id);
     }
+
+    // A command may read ops before they are durable. They then count as tested, and wake nobody when they are.
+    if record_of(node, id).is_due(Channel::News) {
+        node.overruled.wake.notify_one();
+    }
     if !is_current {
         // Somebody may have turned a version meanwhile, and a later note would replace that.
         node.overruled.read_soon(id);

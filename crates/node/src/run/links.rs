@@ -17,11 +17,12 @@ use net::Net;
 use net::Policy as _;
 use tokio::sync::mpsc;
 
-use super::Node;
+use super::{Awaited, Node};
 use crate::albums::telling;
 use crate::copied_home::LinkEnd;
 use crate::custody::further::told_vaults;
 use crate::find::sharing;
+use crate::shut_out::exchange;
 use crate::stage::Stages;
 use crate::{computers, devices, news, purge, returning, version_audit};
 
@@ -34,8 +35,12 @@ impl Node {
     pub fn connect_bus(&mut self, net: Net) {
         let (publisher, mut unsent_messages) = mpsc::channel::<(AlbumId, Vec<u8>)>(UNSENT_MESSAGES_MAX);
         let bus = net.clone();
+        let mut awaited = self.holding_back.subscribe();
         platform::tasks::spawn(async move {
             while let Some((album, payload)) = unsent_messages.recv().await {
+                // This fails only when the node ends.
+                let _ = awaited.wait_for(|awaited| *awaited == Awaited::Nothing).await;
+
                 if let Err(error) = bus.publish(album, payload).await {
                     tracing::debug!("publish: {error}");
                 }
@@ -49,6 +54,15 @@ impl Node {
 
     /// Handles one event of `net`. What concerns albums goes on to the engine.
     pub(super) fn on_net(&mut self, event: net::Event) {
+        if let net::Event::Request { peer, body, .. } = &event
+            && !exchange::is_request(body)
+        {
+            if self.holding_back.awaited() != Awaited::Nothing {
+                return self.holding_back.put_off(event);
+            }
+            exchange::on_request(self, *peer, body);
+        }
+
         match event {
             net::Event::LinkUp { peer, certificate, address, dialled, hello } => {
                 self.refusals.reset_faults(peer);
@@ -69,7 +83,11 @@ impl Node {
                 }
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 crate::keep::housemates::look_up(self);
+                if devices::takes_proofs(&hello) {
+                    exchange::on_link_up(self, peer, certificate.user());
+                }
                 self.feed(Event::Linked { peer, certificate, traits });
+                self.access_changes.notify_one();
                 telling::on_link_up(self, peer, &hello);
                 returning::on_link_up(self, peer, &hello);
                 self.purging.on_link_up(peer, &hello);
@@ -97,6 +115,9 @@ impl Node {
             }
             net::Event::Gossip { topic, from, payload } => {
                 self.feed(Event::Gossip { album: topic, from, payload })
+            }
+            net::Event::Request { peer, body, reply } if exchange::is_request(&body) => {
+                exchange::answer(self, peer, &body, reply);
             }
             net::Event::Request { peer, body, reply } if telling::is_request(&body) => {
                 telling::answer(self, peer, &body, reply);
@@ -136,6 +157,8 @@ impl Node {
     /// Forgets what holds only as long as a device is linked.
     fn forget_link(&mut self, peer: PublicKey) {
         self.note_ended_link(peer);
+        self.note_what_links_show();
+        exchange::on_link_down(self, &peer);
         self.response_times.remove(&peer);
         self.known_helpers.remove_linked(&peer);
         self.remove_from_stages(peer);
@@ -155,13 +178,15 @@ impl Node {
     /// Called when members may have changed: renews the rules on who may connect (the gate), subscribes to the live messages of
     /// the albums that are here, and dials known devices.
     pub fn access_changed(&mut self) {
-        self.gate.set_access(self.access_of_home());
-        self.gate.set_own_user(self.user());
+        self.gate_changed();
+        self.access_changes.notify_one();
         telling::tell_changes(self);
         self.update_names();
         self.handle.successions.wake();
         self.update_stage_members();
-        let albums_here: BTreeSet<AlbumId> = self.engine.all_albums().map(crdt::Album::id).collect();
+
+        let mut albums_here: BTreeSet<AlbumId> = self.engine.all_albums().map(crdt::Album::id).collect();
+        albums_here.retain(|album| !self.engine.is_excluded_from(*album));
         if let Some(net) = &self.net {
             for album in albums_here.difference(&self.subscribed_albums) {
                 net.subscribe(*album);
@@ -174,6 +199,13 @@ impl Node {
         self.subscribed_albums = if self.net.is_some() { albums_here } else { BTreeSet::new() };
         self.central.request_update();
         self.dial_known_devices();
+    }
+
+    /// The first step of [`Node::access_changed`]: renews the rules of the gate and the exclusions of the engine.
+    pub(crate) fn gate_changed(&mut self) {
+        let access = self.renew_exclusions(self.access_of_home());
+        self.gate.set_access(access);
+        self.gate.set_own_user(self.user());
     }
 
     /// Called at a logout: stops sending live messages, forgets all links, and returns `net` for the caller to shut down. If `net`

@@ -18,6 +18,7 @@ mod clock;
 pub(crate) mod disk_failure_tests;
 mod forwarded;
 mod handle;
+mod holding_back;
 mod large_edit;
 mod links;
 mod origin;
@@ -46,6 +47,7 @@ use crate::{albums, blobs, disk_room, news, swarm, version_audit};
 pub use beat::{BEAT, sleep_to_beat};
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
+pub(crate) use holding_back::Awaited;
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
 pub(crate) use origin::BACKGROUND_SPACE;
 pub use origin::Origin;
@@ -146,6 +148,7 @@ impl Node {
 
     async fn end(&mut self) {
         crate::keep::store_receipts(self, true);
+        self.note_what_links_show();
         if let Some(net) = self.net.take() {
             net.shutdown().await;
         }

@@ -4,6 +4,7 @@
 //! must take back only what a person did. It only looks at this device's commands, so a mark in the local database is enough.
 //! Commands of older programs have no mark.
 
+use crdt::fact::Fact;
 use crdt::id::{AlbumId, HeaderHash};
 use crdt::{Draft, Revision};
 use engine::{EditError, Written};
@@ -38,6 +39,14 @@ impl Node {
     ) -> Result<Written, EditError> {
         let now = self.now();
         let written = self.engine.write(now, album, draft)?;
+
+        let role_changed_at = draft.facts.iter().find_map(|fact| match fact {
+            Fact::Grant { at, .. } | Fact::Role { at, .. } => Some(*at),
+            _ => None,
+        });
+        if let Some(at_ms) = role_changed_at {
+            self.note_own_role_change(album, at_ms);
+        }
 
         self.note_origin(origin, album, written.command);
         Ok(written)

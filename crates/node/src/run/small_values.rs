@@ -34,6 +34,11 @@ impl Node {
     /// Waits until the database has stored or refused what is queued. Dropping the database would wait too, but a background
     /// task may still hold it when the process exits.
     pub(super) async fn finish_writes(&mut self) {
+        let _ = self.queued_writes().await;
+    }
+
+    /// Completes when the database has stored or refused what is queued now.
+    pub(crate) fn queued_writes(&self) -> tokio::sync::oneshot::Receiver<()> {
         let (sender, finished) = tokio::sync::oneshot::channel();
         let tell_of_end = move |_outcome: Result<(), CommitError>| {
             let _ = sender.send(());
@@ -41,7 +46,7 @@ impl Node {
 
         // Batches are stored in order, and an empty one writes nothing to the disk.
         self.db.commit(Vec::new(), Box::new(tell_of_end));
-        let _ = finished.await;
+        finished
     }
 
     /// Writes without waiting. If that fails, the log says "cannot", then `purpose`.

@@ -19,6 +19,7 @@ use net::{Net, Responder};
 use store::{Blobs, Db, Home};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
+use super::holding_back::HoldingBack;
 use super::standstill::Standstill;
 use super::{Handle, Input};
 use crate::account::Account;
@@ -43,6 +44,7 @@ use crate::news::ToldMembership;
 use crate::purge::Purging;
 use crate::refused::Refusals;
 use crate::returning::AlbumSources;
+use crate::shut_out::ShutOut;
 use crate::small_blobs::SmallBlobs;
 use crate::stacks::LastStacks;
 use crate::stage::Stages;
@@ -94,7 +96,7 @@ pub struct Snapshot {
     pub known_devices: BTreeMap<PublicKey, KnownDevice>,
     /// Which user is shown by the plain name, if several have the same name.
     pub name_owners: NameOwners,
-    /// By device, the messages with which users' root keys have revoked them.
+    /// By device, the messages with which this user's root key has revoked them. [`Snapshot::is_device_revoked`] knows more.
     pub revocations: BTreeMap<PublicKey, Revocation>,
     pub blocked_devices: BTreeSet<PublicKey>,
     /// For each album, how many of its ops had arrived when a person at a prompt last looked.
@@ -118,6 +120,8 @@ pub struct Snapshot {
     pub(crate) housemates: Housemates,
     /// The devices that have joined the account without a code from here.
     pub(crate) new_devices: NewDevices,
+    /// The revocations and removals that are known here.
+    pub(crate) shut_out: ShutOut,
 }
 
 /// Everything that a node has. Only its loop accesses it. The fields and methods of [`Snapshot`] are reached by dereferencing.
@@ -133,6 +137,11 @@ pub struct Node {
     /// For each linked peer, how long its last answers took to begin.
     pub response_times: BTreeMap<PublicKey, VecDeque<Duration>>,
     pub(crate) standstill: Standstill,
+    /// Makes peers wait until this computer has asked who was shut out while it was away.
+    pub(crate) holding_back: HoldingBack,
+    pub(crate) shut_out_partners: crate::shut_out::exchange::Partners,
+    /// Notified when members or links may have changed.
+    pub(crate) access_changes: Arc<tokio::sync::Notify>,
     pub(crate) own_computers: crate::albums::telling::OwnComputers,
     /// Notices when a copy of a home runs beside it. Then links only replace each other, which is no news.
     pub(super) copied_homes: CopiedHomes,
@@ -277,6 +286,7 @@ impl Node {
             keep: Keep::default(),
             housemates: Housemates::default(),
             new_devices: NewDevices::default(),
+            shut_out: ShutOut::default(),
         };
 
         let node = Self::with_idle_loop(readable, net_events_sender, peer_inputs_sender);
@@ -292,6 +302,9 @@ impl Node {
         Self {
             readable,
             is_incarnation_on_disk: true,
+            holding_back: HoldingBack::default(),
+            shut_out_partners: Default::default(),
+            access_changes: Arc::default(),
             own_computers: Default::default(),
             net: None,
             rate_limits: net::RateLimits::default(),
@@ -362,6 +375,7 @@ impl Node {
             keep: self.keep.clone(),
             housemates: self.housemates.clone(),
             new_devices: self.new_devices.clone(),
+            shut_out: self.shut_out.clone(),
         }
     }
 }

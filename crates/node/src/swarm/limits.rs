@@ -80,7 +80,9 @@ mod tests {
                 album.author(&owner, Draft { facts: vec![grant(user)], removes: Vec::new() }).unwrap();
             }
             assert_eq!(album.members().count(), expected);
-            assert!(crate::central::sign_list(&album, &device).text.len() <= LIST_BYTES_MAX);
+            assert!(
+                crate::central::sign_list(&album, &Default::default(), &device).text.len() <= LIST_BYTES_MAX
+            );
             let refusal = require_room_for_member(&album, Some((users.next().unwrap(), &name))).unwrap_err();
             assert!(refusal.code == Code::TooLarge && refusal.message.contains(&expected.to_string()));
             assert!(require_room_for_member(&album, Some((owner.user(), &name))).is_ok());

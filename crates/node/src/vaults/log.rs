@@ -63,9 +63,6 @@ fn known_certificates(node: &Node, album: AlbumId) -> Vec<Certificate> {
     let archives: Vec<_> = node.archives_of(album).iter().filter_map(|id| node.engine.album(id)).collect();
 
     known.extend(archives.iter().flat_map(|archive| archive.certificates()));
-    known.retain(|device| {
-        archives.iter().all(|archive| !archive.device_revoked(&device.user(), &device.device))
-    });
     known
 }
 
@@ -231,6 +228,15 @@ impl Vault {
     }
 
     pub(super) async fn read_log(&self) -> Result<()> {
+        if self.handle.with(|node| node.is_revoked()).await? {
+            let message = "this device was revoked, so it no longer uses the vault";
+            return Err(Failure::new(
+                Code::Denied,
+                message,
+                "its albums stay here to be read; /export saves them",
+            ));
+        }
+
         let store = self.store()?;
         self.list_log(&store).await?;
         let root = lock(&self.handle.vaults.0).root.clone();
@@ -346,9 +352,13 @@ impl Vault {
     /// Writes all that the log lacks. Returns whether this device is a member's.
     pub(super) async fn write_log(&self) -> Result<bool> {
         let (me, mut has_written) = (self.me().await?, false);
+        self.handle.wait_for_news_from_central().await;
+
         loop {
             let id = self.album;
-            let known = self.handle.with(move |node| known_certificates(node, id)).await?;
+            let read_readers =
+                move |node: &mut Node| (known_certificates(node, id), node.engine.exclusions().clone());
+            let (known, exclusions) = self.handle.with(read_readers).await?;
             let (certificate, now) = (me.author.certificate.clone(), clock_ms());
             let claim =
                 self.link_key().map(|key| Claim::new(&key, self.album, &certificate, me.name.clone()));
@@ -357,7 +367,16 @@ impl Vault {
             });
             let (album, catalog, news) = copied.await?;
             let plan = blocking(move || {
-                let (all, is_member) = (links_of(&album), vault::is_member(&album, &certificate));
+                let is_shut_out = |device: &Certificate| exclusions.covers(id, device.user(), device.device);
+                let is_member = vault::is_member(&album, &certificate);
+
+                // Whoever has made a link or has come in by it can read by its key.
+                let mut all = links_of(&album);
+                all.retain(|link| {
+                    let has_paused_guest =
+                        link.users.iter().any(|user| exclusions.members.contains(&(id, *user)));
+                    link.state != LinkState::Open || !(has_paused_guest || is_shut_out(&link.stated.author))
+                });
                 let keys = |states: &[LinkState]| {
                     all.iter()
                         .filter(|it| states.contains(&it.state) && now < it.stated.fact.until)
@@ -369,8 +388,13 @@ impl Vault {
                 let writer =
                     Writer { certificate, known, links, ended_links, claim, now, merge_at: vault::MERGE_AT };
 
+                // A device that is shut out itself would seal the file for everybody else, and write it again and again.
+                if is_shut_out(&writer.certificate) {
+                    return (None, false, news);
+                }
+
                 let survey = Survey::new(&catalog, &album);
-                let draft = survey.next_log(&album, &writer, &news);
+                let draft = survey.next_log_without(&album, &writer, &news, &is_shut_out);
                 (draft.or_else(|| survey.next_removal_notice(&album, &writer.certificate)), is_member, news)
             });
             let (draft, is_member, told) = plan.await;

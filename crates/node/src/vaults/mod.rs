@@ -100,6 +100,7 @@ struct Shared {
     key_updates: Arc<tokio::sync::Mutex<BTreeMap<VaultId, household_keys::LastUpdate>>>,
     key_failures: BTreeMap<VaultId, Failure>,
     searches: own_albums::Searches,
+    has_started: bool,
     has_ended: bool,
 }
 
@@ -175,6 +176,12 @@ impl Vaults {
     /// All vaults that this machine uses.
     pub fn all(&self) -> Vec<Arc<Vault>> {
         lock(&self.0).running.values().map(|(vault, _)| vault.clone()).collect()
+    }
+
+    /// Whether the vaults have started, and each has told what was new at `since_ms`.
+    pub(crate) fn are_read_lately(&self, since_ms: u64) -> bool {
+        let has_started = lock(&self.0).has_started;
+        has_started && self.all().iter().all(|vault| vault.is_read_lately(since_ms))
     }
 
     /// The vaults of an album that this machine uses.
@@ -364,6 +371,7 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     let running = Running(handle);
     spare_settings::update(&running.0, None).await;
     refresh(&running.0).await?;
+    lock(&running.0.vaults.0).has_started = true;
     Ok(async move {
         while refresh(&running.0).await.is_ok() {
             crate::run::rest::sleep_or_rest(4 * TICK).await;

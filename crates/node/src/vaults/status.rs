@@ -234,6 +234,16 @@ impl Vault {
         state.progress.read_at.is_some() && !state.progress.is_away && !has_unreadable_files
     }
 
+    /// Whether it was read in full, and the album has every op of it.
+    pub(crate) fn has_given_all_ops(&self, album: &crdt::Album) -> bool {
+        if !self.is_read_in_full() {
+            return false;
+        }
+
+        let catalog = &self.state().catalog;
+        catalog.present().next().is_some() && catalog.unread(album).is_empty()
+    }
+
     /// How many of its log files are whole, but were not written for this machine.
     pub fn closed_count(&self) -> u64 {
         self.state().closed_count()

@@ -111,10 +111,15 @@ impl Vault {
         };
         let (survey, files, lacking, lost, lacks_ops, basis) = blocking(compare).await;
 
-        let visitors: Vec<_> = survey.visits.values().map(|visit| (visit.by.clone(), visit.at)).collect();
+        let visitors: Vec<_> = survey.visits.values().cloned().collect();
+        let id = self.album;
         self.handle.enqueue(move |node| {
-            for (certificate, visit_ms) in visitors {
-                node.learn_vault_visitor(certificate, visit_ms);
+            let own_heads = node.engine.album(&id).map(crdt::Album::heads_root);
+            for visit in visitors {
+                if Some(visit.heads) == own_heads {
+                    node.note_equal_in_vault(id, visit.by.device);
+                }
+                node.learn_vault_visitor(visit.by, visit.at);
             }
         });
 

@@ -31,6 +31,8 @@ use crate::run::{Handle, clock_ms};
 const DORMANT_TICKS: u32 = 8;
 /// Some rules go by the clock, so all is looked at this often.
 const LOOK_MS: u64 = 60 * 60_000;
+/// A log that was read so long ago at most counts as current.
+const LATELY_MS: u64 = 60_000;
 /// After this time no further pack is begun, so that what was sent is logged, and what is urgent gets its turn.
 pub(super) const ROUND: Duration = Duration::from_secs(5);
 /// Packs under way in one direction on a quick line. On a slow one it is one, so that little is lost when the lid closes.
@@ -170,6 +172,16 @@ impl Vault {
     /// The album that it holds.
     pub fn album(&self) -> AlbumId {
         self.album
+    }
+
+    /// Whether it has nothing to tell that is worth waiting for: it was read a moment ago, has been tried since `since_ms`, or is
+    /// visited too seldom.
+    pub(super) fn is_read_lately(&self, since_ms: u64) -> bool {
+        let progress = &self.state().progress;
+
+        progress.pace != Pace::Active
+            || progress.tried_at >= since_ms
+            || progress.read_at.is_some_and(|at| at + LATELY_MS >= since_ms)
     }
 
     pub(super) fn set_pace(&self, pace: Pace) {

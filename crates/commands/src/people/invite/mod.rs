@@ -265,6 +265,7 @@ fn seal_invite(
     let signed = invite.sign(&identity.device, &identity.certificate);
     let known_devices = node.known_devices.values().map(|known| known.certificate.clone());
     let other_devices = listed_devices.into_iter().chain(known_devices);
+    let other_devices = other_devices.filter(|certificate| !node.is_shut_out(album_id, certificate));
     let devices = devices_that_may_answer(album, role, &identity.certificate, other_devices);
     let boxes = devices.into_iter().filter_map(|device| {
         let sealed = Bytes(signed.seal(&device)?);
@@ -298,10 +299,8 @@ fn devices_that_may_answer(
 ) -> Vec<PublicKey> {
     let may_answer =
         |cert: &Certificate| cert.is_valid() && album.role_of(&cert.user()) >= role_needed_to_give(role);
-    let revoked: Vec<(UserId, PublicKey)> = album.revoked_devices().collect();
     let other_devices: BTreeMap<PublicKey, Certificate> = other_devices
         .filter(|cert| cert.device != own_certificate.device && may_answer(cert))
-        .filter(|cert| !revoked.contains(&(cert.user(), cert.device)))
         .map(|cert| (cert.device, cert))
         .collect();
     let mut other_devices: Vec<Certificate> = other_devices.into_values().collect();

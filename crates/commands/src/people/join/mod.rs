@@ -32,7 +32,7 @@ use crate::account::new_device::RecoveredAccount;
 use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
 use crate::account::{CENTRAL_WAIT, Session};
-use crate::albums::entering::{ENTER_WAIT, next_steps, open_album};
+use crate::albums::entering::{ENTER_WAIT, next_steps, open_album, wait_until_readmitted};
 use crate::arguments::when;
 use crate::common::codes;
 use crate::prelude::*;
@@ -362,20 +362,33 @@ async fn enter_offered_album(
     let note_as_entered = move |node: &mut Node| {
         node.allow_internet_search();
         node.enter_album(id);
+        node.forget_own_removal(id);
     };
     node.with(note_as_entered).await?;
-    let entered = open_album(node, id, &offer.name, Instant::now() + ENTER_WAIT).await?;
-    let role = Role::try_from(entered.role.clone()).unwrap_or(Role::None);
+    let deadline = Instant::now() + ENTER_WAIT;
+    let entered = open_album(node, id, &offer.name, deadline).await?;
+
+    // An older program accepts the code of a member who has used it before and was removed since. Then no member answers.
+    wait_until_readmitted(node, id, deadline).await?;
+    let read_role = move |node: &mut Node| {
+        let album = album_here(node, node.followed(id))?;
+        if node.uninvited(album).is_some() {
+            return Err(refusal("denied", "you were removed after you had joined with this code"));
+        }
+        Ok(node.my_role(album))
+    };
+    let role = node.with(read_role).await??;
     if role == Role::None {
         return Err(refusal("denied", "the album does not know you"));
     }
+
     let inviter = node.with(move |node| node.display_name(&user_id(&offer.by.root), offer.by.name));
     Ok(JoinedAlbum {
         album: entered.album,
         album_id: entered.album_id,
         owner: entered.owner,
         by: inviter.await?,
-        role: entered.role,
+        role: role.to_string(),
         members: entered.members,
         images: entered.images,
         session,

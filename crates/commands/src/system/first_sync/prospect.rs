@@ -32,7 +32,7 @@ pub(super) enum Prospect {
 impl Prospect {
     pub(super) fn of(node: &Node, album: &Album) -> Self {
         let receptions = node.engine.receptions(&album.id());
-        if receptions.contains(&Reception::UnderWay) {
+        if receptions.contains(&Reception::UnderWay) || node.awaits_verdicts() {
             return Prospect::Changes;
         }
 
@@ -78,7 +78,8 @@ pub(super) fn other_devices(node: &Snapshot, album: &Album) -> Vec<PublicKey> {
     let mut devices = Vec::new();
     for (device, known) in &node.known_devices {
         let user = known.certificate.user();
-        let is_members = album.role_of(&user) > Role::None && !album.device_revoked(&user, device);
+        let is_members =
+            album.role_of(&user) > Role::None && !node.is_shut_out(album.id(), &known.certificate);
         if is_members && Some(*device) != node.device() {
             devices.push(*device);
         }

@@ -1,9 +1,10 @@
 //! Answers "are my photos safe?" for the whole library. `safety` counts where the photos are, and `jobs` says how the background
 //! jobs are doing. `cautions` has the warnings, and `people` asks the household. `further` looks into backups and exported trees,
-//! and `absent_disks` decides which disk may stay in its drawer.
+//! and `absent_disks` decides which disk may stay in its drawer. `access` says who is shut out.
 //! `status` shows all of that; the gallery asks for them by [`Health`].
 
 mod absent_disks;
+pub(crate) mod access;
 pub(crate) mod cautions;
 mod further;
 pub(crate) mod jobs;
@@ -12,6 +13,7 @@ pub(crate) mod safety;
 
 use node::jobs::{Job, JobHealth};
 
+use self::access::AccessReport;
 pub use self::jobs::JobStatus;
 use crate::albums::succession_texts::SuccessionNote;
 use crate::common::absent_albums::{self, AbsentAlbum};
@@ -54,6 +56,9 @@ pub(crate) struct HealthKeys {
     /// How many stored files no album lists, since the database may have lost edits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted_files: Option<u64>,
+    /// Removals and revocations, and where they have not taken effect.
+    #[serde(skip_serializing_if = "AccessReport::is_empty")]
+    pub access: AccessReport,
 }
 
 impl ReplyKeys for HealthKeys {}
@@ -74,8 +79,15 @@ impl Command for Health {
 
         let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
         let unlisted_files = Some(node::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
-        let keys =
-            HealthKeys { cautions, missing_albums, further_copies, unlisted_files, ..HealthKeys::default() };
+        let access = node.read_snapshot(AccessReport::of).await?;
+        let keys = HealthKeys {
+            cautions,
+            missing_albums,
+            further_copies,
+            unlisted_files,
+            access,
+            ..HealthKeys::default()
+        };
         Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
     }
 }
@@ -99,6 +111,7 @@ impl LibraryHealth {
             rows.push(("to fix", group.fix()));
         }
 
+        rows.extend(keys.access.rows());
         rows.extend(cautions::rows(&keys.cautions));
         for note in &keys.successions {
             rows.push(("heirs", shorten(&note.text, 2 * REASON_COLUMNS)));

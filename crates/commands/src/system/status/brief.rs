@@ -28,7 +28,7 @@ pub(super) fn page(state: &NodeState, mut keys: StatusKeys, paint: Paint) -> Pag
     let has_nothing_to_send =
         state.to_send.is_some_and(|unsent| unsent.bytes == 0) || keys.is_unsent_declined;
     let is_detail = |label: &str| match label {
-        "peers" | "on disk" | "address" | "replication" | "process" => true,
+        "peers" | "on disk" | "address" | "replication" | "process" | "shut out" => true,
         "home" => state.user.is_some(),
         "central" => state.central != "down",
         "to download" => state.pending_images == 0 && state.pending_bytes == 0,

@@ -27,6 +27,7 @@ use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::{self, WaitingPhotos};
 use crate::selection::twins::LaterTwins;
+use crate::system::health::access::AccessReport;
 use crate::system::health::safety::SafetyCount;
 use crate::system::health::{HealthKeys, JobStatus, LibraryHealth, RiskKind, Safety, cautions, jobs};
 use crate::system::notices::alarms;
@@ -362,7 +363,7 @@ impl Status {
             NodeState {
                 user: account.map(|account| account.name.clone()),
                 album: album.map(|album| album.name().to_owned()),
-                role: album.map(|album| node.my_role(album).to_string()),
+                role: album.map(|album| rights::shown_role(node, album).to_string()),
                 peers: node.engine.linked().count() as u64,
                 pending_bytes: missing.bytes,
                 pending_images: missing.images,
@@ -413,6 +414,7 @@ impl Status {
             missing_albums,
             further_copies,
             unlisted_files,
+            access: node.read_snapshot(AccessReport::of).await?,
         };
         Box::pin(health.add_household(node)).await;
 

@@ -24,6 +24,7 @@ mod overruled;
 mod people;
 mod purge;
 mod sharing;
+mod shut_out;
 mod stage;
 mod succession;
 mod vaults;
@@ -686,6 +687,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(codes::replies());
     all.extend(files::replies());
     all.extend(find::replies());
+    all.extend(shut_out::replies(&all));
     all
 }
 

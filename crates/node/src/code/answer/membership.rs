@@ -13,7 +13,7 @@ use crdt::keys::Certificate;
 use messages::Failure;
 
 use crate::code::exchange::Claim;
-use crate::code::invite::{Invite, check_may_answer};
+use crate::code::invite::Invite;
 use crate::code::seats;
 use crate::run::{Durable, Handle, Node, Origin, clock_ms};
 use crate::{central as node_central, news, reach};
@@ -89,13 +89,13 @@ pub fn grant_membership(
     name: String,
 ) -> Result<Option<Durable>, JoinRefusal> {
     let denied = |why: &str| Err(("denied", why.to_owned()));
-    let (Some(own_user), Some(album)) = (node.user(), node.engine.album(&invite.album)) else {
+    let Some(album) = node.engine.album(&invite.album) else {
         return denied("that device does not have the album yet");
     };
     if album.is_deleted() {
         return denied("its owner has deleted the album");
     }
-    if let Err(why) = check_may_answer(invite, inviter, album, &own_user, clock_ms()) {
+    if let Err(why) = node.check_may_answer(invite, inviter, album) {
         return denied(&why.to_string());
     }
     if crdt::name::user_name(&name).ok().as_deref() != Some(&name) {
@@ -106,7 +106,12 @@ pub fn grant_membership(
     if !has_joined && free_seat.is_none() {
         return denied("the code was used by another");
     }
-    if has_joined || album.role_of(&user) >= invite.role {
+
+    let role = if node.is_paused(invite.album, user) { Role::None } else { album.role_of(&user) };
+    if has_joined && role == Role::None {
+        return denied("you were removed after you had joined with this code");
+    }
+    if has_joined || role >= invite.role {
         return Ok(None);
     }
     crate::swarm::require_room_for_member(album, Some((user, &name))).map_err(|it| ("denied", it.message))?;

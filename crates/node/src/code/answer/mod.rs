@@ -19,7 +19,7 @@ use central::{Client, Push};
 use crdt::id::Digest;
 
 use super::exchange::{AlbumOffer, Answer, CodeTarget, Person, Responder};
-use super::invite::{CannotAnswer, SignedInvite, check_may_answer};
+use super::invite::{CannotAnswer, SignedInvite};
 use super::invite_words::SpokenCode;
 use super::{MessageError, device, seats};
 use crate::run::{Handle, Node, clock_ms, rfc3339};
@@ -136,9 +136,8 @@ fn prepare_answer(
         }
     };
     let inviter = signed.cert;
-    let own_user = identity.certificate.user();
     let album = node.engine.album(&invite.album)?;
-    if let Err(why) = check_may_answer(&invite, &inviter, album, &own_user, clock_ms()) {
+    if let Err(why) = node.check_may_answer(&invite, &inviter, album) {
         tracing::info!(number, "a knock is not answered: {why}");
         if matches!(why, CannotAnswer::Expired) && node.codes.note_late_knock(invite.id) {
             warn_of_clock(node, number);

@@ -74,8 +74,7 @@ pub(super) fn is_other_own_computer(node: &Snapshot, device: &PublicKey) -> bool
 
     Some(user) == node.user()
         && computers::tag_of_device(known) != Some(computers::tag_of_this_computer())
-        && !node.revocations.contains_key(device)
-        && !node.is_revoked_in_any_album(&user, device)
+        && !node.is_device_revoked(&user, device)
 }
 
 /// Begins to ask a device, if it is one of the user's and its program knows the request.

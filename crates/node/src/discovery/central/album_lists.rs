@@ -5,8 +5,11 @@
 //! (second half). The central may lie, so a list that comes from it counts only with a valid signature.
 //!
 //! A curator with a changed program can write a list that no later one replaces. The list is only a cache: roles come from the ops.
+//! It can pause a member whom it lacks, which `shut_out` decides.
 
-use central::proto::{AlbumList, Genesis, Member};
+use std::collections::{BTreeMap, BTreeSet};
+
+use central::proto::{AlbumEntry, AlbumList, Genesis, Member};
 use central::{Client, ClientError};
 use crdt::Album;
 use crdt::fact::Role;
@@ -15,10 +18,12 @@ use crdt::keys::{Domain, KeyPair};
 use messages::News;
 
 use super::Identity;
+use super::own_devices::take_central_revocations;
 use crate::common::ListedAlbum;
 use crate::news;
 use crate::news::ToldMembership;
 use crate::run::{Handle, Node};
+use crate::shut_out::{ListToSend, MemberList};
 
 /// The members' roles, as albums and as the central's protocol name them.
 const ROLES: [(Role, central::proto::Role); 4] = [
@@ -28,32 +33,45 @@ const ROLES: [(Role, central::proto::Role); 4] = [
     (Role::Owner, central::proto::Role::Owner),
 ];
 
-/// Sends the central an album's member list, if the album is here.
+/// Sends the central an album's member list, if the album is here and the central does not know more. Returns whether the central
+/// has the list now.
 pub(super) async fn send_member_list(
     handle: &Handle,
     client: &Client,
     identity: &Identity,
     album: AlbumId,
-) -> Result<(), ClientError> {
+) -> Result<bool, ClientError> {
     let device = identity.device.clone();
-    let list = handle.with(move |node| Some(sign_list(node.engine.album(&album)?, &device)));
-    if let Ok(Some(list)) = list.await {
-        send_list(client, &list, identity).await?;
-    }
-    Ok(())
+    let prepare = move |node: &mut Node| {
+        let album = node.engine.album(&album)?;
+        let to_send = node.list_to_send(album)?;
+        Some((sign_list(album, &to_send, &device), to_send.announces))
+    };
+    let Ok(Some((list, announces))) = handle.with(prepare).await else { return Ok(false) };
+
+    let is_stored = send_list(client, &list, identity).await?;
+
+    // The lists of further centrals are not read, so only the node's own one settles an announcement.
+    let address = client.address().to_owned();
+    let note = move |node: &mut Node| {
+        if is_stored && node.central.client.as_ref().is_some_and(|own| own.address() == address) {
+            node.note_list_stored(album, list.lamport, announces);
+        }
+    };
+    let _ = handle.with(note).await;
+    Ok(is_stored)
 }
 
 /// Sends the central an album's member list now. Returns whether the central has it.
 pub async fn announce_members(handle: &Handle, album: AlbumId) -> bool {
-    let parts = handle.with(move |node| {
-        let identity = node.identity()?;
-        let list = sign_list(node.engine.album(&album)?, &identity.device);
-        Some((node.central.client.clone()?, identity, list))
-    });
-    match parts.await {
-        Ok(Some((client, identity, list))) => send_list(&client, &list, &identity).await.unwrap_or(false),
-        _ => false,
-    }
+    let parts = handle.with(|node| node.central.client.clone().zip(node.identity()));
+    let Ok(Some((client, identity))) = parts.await else { return false };
+
+    let announce = async {
+        read_lists(handle, &client, &identity.certificate.user()).await?;
+        send_member_list(handle, &client, &identity, album).await
+    };
+    announce.await.unwrap_or(false)
 }
 
 /// Sends one list. Returns whether the central has it: `false` if it refuses the list, or has a newer one.
@@ -70,13 +88,15 @@ async fn send_list(client: &Client, list: &SignedList, identity: &Identity) -> R
 /// An album's member list as text, with this device's signature.
 pub(crate) struct SignedList {
     pub(crate) text: String,
+    lamport: u64,
     signature: Signature,
     /// The signed change that created the album and names its owner, if it is here.
     genesis: Option<Genesis>,
 }
 
-pub(crate) fn sign_list(album: &Album, device: &KeyPair) -> SignedList {
-    let members = album.members().filter_map(|member| {
+pub(crate) fn sign_list(album: &Album, to_send: &ListToSend, device: &KeyPair) -> SignedList {
+    let members = album.members().filter(|member| !to_send.paused.contains(&member.user));
+    let members = members.filter_map(|member| {
         let (_, role) = ROLES.into_iter().find(|(role, _)| *role == member.role)?;
         Some(Member { user: member.user, name: member.name, role })
     });
@@ -84,13 +104,57 @@ pub(crate) fn sign_list(album: &Album, device: &KeyPair) -> SignedList {
         v: central::proto::VERSION,
         album: album.id(),
         name: album.name().to_owned(),
-        lamport: album.lamport(),
-        members: members.collect(),
+        lamport: album.lamport().max(to_send.lamport_min),
+        members: members.chain(to_send.newcomers.iter().cloned()).collect(),
     };
+
     let text = serde_json::to_string(&list).expect("plain data has a JSON text");
     let signature = device.sign(Domain::AlbumList, text.as_bytes());
     let genesis = album.genesis_op().map(|op| Genesis { header: op.header_text().to_owned(), sig: op.sig });
-    SignedList { text, signature, genesis }
+    SignedList { text, lamport: list.lamport, signature, genesis }
+}
+
+/// The central's answer to the request `albums`, as far as it is signed.
+#[derive(Default)]
+struct Listing {
+    albums: Vec<ListedAlbum>,
+    lists: BTreeMap<AlbumId, MemberList>,
+    /// How many lists had no valid signature.
+    unsigned_count: u64,
+}
+
+impl Listing {
+    fn of(entries: Vec<AlbumEntry>, user: &UserId) -> Self {
+        let mut listing = Listing::default();
+        for entry in entries {
+            let verified = central::lists::verify(&entry.list, &entry.sig, &entry.cert).ok();
+            let Some(list) = verified.filter(|list| list.album == entry.album) else {
+                listing.unsigned_count += 1;
+                continue;
+            };
+
+            if let Some(listed) = listed_album(&list, user) {
+                listing.albums.push(listed);
+                listing.lists.insert(list.album, MemberList::new(entry.cert, list));
+            }
+        }
+        listing
+    }
+}
+
+/// `None` if the list does not name this user.
+fn listed_album(list: &AlbumList, user: &UserId) -> Option<ListedAlbum> {
+    let own_entry = list.members.iter().find(|member| member.user == *user)?;
+    let owner = list.members.iter().find(|member| member.role == central::proto::Role::Owner)?;
+    let (role, _) = ROLES.into_iter().find(|(_, central_role)| *central_role == own_entry.role)?;
+
+    Some(ListedAlbum {
+        album: list.album,
+        name: list.name.clone(),
+        owner: owner.name.clone(),
+        owner_id: owner.user,
+        role: role.to_string(),
+    })
 }
 
 /// Reads the lists of the albums that this user may enter; also returns how many lists had no valid signature.
@@ -98,33 +162,37 @@ pub async fn fetch_listed_albums(
     client: &Client,
     user: &UserId,
 ) -> Result<(Vec<ListedAlbum>, u64), ClientError> {
-    let entries = client.albums().await?;
-    let mut unsigned_count = 0;
-    let listed_albums = entries.iter().filter_map(|entry| {
-        let verified = central::lists::verify(&entry.list, &entry.sig, &entry.cert).ok();
-        let Some(list) = verified.filter(|list| list.album == entry.album) else {
-            unsigned_count += 1;
-            return None;
-        };
-        let own_entry = list.members.iter().find(|member| member.user == *user)?;
-        let owner = list.members.iter().find(|member| member.role == central::proto::Role::Owner)?;
-        let (role, _) = ROLES.into_iter().find(|(_, central_role)| *central_role == own_entry.role)?;
-        Some(ListedAlbum {
-            album: list.album,
-            name: list.name.clone(),
-            owner: owner.name.clone(),
-            owner_id: owner.user,
-            role: role.to_string(),
-        })
-    });
-    Ok((listed_albums.collect(), unsigned_count))
+    let listing = Listing::of(client.albums().await?, user);
+    Ok((listing.albums, listing.unsigned_count))
+}
+
+/// Reads those lists and their members' revocations, and has the node take them in. Returns the albums that are listed.
+pub(super) async fn read_lists(
+    handle: &Handle,
+    client: &Client,
+    user: &UserId,
+) -> Result<BTreeSet<AlbumId>, ClientError> {
+    let (entries, revocations) = client.albums_and_revocations().await?;
+    let Listing { albums, lists, unsigned_count } = Listing::of(entries, user);
+    let listed = lists.keys().copied().collect();
+
+    let take_in = move |node: &mut Node| {
+        take_central_revocations(node, revocations);
+        node.take_member_lists(lists);
+        node.note_news_from_central();
+        note_listed_albums(node, albums, unsigned_count);
+    };
+    // It can fail only if the node is ending.
+    let _ = handle.with(take_in).await;
+    Ok(listed)
 }
 
 /// Keeps the albums that the central lists for this user. If it had reported a removal from one of them, the user is told
 /// that they are a member again.
-pub(super) fn note_listed_albums(node: &mut Node, listed_albums: Vec<ListedAlbum>, unsigned_count: u64) {
+fn note_listed_albums(node: &mut Node, listed_albums: Vec<ListedAlbum>, unsigned_count: u64) {
     for listed in &listed_albums {
-        if node.forget_uninvited(&listed.album) {
+        // The central may have been restored from a backup, so a signed removal counts more than its list.
+        if !node.was_told_of_removal(listed.album) && node.forget_uninvited(&listed.album) {
             node.told_membership.insert(listed.album, ToldMembership::Welcomed);
             let (by, owner) = (listed.owner.clone(), listed.owner.clone());
             news::report(node, Some(listed.name.clone()), News::Invited { by, owner });

@@ -13,7 +13,7 @@ use crdt::id::{AlbumId, Digest, UserId};
 use engine::limits::LINKS_GOAL;
 
 use super::Identity;
-use super::album_lists::{fetch_listed_albums, note_listed_albums, send_member_list};
+use super::album_lists::{read_lists, send_member_list};
 use super::member_devices::{find_members, members_of};
 use crate::run::{Handle, Node};
 
@@ -31,8 +31,12 @@ pub(crate) struct AlbumUpdates {
     searched: BTreeMap<AlbumId, Option<BTreeSet<UserId>>>,
     /// The album at which the last recheck stopped.
     last_rechecked: Option<AlbumId>,
-    /// How many albums the central listed for this user when it was last asked.
-    listed_count: usize,
+    /// The albums that the central listed for this user when it was last asked.
+    listed: BTreeSet<AlbumId>,
+    /// Whether it is asked for that in the next update, however long the answer is.
+    is_listing_urgent: bool,
+    /// Whether it has taken the list of an album that it did not list then.
+    has_new_album: bool,
     /// How many regular updates pass before it is asked for that again.
     updates_until_listing: usize,
     /// How many pushes the client had dropped at the last update.
@@ -55,6 +59,11 @@ impl AlbumUpdates {
     /// Notes what a push has outdated. Returns whether it calls for an update.
     pub(crate) fn note_push(&mut self, push: &Push) -> bool {
         match push {
+            // A member has shut somebody out.
+            Push::Peer { addresses, .. } if addresses.is_empty() => {
+                self.is_listing_urgent = true;
+                true
+            }
             // A push names one album. The device may also have others that have not arrived here.
             Push::Peer { .. } => {
                 let count_before = self.searched.len();
@@ -85,7 +94,7 @@ impl AlbumUpdates {
         let missed_pushes = client.pushes_missed();
         if std::mem::replace(&mut self.missed_pushes, missed_pushes) != missed_pushes {
             self.searched.clear();
-            self.updates_until_listing = 0;
+            self.is_listing_urgent = true;
         }
         self.members_max =
             albums.values().filter_map(|it| it.members.as_ref()).map(BTreeSet::len).max().unwrap_or(0);
@@ -103,7 +112,8 @@ impl AlbumUpdates {
                 return Ok(false);
             }
             if let Some(version) = unsent_version {
-                send_member_list(handle, client, identity, album).await?;
+                let is_stored = send_member_list(handle, client, identity, album).await?;
+                self.has_new_album |= is_stored && !self.listed.contains(&album);
                 self.sent.insert(album, version);
             }
             if must_search {
@@ -114,27 +124,50 @@ impl AlbumUpdates {
         Ok(true)
     }
 
-    /// Asks which albums the user may enter, if that is due. The answer has every album's whole list, so a long one is asked
-    /// for less often. Commands that need it ask by themselves.
+    /// Asks which albums the user may enter and who is shut out of them, if that is due or `is_urgent`. The answer has every album's
+    /// whole list, so a long one is asked for less often. Commands that need it ask by themselves.
     pub(super) async fn update_listing(
         &mut self,
         handle: &Handle,
         client: &Client,
         user: &UserId,
         is_regular: bool,
+        is_urgent: bool,
     ) -> Result<(), ClientError> {
         self.updates_until_listing = self.updates_until_listing.saturating_sub(usize::from(is_regular));
-        let is_short = self.listed_count <= RECHECKED_ALBUMS;
-        if (is_short && self.updates_to_skip() == 0)
-            || ((is_short || is_regular) && self.updates_until_listing == 0)
-        {
-            let (listed_albums, unsigned_count) = fetch_listed_albums(client, user).await?;
-            self.listed_count = listed_albums.len();
-            self.updates_until_listing =
-                self.listed_count.div_ceil(RECHECKED_ALBUMS).max(self.updates_to_skip());
-            // It can fail only if the node is ending.
-            let _ = handle.with(move |node| note_listed_albums(node, listed_albums, unsigned_count)).await;
+        let is_short = self.listed.len() <= RECHECKED_ALBUMS;
+        let is_due = (is_short && self.updates_to_skip() == 0)
+            || ((is_short || is_regular) && self.updates_until_listing == 0);
+
+        if is_due || is_urgent || self.is_listing_urgent {
+            self.read_listing(handle, client, user).await?;
         }
+        Ok(())
+    }
+
+    /// Asks again if [`AlbumUpdates::exchange`] has made the central list a further album, and the answer is short.
+    pub(super) async fn complete_listing(
+        &mut self,
+        handle: &Handle,
+        client: &Client,
+        user: &UserId,
+    ) -> Result<(), ClientError> {
+        if self.has_new_album && self.listed.len() <= RECHECKED_ALBUMS {
+            self.read_listing(handle, client, user).await?;
+        }
+        Ok(())
+    }
+
+    async fn read_listing(
+        &mut self,
+        handle: &Handle,
+        client: &Client,
+        user: &UserId,
+    ) -> Result<(), ClientError> {
+        self.listed = read_lists(handle, client, user).await?;
+        self.is_listing_urgent = false;
+        self.has_new_album = false;
+        self.updates_until_listing = self.listed.len().div_ceil(RECHECKED_ALBUMS).max(self.updates_to_skip());
         Ok(())
     }
 
@@ -164,7 +197,7 @@ fn album_states(node: &Node) -> BTreeMap<AlbumId, AlbumState> {
     let state_of = |id: AlbumId| {
         let curated = node.engine.album(&id).filter(|album| node.my_role(album) >= Role::Curator);
         let state = AlbumState {
-            list_version: curated.map(crdt::Album::heads_root),
+            list_version: curated.filter(|album| !node.keeps_list_back(album)).map(crdt::Album::heads_root),
             is_entered: node.entered_albums.contains(&id),
             members: members_of(node, &id),
         };

@@ -7,7 +7,6 @@ use central::proto::DeviceEntry;
 use central::{Client, ClientError};
 use crdt::keys::Revocation;
 
-use crate::news;
 use crate::run::{Handle, Node};
 
 /// Learns the names, addresses and revocations that the central has, and sends it the revocations that it lacks.
@@ -24,7 +23,8 @@ pub async fn compare_devices(handle: &Handle, client: &Client) -> Result<(), Cli
 /// `None` without an account.
 fn learn_own_devices(node: &mut Node, entries: Vec<DeviceEntry>) -> Option<Vec<Revocation>> {
     let root = node.account.as_ref()?.certificate.root;
-    let mut revoked_at_central = Vec::new();
+    let mut revocations = Vec::new();
+    let mut others = Vec::new();
     for entry in entries {
         let certificate = entry.cert;
         let device = certificate.device;
@@ -33,22 +33,23 @@ fn learn_own_devices(node: &mut Node, entries: Vec<DeviceEntry>) -> Option<Vec<R
             continue;
         }
         if let Some(sig) = entry.revoked {
-            let revocation = Revocation { root, device, sig };
-            if node.learn_revocation(&revocation) {
-                let name = entry.label.as_deref().unwrap_or("a device of yours");
-                news::warn(node, format!("{name} was revoked; it is no longer your device"));
-            }
-            match node.revocations.contains_key(&device) {
-                true => revoked_at_central.push(device),
-                false => node.note_refusal("central_peer", None, 1, "a revocation that no root signed"),
-            }
+            revocations.push(Revocation { root, device, sig });
         }
         if Some(device) != node.device() {
-            let addresses = entry.addresses.iter().filter_map(|text| text.parse().ok());
-            node.learn_device(device, certificate, None, addresses.collect());
-            if let Some(label) = entry.label {
-                node.learn_label(device, &label);
-            }
+            others.push((certificate, entry.addresses, entry.label));
+        }
+    }
+
+    // A revoked device must not be announced as a new one, so the revocations come first.
+    let revoked_at_central: Vec<_> = revocations.iter().map(|revocation| revocation.device).collect();
+    take_central_revocations(node, revocations);
+
+    for (certificate, addresses, label) in others {
+        let device = certificate.device;
+        let addresses = addresses.iter().filter_map(|text| text.parse().ok());
+        node.learn_device(device, certificate, None, addresses.collect());
+        if let Some(label) = label {
+            node.learn_label(device, &label);
         }
     }
     node.note_device_list();
@@ -57,4 +58,12 @@ fn learn_own_devices(node: &mut Node, entries: Vec<DeviceEntry>) -> Option<Vec<R
     let missing_at_central =
         own_revocations.filter(|revocation| !revoked_at_central.contains(&revocation.device));
     Some(missing_at_central.cloned().collect::<Vec<_>>())
+}
+
+/// Takes in revocations that the central has passed on, and counts those that are forged.
+pub(super) fn take_central_revocations(node: &mut Node, revocations: Vec<Revocation>) {
+    let forged_count = node.take_revocations(revocations);
+    if forged_count > 0 {
+        node.note_refusal("central_peer", None, forged_count, "a revocation that no root signed");
+    }
 }

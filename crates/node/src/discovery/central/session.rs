@@ -21,7 +21,7 @@ use super::own_devices::compare_devices;
 use super::{Identity, ask_name_owner};
 use crate::code::{answer, own_codes};
 use crate::diagnose::NameOwner;
-use crate::run::{Handle, Node, rest};
+use crate::run::{Awaited, Handle, Node, rest};
 use crate::{news, reach};
 
 /// Time between two regular updates. The central forgets an address after three times as long.
@@ -133,6 +133,13 @@ async fn update_session(
         });
         let _ = noted.await;
     }
+
+    // The lists come first: peers wait for them (`holding_back`), and a curator has to read them before sending one.
+    let user = identity.certificate.user();
+    let is_awaited =
+        handle.with(|node| node.holding_back.awaited() == Awaited::Central).await.unwrap_or(false);
+    albums.update_listing(handle, client, &user, is_regular, is_new_session || is_awaited).await?;
+
     // Asks who has used this home's invitation codes. If that fails, only news are missing.
     if !handle.is_partly_loaded() {
         let _ = own_codes::update_states(handle, client).await;
@@ -143,7 +150,7 @@ async fn update_session(
     }
     let is_complete = albums.exchange(handle, client, &identity, is_regular).await?;
     handle.enqueue(move |node| node.central.has_asked_for_members |= is_complete);
-    albums.update_listing(handle, client, &identity.certificate.user(), is_regular).await?;
+    albums.complete_listing(handle, client, &user).await?;
     Ok(is_complete)
 }
 

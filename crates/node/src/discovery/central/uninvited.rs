@@ -2,7 +2,8 @@
 //!
 //! The album's own record of the removal may never arrive, since members no longer send anything to a removed one. So the
 //! central's word is stored and shown to the user. But the central may lie: its word never changes the user's role here, and a
-//! connected member who still answers about the album counts more.
+//! connected member who still answers about the album counts more. A removal that a member proves is noted here too, and no member
+//! answers after that (`shut_out`).
 
 use crdt::Album;
 use crdt::fact::Role;
@@ -26,8 +27,8 @@ impl Snapshot {
 }
 
 impl Node {
-    /// Notes that the central reports a removal, and tells the user once.
-    pub(super) fn note_uninvited(&mut self, album: AlbumId, name: String, by: String) {
+    /// Notes that the central or a member reports a removal, and tells the user once.
+    pub(crate) fn note_uninvited(&mut self, album: AlbumId, name: String, by: String) {
         if crate::common::has_quit(self, &album) {
             return crate::albums::note_removal(self, album);
         }

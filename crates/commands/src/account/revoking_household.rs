@@ -1,0 +1,262 @@
+//! The part of `revoke-device` that is about the other accounts on the lost computer.
+//!
+//! Each person of a household has a device of their own there, and only their own root key can revoke it. So the node of each home
+//! here is sent the same command, with the password that such a home keeps. Whoever cannot be covered so is named.
+
+use crdt::keys::KeyPair;
+use node::computers::Computers;
+use node::household::{FIRST_PASSWORD, PersonsHome};
+use node::vaults::SpareKey;
+
+use super::devices::{Device, DeviceList};
+use super::revoke_device::{RevokeDevice, RevokedDevice};
+use crate::common::covering;
+use crate::keep::last_copies::last_copies_warning;
+use crate::prelude::*;
+
+/// How long to look for the household in a vault for all albums.
+const VAULT_WAIT: Duration = Duration::from_secs(5);
+
+/// What has become of the other accounts on a revoked computer.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct OtherAccounts {
+    /// The people whose devices there are revoked too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) also_revoked: Vec<RevokedPerson>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_revoked: Vec<UnrevokedPerson>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct RevokedPerson {
+    pub(crate) name: String,
+    /// The names of their images that no other computer is known to have.
+    pub(crate) last_copies: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct UnrevokedPerson {
+    pub(crate) name: String,
+    /// `false` if it is not known whether they had an account on that computer at all.
+    pub(crate) is_certain: bool,
+    pub(crate) why: String,
+    /// What they have to type, and where.
+    pub(crate) command: String,
+}
+
+/// What this home knows of the computer on which the revoked device was.
+struct LostComputer {
+    label: Option<String>,
+    /// By device in hex, whether it is on that computer. Only devices that were linked with this one have told their computer.
+    is_there: BTreeMap<String, bool>,
+}
+
+impl LostComputer {
+    fn of(node: &Snapshot, device: &PublicKey) -> Self {
+        let known = node.known_devices.get(device);
+        let label = known.and_then(|known| known.label.clone());
+
+        // If the revoked home is on this very computer, its neighbours are not lost with it.
+        let is_here = Computers::new(&node.known_devices).is_here(device);
+        let tag = known.and_then(|known| known.computer.as_ref()).filter(|_| !is_here);
+
+        let compared = node
+            .known_devices
+            .iter()
+            .filter_map(|(other, known)| Some((other.hex(), known.computer.as_ref()? == tag?)));
+        LostComputer { label, is_there: compared.collect() }
+    }
+
+    /// The homes of a household all give their computer the same name, which has to do where no link has told more.
+    fn has(&self, device: &Device) -> bool {
+        let has_same_name = self.label.is_some() && device.label == self.label;
+        !device.here && self.is_there.get(&device.device).copied().unwrap_or(has_same_name)
+    }
+}
+
+/// The devices of members that are known to be on the same computer as a revoked one, and are not revoked.
+pub(crate) fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(UserId, PublicKey)> {
+    let computer = LostComputer::of(node, revoked);
+    let is_member = |user: &UserId| node.engine.albums().any(|album| album.role_of(user) > Role::None);
+
+    let devices = node.known_devices.iter().map(|(device, known)| (known.certificate.user(), *device));
+    let is_left = |(user, device): &(UserId, PublicKey)| {
+        computer.is_there.get(&device.hex()) == Some(&true)
+            && is_member(user)
+            && !node.is_device_revoked(user, device)
+    };
+    devices.filter(is_left).collect()
+}
+
+impl UnrevokedPerson {
+    /// Somebody whose home is not on this computer.
+    pub(crate) fn elsewhere(name: String, device: Option<PublicKey>) -> Self {
+        let which = device.map_or("NAME".to_owned(), |device| human::short_id(&device.hex()));
+        let command = format!(
+            "`calotype revoke-device {which}` on another computer of theirs; without one, `calotype recover {}` comes first",
+            quote_if_needed(&name)
+        );
+        UnrevokedPerson {
+            name,
+            is_certain: device.is_some(),
+            why: "their key is not here".to_owned(),
+            command,
+        }
+    }
+
+    fn in_home(person: &PersonsHome, device: Option<&Device>, why: String) -> Self {
+        let home = quote_if_needed(&person.path.to_string_lossy()).to_string();
+        let which = device.map_or("NAME".to_owned(), |device| human::short_id(&device.device));
+        let command = format!("`calotype --home {home} revoke-device {which}` on this computer");
+
+        UnrevokedPerson { name: person.name.clone(), is_certain: device.is_some(), why, command }
+    }
+}
+
+impl OtherAccounts {
+    /// Revokes the household's devices on the computer that `device` is on. `root` is the root key of this home's user.
+    pub(super) async fn revoke(
+        node: &Handle,
+        device: PublicKey,
+        root: &KeyPair,
+        progress_sender: &ProgressSender,
+    ) -> Result<Self> {
+        let computer = node.with(move |node| LostComputer::of(node, &device)).await?;
+        let people = covering::people_of(node).await?;
+
+        let mut accounts = OtherAccounts::default();
+        for person in &people {
+            if let Err(unrevoked) =
+                Box::pin(accounts.revoke_in_home(person, &computer, progress_sender)).await
+            {
+                accounts.not_revoked.push(unrevoked);
+            }
+        }
+
+        let read_others = move |node: &mut Node| {
+            let left = accounts_left_with(node, &device).into_iter();
+            let left: Vec<_> = left.map(|(user, device)| (node.name_of(&user), Some(device))).collect();
+
+            // Links have shown where these people's computers are, so the vault has nothing to add about them.
+            let placed =
+                node.known_devices.iter().filter(|(device, _)| computer.is_there.contains_key(&device.hex()));
+            (left, placed.map(|(_, known)| known.certificate.user()).collect::<BTreeSet<_>>())
+        };
+        let (mut others, placed_users) = node.with(read_others).await?;
+
+        let in_vaults = household_in_vaults(node, root).await.into_iter();
+        others.extend(in_vaults.filter(|key| !placed_users.contains(&key.user)).map(|key| (key.name, None)));
+
+        for (name, device) in others {
+            let is_covered = people.iter().any(|person| person.name == name)
+                || accounts.not_revoked.iter().any(|person| person.name == name);
+            if !is_covered {
+                accounts.not_revoked.push(UnrevokedPerson::elsewhere(name, device));
+            }
+        }
+        Ok(accounts)
+    }
+
+    async fn revoke_in_home(
+        &mut self,
+        person: &PersonsHome,
+        computer: &LostComputer,
+        progress_sender: &ProgressSender,
+    ) -> Result<(), UnrevokedPerson> {
+        let failed = |device, why: &str| UnrevokedPerson::in_home(person, device, why.to_owned());
+
+        let listing =
+            covering::ask(person, Request::Devices, progress_sender).await.and_then(DeviceList::try_from);
+        let listing = listing.map_err(|failure| failed(None, &failure.message))?;
+        let (revoked, in_use): (Vec<&Device>, Vec<&Device>) =
+            listing.devices.iter().filter(|device| computer.has(device)).partition(|device| device.revoked);
+
+        // A device that is revoked already is revoked again, which records that in the albums that have come since.
+        let device = match (&in_use[..], revoked.first()) {
+            ([device], _) | ([], Some(device)) => *device,
+            ([], None) if listing.complete => return Ok(()),
+            ([], None) => {
+                return Err(failed(
+                    None,
+                    "the central server, which lists their computers, cannot be reached",
+                ));
+            }
+            _ => return Err(failed(None, "several of their computers have that name")),
+        };
+
+        let Ok(password) = tokio::fs::read_to_string(person.path.join(FIRST_PASSWORD)).await else {
+            return if device.revoked {
+                Ok(())
+            } else {
+                Err(failed(Some(device), "it needs their password"))
+            };
+        };
+        let request = RevokeDevice { device: device.device.clone(), password: Secret(password) };
+        let reply = covering::ask(person, request.into(), progress_sender).await;
+
+        // That home names the accounts that it cannot revoke, which are those that this one is about to.
+        let reply = reply.or_else(|failure| Reply::from_failure(&failure).ok_or(failure));
+        match reply.and_then(RevokedDevice::try_from) {
+            Ok(done) => self
+                .also_revoked
+                .push(RevokedPerson { name: person.name.clone(), last_copies: done.last_copies }),
+            Err(_) if device.revoked => {}
+            Err(failure) if failure.code == Code::Auth => {
+                return Err(failed(Some(device), "it needs their password"));
+            }
+            Err(failure) => return Err(failed(Some(device), &failure.message)),
+        }
+        Ok(())
+    }
+
+    /// The failure if an account is known to be left on that computer.
+    pub(super) fn shortfall(&self) -> Option<Failure> {
+        let left = self.not_revoked.iter().filter(|person| person.is_certain);
+        let names: Vec<String> = left.map(|person| person.name.clone()).collect();
+
+        (!names.is_empty()).then(|| {
+            let message = format!("that computer still gets new photos as {}", human::list_names(&names, 10));
+            Failure::new(
+                Code::Partial,
+                message,
+                "until they have revoked it, /removeUser keeps an album from it",
+            )
+        })
+    }
+
+    pub(super) fn add_to(&self, page: &mut Page) {
+        let names: Vec<String> = self.also_revoked.iter().map(|person| person.name.clone()).collect();
+        if !names.is_empty() {
+            page.out += &format!("also revoked for {}\n", human::list_names(&names, 10));
+        }
+
+        for person in &self.also_revoked {
+            let holder = format!("the home of {} there", person.name);
+            let way_back = "if you still have the computer, export the images there and add the files here";
+            page.notes.extend(last_copies_warning(&holder, &person.last_copies, way_back));
+        }
+
+        for person in &self.not_revoked {
+            let (name, why) =
+                (shorten(&person.name, USER_NAME_COLUMNS), shorten(&person.why, 2 * REASON_COLUMNS));
+            let condition = if person.is_certain { "" } else { "if they had an account there, " };
+            let command = shorten(&person.command, 4 * REASON_COLUMNS);
+            page.notes +=
+                &format!("warning: not revoked for {name}: {why}; {condition}they have to type {command}\n");
+        }
+    }
+}
+
+/// The people who have lived in a household of this user, as far as the vaults for all albums tell in time.
+async fn household_in_vaults(node: &Handle, root: &KeyPair) -> Vec<SpareKey> {
+    let mut people = Vec::new();
+    for library in node.vaults.libraries().into_iter().filter(|_| !node.is_offline()) {
+        if let Ok(Ok(keys)) =
+            tokio::time::timeout(VAULT_WAIT, Box::pin(SpareKey::all_at(&library.place, root))).await
+        {
+            people.extend(keys.into_iter().flatten());
+        }
+    }
+    people
+}

@@ -1,0 +1,72 @@
+//! Sample replies with the receipts of removals and revocations, and with the warnings about who still gets photos.
+
+use serde_json::{Value, json};
+
+use super::HOSTILE_TEXT;
+use crate::account::revoke_device::RevocationKeys;
+use crate::api::*;
+use crate::backup::restore::RestoreKeys;
+use crate::common::shut_out_receipt::ReceiptKeys;
+use crate::extension::ReplyKeys;
+use crate::system::health::HealthKeys;
+
+/// The first of `samples` for which `is_wanted` holds, with these keys.
+fn extended<Keys: ReplyKeys>(samples: &[(&str, Reply)], is_wanted: fn(&Reply) -> bool, keys: Value) -> Reply {
+    let (_, reply) = samples.iter().find(|(_, reply)| is_wanted(reply)).unwrap();
+    reply.clone().with_keys(&serde_json::from_value::<Keys>(keys).unwrap())
+}
+
+/// Adds keys to some of the other samples.
+pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
+    let of_removal =
+        json!({"who": "bob", "album": "trip", "computers": 4, "not_heard": ["carol (desk)", HOSTILE_TEXT]});
+    let of_revocation = json!({"who": "laptop", "album": null, "computers": 2, "not_heard": []});
+    let unrevoked = json!({
+        "name": "ben",
+        "is_certain": true,
+        "why": "it needs their password",
+        "command": "`calotype --home /data/household/ben revoke-device 3f2a9c1b` on this computer",
+    });
+    let unknown =
+        json!({"name": HOSTILE_TEXT, "is_certain": false, "why": HOSTILE_TEXT, "command": HOSTILE_TEXT});
+    let recipients = json!({"members": {"bob": ["family", "trip"], HOSTILE_TEXT: [HOSTILE_TEXT]}, "computers": ["laptop"]});
+
+    let removed = extended::<ReceiptKeys>(
+        samples,
+        |reply| matches!(reply, Reply::Membership(membership) if membership.role == "none"),
+        json!({"shut_out": of_removal}),
+    );
+
+    let revoked = extended::<RevocationKeys>(
+        samples,
+        |reply| matches!(reply, Reply::Revoked(_)),
+        json!({
+            "shut_out": of_revocation,
+            "also_revoked": [{"name": "anna", "last_copies": ["lake.jpg"]}],
+            "not_revoked": [unrevoked, unknown],
+        }),
+    );
+
+    let restored = extended::<RestoreKeys>(
+        samples,
+        |reply| matches!(reply, Reply::RestoredBackup(_)),
+        json!({"recipients": recipients}),
+    );
+
+    let access = json!({
+        "receipts": [of_removal, of_revocation],
+        "not_revoked": [unrevoked],
+        "paused": [{"user": HOSTILE_TEXT, "album": "trip", "by": "bob"}],
+        "unrecorded": [{"computer": "laptop", "device": super::HASH, "albums": ["club", HOSTILE_TEXT]}],
+        "by_backup": recipients,
+    });
+    let health =
+        extended::<HealthKeys>(samples, |reply| matches!(reply, Reply::Health(_)), json!({"access": access}));
+
+    vec![
+        ("removed, with a receipt", removed),
+        ("revoked with a household", revoked),
+        ("restored, with recipients", restored),
+        ("health with people who are shut out", health),
+    ]
+}

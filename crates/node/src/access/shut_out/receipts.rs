@@ -1,0 +1,178 @@
+//! Keeps track of the computers on which a removal or a revocation has taken effect, for the computer on which it was typed.
+//!
+//! A computer counts once it has said so (`exchange`), or has shown that it has the album's op: by a comparison of the album, by an
+//! op of its own that builds on it, or by a visit in a vault. Older programs can only do the latter.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, PublicKey};
+use engine::Standing;
+use serde::{Deserialize, Serialize};
+use store::Db;
+
+use super::Subject;
+use crate::jobs::DAY_MS;
+use crate::run::{Node, Snapshot, clock_ms};
+
+/// The database's space of the receipts, by their subjects as JSON.
+const SPACE: &str = "shut-out-receipts";
+/// For so long a receipt is kept. A computer that is gone for good would otherwise be named for ever.
+const KEPT_MS: u64 = 30 * DAY_MS;
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Receipt {
+    at_ms: u64,
+    heard: BTreeSet<PublicKey>,
+}
+
+/// How far the news of a removal or a revocation has come among the members' computers that this one knows.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Progress {
+    pub subject: Subject,
+    /// This computer included.
+    pub heard_count: usize,
+    pub unheard: Vec<PublicKey>,
+}
+
+pub(super) fn load(db: &Db) -> Result<BTreeMap<Subject, Receipt>, store::ReadError> {
+    let read = |(key, value): store::KeyValue| {
+        Some((serde_json::from_slice(&key).ok()?, serde_json::from_slice(&value).ok()?))
+    };
+    Ok(db.scan(SPACE, b"")?.into_iter().filter_map(read).collect())
+}
+
+fn key_of(subject: &Subject) -> Vec<u8> {
+    serde_json::to_vec(subject).expect("plain data has a JSON text")
+}
+
+impl Subject {
+    /// Whether the album's own ops shut the subject out.
+    fn is_recorded_in(self, album: &Album) -> bool {
+        match self {
+            Subject::Device(user, device) => album.device_revoked(&user, &device),
+            Subject::Member(id, user) => album.id() == id && album.role_of(&user) == Role::None,
+        }
+    }
+}
+
+impl Snapshot {
+    /// The other computers that could still send something to the subject.
+    fn computers_to_hear(&self, subject: Subject) -> impl Iterator<Item = PublicKey> {
+        let is_concerned = move |album: &&Album| match subject {
+            Subject::Device(user, _) => album.role_of(&user) > Role::None,
+            Subject::Member(id, _) => album.id() == id,
+        };
+        let albums: Vec<&Album> = self.engine.albums().filter(is_concerned).collect();
+
+        let known = self.known_devices.values().map(|known| &known.certificate);
+        let of_members = known.filter(move |certificate| {
+            let user = certificate.user();
+            let is_member =
+                |album: &&Album| album.role_of(&user) > Role::None && !self.is_paused(album.id(), user);
+
+            (Some(user) == self.user() || albums.iter().any(is_member))
+                && Some(certificate.device) != self.device()
+                && !self.is_device_revoked(&user, &certificate.device)
+        });
+        of_members.map(|certificate| certificate.device)
+    }
+
+    /// The devices whose copies of an album are known to shut the subject out.
+    fn devices_with_op(&self, subject: Subject) -> BTreeSet<PublicKey> {
+        let mut devices = BTreeSet::new();
+        for album in self.engine.albums().filter(|album| subject.is_recorded_in(album)) {
+            let standings = self.engine.standing(&album.id()).into_iter();
+            devices
+                .extend(standings.filter(|(_, standing)| *standing == Standing::Equal).map(|(peer, _)| peer));
+
+            if let Subject::Member(_, user) = subject
+                && let Some((removal, _)) = album.removal_of(&user)
+            {
+                devices.extend(album.devices_that_saw(&removal.hash));
+            }
+        }
+        devices
+    }
+
+    /// One entry for each removal and revocation that was typed here lately, and still holds.
+    #[doc(hidden)]
+    pub fn shut_out_progress(&self) -> Vec<Progress> {
+        let current =
+            self.shut_out.receipts.iter().filter(|(subject, receipt)| !self.is_over(**subject, receipt));
+
+        let progress_of = |(subject, receipt): (&Subject, &Receipt)| {
+            let with_op = self.devices_with_op(*subject);
+            let has_heard = |device: &PublicKey| receipt.heard.contains(device) || with_op.contains(device);
+            let (heard, unheard): (Vec<_>, Vec<_>) = self.computers_to_hear(*subject).partition(has_heard);
+
+            Progress { subject: *subject, heard_count: heard.len() + 1, unheard }
+        };
+        current.map(progress_of).collect()
+    }
+
+    fn is_over(&self, subject: Subject, receipt: &Receipt) -> bool {
+        let is_undone = match subject {
+            Subject::Device(..) => false,
+            Subject::Member(id, _) if self.left_out.contains(&id) => false,
+            Subject::Member(id, _) => {
+                !self.engine.album(&id).is_some_and(|album| subject.is_recorded_in(album))
+            }
+        };
+        is_undone || clock_ms().saturating_sub(receipt.at_ms) > KEPT_MS
+    }
+}
+
+impl Node {
+    /// Begins a receipt, and tells the linked peers. A revocation that is typed again keeps those who have heard.
+    #[doc(hidden)]
+    pub fn begin_receipt(&mut self, subject: Subject) {
+        let earlier = self.shut_out.receipts.get(&subject).filter(|_| matches!(subject, Subject::Device(..)));
+        let heard = earlier.map(|receipt| receipt.heard.clone()).unwrap_or_default();
+        self.store_receipt(subject, Receipt { at_ms: clock_ms(), heard });
+
+        super::exchange::tell_again(self, subject);
+    }
+
+    fn store_receipt(&mut self, subject: Subject, receipt: Receipt) {
+        self.put_json(SPACE, &key_of(&subject), &receipt);
+        Arc::make_mut(&mut self.shut_out.receipts).insert(subject, receipt);
+    }
+
+    pub(super) fn note_heard(&mut self, subject: Subject, device: PublicKey) {
+        if let Some(mut receipt) = self.shut_out.receipts.get(&subject).cloned()
+            && receipt.heard.insert(device)
+        {
+            self.store_receipt(subject, receipt);
+        }
+    }
+
+    /// Notes that a device had this very copy of an album when it last wrote to a vault.
+    pub(crate) fn note_equal_in_vault(&mut self, album: AlbumId, device: PublicKey) {
+        let Some(album) = self.engine.album(&album) else { return };
+        let recorded = self.shut_out.receipts.keys().copied().filter(|subject| subject.is_recorded_in(album));
+
+        for subject in recorded.collect::<Vec<_>>() {
+            self.note_heard(subject, device);
+        }
+    }
+
+    /// Stores what only the present links show, before one of them ends.
+    pub(crate) fn note_what_links_show(&mut self) {
+        for (subject, receipt) in self.shut_out.receipts.clone().iter() {
+            if self.is_over(*subject, receipt) {
+                self.delete(SPACE, &key_of(subject));
+                Arc::make_mut(&mut self.shut_out.receipts).remove(subject);
+                continue;
+            }
+
+            for device in self.devices_with_op(*subject) {
+                self.note_heard(*subject, device);
+            }
+        }
+        self.note_answers_after_restore();
+    }
+}

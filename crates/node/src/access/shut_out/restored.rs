@@ -1,0 +1,120 @@
+//! Remembers the albums that were restored from a backup, until each has been compared with another computer.
+//!
+//! A backup has the members and computers of the day on which it was made. If one of them was shut out later, and nobody who knows
+//! that can be reached, only the user can tell. So the user is shown who will get new photos.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::Album;
+use crdt::id::{AlbumId, PublicKey, UserId};
+use engine::Reception;
+use serde::{Deserialize, Serialize};
+use store::{CommitError, Db, Write};
+
+use crate::common::KnownDevice;
+use crate::jobs::DAY_MS;
+use crate::run::{Node, Snapshot, clock_ms};
+
+const SPACE: &str = "node";
+const KEY: &[u8] = b"restored-albums";
+/// For so long the user is shown the members, if none of them answers.
+const SHOWN_MS: u64 = 30 * DAY_MS;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Restored {
+    at_ms: u64,
+    albums: BTreeSet<AlbumId>,
+}
+
+/// Who gets the new photos of some albums.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Recipients {
+    /// The names of the other members, each with the names of their albums.
+    pub members: BTreeMap<String, BTreeSet<String>>,
+    /// The names of the user's other computers.
+    pub computers: BTreeSet<String>,
+}
+
+impl Restored {
+    pub(super) fn load(db: &Db) -> Result<Self, store::ReadError> {
+        let stored = db.get(SPACE, KEY)?;
+        Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
+    }
+}
+
+/// Called by a restore, while no node runs.
+pub(crate) fn note_restore(db: &Db, albums: BTreeSet<AlbumId>) -> Result<(), CommitError> {
+    let value =
+        serde_json::to_vec(&Restored { at_ms: clock_ms(), albums }).expect("plain data has a JSON text");
+    db.commit_wait(vec![Write::Put { space: SPACE, key: KEY.to_vec(), value }])
+}
+
+impl Recipients {
+    /// Whether nobody gets any.
+    pub fn is_empty(&self) -> bool {
+        self.members.is_empty() && self.computers.is_empty()
+    }
+
+    /// Adds the members of an album for whom `gets_photos` holds.
+    pub(crate) fn add_members(&mut self, album: &Album, gets_photos: impl Fn(UserId) -> bool) {
+        for user in album.roles().into_keys().filter(|user| gets_photos(*user)) {
+            let name = album.name_of(&user).unwrap_or_default();
+            self.members.entry(name).or_default().insert(album.name().to_owned());
+        }
+    }
+
+    pub(crate) fn add_computer(&mut self, device: &PublicKey, known: &KnownDevice) {
+        let id = || terminal::human::short_id(&device.hex());
+        self.computers.insert(known.label.clone().unwrap_or_else(id));
+    }
+}
+
+impl Snapshot {
+    /// The restored albums that no other computer has sent its changes of yet.
+    fn unanswered_albums(&self) -> impl Iterator<Item = &Album> {
+        let restored = &self.shut_out.restored;
+        let is_recent = clock_ms().saturating_sub(restored.at_ms) < SHOWN_MS;
+
+        self.engine.albums().filter(move |album| {
+            is_recent
+                && restored.albums.contains(&album.id())
+                && !self.engine.receptions(&album.id()).contains(&Reception::Complete)
+        })
+    }
+
+    /// Who gets new photos only because a restored backup names them.
+    #[doc(hidden)]
+    pub fn recipients_by_backup(&self) -> Recipients {
+        let mut recipients = Recipients::default();
+        let Some(me) = self.user() else { return recipients };
+
+        let mut albums = self.unanswered_albums().peekable();
+        if albums.peek().is_some() {
+            let in_use = self.my_devices().filter(|(device, _)| !self.is_device_revoked(&me, device));
+            in_use.for_each(|(device, known)| recipients.add_computer(device, known));
+        }
+        for album in albums.filter(|album| !self.engine.is_excluded_from(album.id())) {
+            recipients.add_members(album, |user| user != me && !self.is_paused(album.id(), user));
+        }
+        recipients
+    }
+}
+
+impl Node {
+    pub(super) fn note_answers_after_restore(&mut self) {
+        let restored = &self.shut_out.restored;
+        if restored.albums.is_empty() {
+            return;
+        }
+
+        let mut albums: BTreeSet<AlbumId> = self.unanswered_albums().map(Album::id).collect();
+        albums.extend(restored.albums.iter().filter(|id| self.left_out.contains(id)));
+        if albums != restored.albums {
+            let restored = Restored { at_ms: restored.at_ms, albums };
+            self.put_json(SPACE, KEY, &restored);
+            self.shut_out.restored = Arc::new(restored);
+        }
+    }
+}
