@@ -7,11 +7,13 @@ import { formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { ownMachineName } from "../core/people.js";
-import { ago } from "../core/text.js";
+import { ago, listed } from "../core/text.js";
+import { receiptText, unrevokedTexts } from "../safety/access_texts.js";
 import { unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { passwordField, run, section } from "./fields.js";
 
 /** @typedef {import("../core/types.js").Commands["devices"]["devices"][number]} Computer */
+/** @typedef {import("../core/types.js").Commands["revoke-device"]} Revocation */
 
 const NAMES_SHOWN = 10;
 
@@ -58,9 +60,31 @@ async function shutOut(computer) {
       passwordField(),
     ],
     yes: unread.length ? t("Shut out anyway") : t("Shut out"),
-    submit: ({ password }, options) => run("revoke-device", { device, password }, options),
+    submit: ({ password }, options) => run("revoke-device", { device, password }, options).catch(partialRevocation),
   });
-  if (revoked?.unread_vaults?.length) toast(unreadVaultsText(revoked.unread_vaults), { kind: "error" });
+  if (revoked) showRevocation(revoked);
+}
+
+/**
+ * If another account is left on the computer, the command fails, although this account is revoked there.
+ * @param {import("../core/api.js").ApiError} failure
+ */
+function partialRevocation(failure) {
+  if (!failure.reply?.not_revoked) throw failure;
+  return /** @type {Revocation} */ (failure.reply);
+}
+
+/** @param {Revocation} revoked */
+function showRevocation({ shut_out: receipt, also_revoked: others = [], not_revoked: left = [], unread_vaults: unread = [], ...computer }) {
+  const done = [receipt && receiptText(receipt), others.length > 0 && t("Also shut out for {names}", { names: listed(others.map(({ name }) => name)) })];
+  const warnings = [...left.map((person) => unrevokedTexts(person).join(" · ")), ...(unread.length ? [unreadVaultsText(unread)] : [])];
+  const doneText = done.filter(Boolean).join(" · ");
+
+  if (!warnings.length) return toast(doneText, receipt?.not_heard.length ? { kind: "error" } : {});
+
+  // Somebody has to act on these, so they stay until they are read.
+  const body = [h("p", null, doneText), ...warnings.map((text) => h("p", { class: "problem" }, text))];
+  dialog({ title: labelOf(computer), body, buttons: [{ label: t("OK") }] });
 }
 
 /** @param {Computer} computer */

@@ -31,7 +31,7 @@
  *   "change-password": Rust.ChangedPassword,
  *   "approve-device": Rust.DeviceCode,
  *   "approval": Rust.ApprovedDevice,
- *   "revoke-device": Rust.RevokedDevice,
+ *   "revoke-device": Rust.RevokedDevice & Pick<Rust.AddedKeys, "shut_out" | "also_revoked" | "not_revoked">,
  *   "link": Rust.RecoveredAccount,
  *   "recover": Rust.RecoveredAccount & {distinct_photos?: number},
  *   "notices": Rust.NoticeSwitches,
@@ -56,7 +56,7 @@
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts" | "counts_further_copies"> & {gone_on?: unknown[]},
- *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums" | "further_copies" | "unlisted_files">,
+ *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums" | "further_copies" | "unlisted_files" | "access">,
  *   "publish": Rust.PublishedLink,
  *   "web-space": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
  *   "test-place": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
@@ -88,7 +88,7 @@
  * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>
  * & Record<"register" | "login" | "begin", Rust.Session>
  * & Record<"create-album" | "enter-album", Rust.EnteredAlbum>
- * & Record<"set-role" | "remove-user", Rust.Membership>
+ * & Record<"set-role" | "remove-user", Rust.Membership & Pick<Rust.AddedKeys, "shut_out">>
  * & Record<"remove-vault" | "trust-vault", Rust.DoneMessage>
  * } Commands
  */

@@ -6,6 +6,7 @@ import { toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { bytes } from "../core/text.js";
+import { receiptText } from "../safety/access_texts.js";
 import { otherAlbumsWarning, someNames, unreadVaultsText, unreadVaultsWarning } from "../storage/vault_texts.js";
 import { loadVaults } from "../storage/vaults.js";
 
@@ -57,9 +58,10 @@ export async function removeMember(api, user) {
     choice = await choose(user, left, knownVaults);
   }
   if (!choice) return;
-  const { last_copies: names = [], unread_vaults: unread = [] } = await api.run("remove-user", { user });
-  const done = t("{who} is no longer a member", { who: nameOf(user) });
+  const { last_copies: names = [], unread_vaults: unread = [], shut_out: receipt } = await api.run("remove-user", { user });
+  const removed = t("{who} is no longer a member", { who: nameOf(user) });
+  const done = receipt ? `${removed} · ${receiptText(receipt)}` : removed;
   const warnings = [names.length > 0 && onlyAt(user, names), unread.length > 0 && unreadVaultsText(unread)].filter(Boolean);
   if (warnings.length) toast(`${done} · ${warnings.join(" ")}`, { kind: "error" });
-  else toast(done);
+  else toast(done, receipt?.not_heard.length ? { kind: "error" } : {});
 }

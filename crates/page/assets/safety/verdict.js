@@ -6,6 +6,7 @@ import { errorText } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { date, dateTime, listed } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
+import { accessFindings } from "./access_texts.js";
 
 /** @typedef {import("../core/types.js").Commands["health"]} Health */
 /** @typedef {Health["safety"]["risks"][number]} Risk */
@@ -170,7 +171,7 @@ function findingsOfPerson({ name, safety, error, problems = [], cautions = [], m
  * @param {Health} health
  * @returns {Finding[]}
  */
-function findingsOf({ safety, jobs, cautions = [], household = [], missing_albums: missing = [], further_copies: further, unlisted_files: unlisted }) {
+function findingsOf({ safety, jobs, cautions = [], household = [], missing_albums: missing = [], further_copies: further, unlisted_files: unlisted, access }) {
   const doubts = safety.risks.map((risk) => finding("unsafe", riskText(risk, cautions, further), riskAdvice(risk, further)));
   doubts.push(...missingTexts(missing).map((text) => finding("warning", text)));
   if (unlisted) {
@@ -181,7 +182,7 @@ function findingsOf({ safety, jobs, cautions = [], household = [], missing_album
   const verdict = doubts.length ? doubts : [finding("safe", safeText(safety, further))];
   const problems = problemsOf(jobs).map(({ job, albums }) => finding("warning", jobTitle(job, albums), jobDetails(job)));
   const warnings = cautions.map((caution) => finding("warning", ...cautionTexts(caution)));
-  return [...verdict, ...problems, ...warnings, ...household.flatMap(findingsOfPerson)];
+  return [...verdict, ...problems, ...(access ? accessFindings(access) : []), ...warnings, ...household.flatMap(findingsOfPerson)];
 }
 
 /** @type {(signal: AbortSignal) => Promise<Health>} */

@@ -1,0 +1,64 @@
+// Words the receipts of removals and revocations, and the warnings about who may still get photos that are not meant for them.
+
+import { t, tn } from "../core/language.js";
+import { listed } from "../core/text.js";
+
+/** @import { AccessReport, ShutOutReceipt, UnrevokedPerson } from "../../replies.js" */
+/** @import { Finding } from "./verdict.js" */
+
+/** On how many computers somebody is shut out. @param {ShutOutReceipt} receipt */
+function receiptTitle({ who, album, computers, not_heard: notHeard }) {
+  const values = { who, album: album ?? "", heard: computers - notHeard.length };
+  if (album === null) return tn(computers, "{who} is shut out on {heard} of {n} computer", "{who} is shut out on {heard} of {n} computers", values);
+  return tn(computers, "{who} is shut out of {album} on {heard} of {n} computer", "{who} is shut out of {album} on {heard} of {n} computers", values);
+}
+
+/** @param {ShutOutReceipt} receipt */
+const notHeardText = ({ not_heard: names }) => t("Not heard yet: {names}. Until then, new photos can still be sent from there.", { names: listed(names) });
+
+/** The whole receipt, for the message after a removal or a revocation. @param {ShutOutReceipt} receipt */
+export const receiptText = (receipt) => (receipt.not_heard.length ? `${receiptTitle(receipt)} · ${notHeardText(receipt)}` : receiptTitle(receipt));
+
+/**
+ * @param {UnrevokedPerson} person
+ * @returns {[string, string]} A heading, and what that person has to do.
+ */
+export function unrevokedTexts({ name, is_certain: isCertain }) {
+  const title = isCertain ? t("A computer that was shut out still gets new photos as {name}", { name }) : t("{name} may still have an account on that computer", { name });
+  return [title, t("{name} has to shut it out too, under Account, with their own password.", { name })];
+}
+
+/**
+ * The rows for the page about safety, the most urgent first.
+ * @param {AccessReport} report
+ * @returns {Finding[]}
+ */
+export function accessFindings({ receipts, not_revoked: notRevoked, paused, unrecorded, by_backup: byBackup }) {
+  /** @type {Finding[]} */
+  const findings = [];
+  /** @type {(level: Finding["level"], title: string, details?: string) => unknown} */
+  const add = (level, title, details) => findings.push({ level, title, details });
+
+  for (const person of notRevoked) add("unsafe", ...unrevokedTexts(person));
+
+  for (const { user, album, by } of paused) {
+    add("warning", t("{by} has removed {who} from {album}", { by, who: user, album }), t("They get nothing from this computer, although that change has not arrived yet."));
+  }
+
+  for (const { computer, albums } of unrecorded) {
+    const title = t("It is not recorded in {albums} that {name} is shut out", { name: computer, albums: listed(albums) });
+    add("warning", title, t("Members with an older calotype may accept it. Shut it out again under Account."));
+  }
+
+  const recipients = [...Object.keys(byBackup.members), ...byBackup.computers];
+  if (recipients.length) {
+    const details = t("New photos go to {names}, as on the day of the backup. If one of them was shut out since, do that again.", { names: listed(recipients) });
+    add("warning", t("No other computer has answered since the restore"), details);
+  }
+
+  for (const receipt of receipts) {
+    if (receipt.not_heard.length) add("warning", receiptTitle(receipt), notHeardText(receipt));
+    else add("safe", receiptTitle(receipt));
+  }
+  return findings;
+}
