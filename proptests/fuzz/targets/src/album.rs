@@ -17,7 +17,7 @@ const FACT_TIME_MS: u64 = 1_700_000_000_000;
 
 pub const ALICE: u8 = b'a';
 pub const BOB: u8 = b'b';
-const CAROL: u8 = b'c';
+pub const CAROL: u8 = b'c';
 const DAVE: u8 = b'd';
 
 /// A person's only device, as the author of ops.

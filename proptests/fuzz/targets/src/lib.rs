@@ -27,6 +27,8 @@ pub mod index;
 pub mod library;
 pub mod mutate;
 pub mod op;
+#[cfg(feature = "library")]
+pub mod proofs;
 pub mod raw;
 pub mod recipe;
 pub mod request;
@@ -99,6 +101,8 @@ targets! {
     raw 2_000 16,
     #[cfg(feature = "library")]
     library 1_000 32,
+    #[cfg(feature = "library")]
+    proofs 2_000 8,
     recipe 20_000 4,
     filters 1_500 24,
     words 8_000 16,
