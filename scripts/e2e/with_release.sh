@@ -200,6 +200,40 @@ links() {
   held "the owner sees and ends a link of the other program"
 }
 
+# stays_out HOME PHOTO: that home tries to sync, and does not get the photo.
+stays_out() {
+  "$1" as "$2" sync --timeout 3s >"$WORLD/answer.json" || true
+  if "$1" names "$2" | grep -q "$3"; then fail "$2 has got $3"; fi
+}
+
+# shutting_out OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST: the owner removes a member and revokes a computer. Those two run the guest's
+# program, and the guest has to keep them out.
+shutting_out() {
+  local third="$2-friend" laptop="$2-laptop"
+  "$3" join_world "$third"
+  "$1" does "$2" add-user "$third"
+  "$3" does "$third" enter-album trip
+
+  "$1" does "$2" escrow on --yes --password-file "$WORLD/password"
+  "$3" up "$laptop" --user "$2" --password-file "$WORLD/password" --device-name laptop
+  "$3" does "$laptop" enter-album trip
+  meet "$1" "$2" "$3" "$third"
+  meet "$1" "$2" "$3" "$laptop"
+
+  "$1" does "$2" remove-user "$third" --yes
+  "$1" does "$2" revoke-device laptop --yes --password-file "$WORLD/password"
+  meet "$@"
+  "$3" does "$4" add-image "$(picture later.bmp 9 9 9)"
+  meet "$@"
+
+  stays_out "$3" "$third" later.bmp
+  stays_out "$3" "$laptop" later.bmp
+  "$1" names "$2" | grep -q later.bmp || fail "the owner has not got later.bmp"
+  down "$third"
+  crash "$laptop"
+  held "after a removal and a revocation by the $1 program the digests are equal, and both stay out"
+}
+
 # share OWNERS_PROGRAM OWNER GUESTS_PROGRAM GUEST
 share() {
   local a="$1" owner="$2" b="$3" guest="$4"
@@ -245,6 +279,7 @@ share() {
   if [ "$a" = new ]; then people "$owner" "$guest"; else people "$guest" "$owner"; fi
   if [ "$a" = new ]; then notes "$owner" "$guest"; else notes "$guest" "$owner"; fi
   if [ "$a" = new ]; then versions "$owner" "$guest"; else versions "$guest" "$owner"; fi
+  shutting_out "$@"
   down "$owner"
   down "$guest"
   down central

@@ -2,7 +2,7 @@
 
   1. Once somebody was told "added" or "stored", a photo goes only by the word of a person who was told what would go.
   2. Its album goes on listing it, also after `fsck` and after a restore.
-  3. It reaches only people whom somebody chose.
+  3. It reaches only people whom somebody chose, and nobody who was removed or revoked before it was added.
   4. What `status` calls safe comes back after that computer is destroyed.
   5. `recover`, `backup`, `export`, `fsck` and `vaults --check` end with 0, and `sync` says "switch off", only if that is true.
   6. Each command that has an effect by crates/commands/src/registry/effects.toml has worked at least once.

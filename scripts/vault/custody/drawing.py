@@ -28,6 +28,8 @@ ROUNDS = {
     "moving trees": "add export_tree rot change_date export_tree remove export_tree purge export_tree",
     "changing albums": "change_current_album take_photo add export_tree add_pictures_folder export_into_pictures set_watch_folder",
     "exports among pictures": "add export_into_pictures add_pictures_folder add export_into_pictures meet add_pictures_folder",
+    "removed members": "remove_while_others_are_off share_album restore_from_before_shutting_out removed_member_tries share_album add",
+    "thieves": "revoke_computer_with_another_album thief_tries_later_album link restore_from_before_shutting_out thief_tries revoke_household link",
 }
 JUMP_CHANCE = 0.25
 THEMES = (*TOPICS, *ROUNDS)

@@ -22,6 +22,7 @@ DISTURBANCE_CHANCE = 0.12
 DRAWS_PER_STEP = 30
 # A step of at least this weight in the seed's topic is tried at the end, if it was not drawn before.
 MAIN_STEP_WEIGHT = 1.5
+ROUNDS_OF_STORIES = ("removed members", "thieves")
 # What a theme is about is there from the start. The other rounds are about vaults.
 OPENINGS = {
     "household": ["switch_on", "add_person", "add"],
@@ -39,6 +40,8 @@ OPENINGS = {
     "moving trees": [],
     "changing albums": ["create_album", "new_member", "set_watch_folder"],
     "exports among pictures": ["create_album", "new_member"],
+    "removed members": ["new_member", "new_member"],
+    "thieves": ["new_member", "add_vault", "link"],
 }
 
 
@@ -58,7 +61,7 @@ def take(world: World, name: str, disturbance_chance: float = 0) -> bool:
         return False
     check_nothing_is_lost(world, name)
     check_archives_keep_last_copies(world, name)
-    check_nothing_leaks(world)
+    check_nothing_leaks(world, name)
     return not is_disturbed or world.command_count > command_count
 
 
@@ -82,7 +85,7 @@ def get_all_back(world: World) -> None:
 
     for home in world.homes():
         check_albums(world, home, "the last step")
-    check_nothing_leaks(world)
+    check_nothing_leaks(world, "the last step")
 
     wanted = {photo for photo in world.existing() if can_be_asked_for(photo)}
     in_vaults = wanted & world.in_vaults()
@@ -92,8 +95,9 @@ def get_all_back(world: World) -> None:
 
 
 def play_round(world: World, theme: str, step_count: int) -> None:
-    # Many of a round's steps lack what they need, so it gets half as many again.
-    for name in islice(go_round(world.chance, ROUNDS[theme].split()), step_count * 3 // 2):
+    # Many of a round's steps lack what they need, so it gets half as many again. Some rounds have whole stories as their steps.
+    count = step_count // 2 if theme in ROUNDS_OF_STORIES else step_count * 3 // 2
+    for name in islice(go_round(world.chance, ROUNDS[theme].split()), count):
         take(world, name)
 
 

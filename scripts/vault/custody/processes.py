@@ -26,6 +26,8 @@ PASSWORD = ("--password-file", "password")
 SYNC = ("sync", "--timeout", "3s")
 # A command on a computer that is off then loads only its album, as it would beside large ones, and says so.
 ONE_ALBUM = {"CALOTYPE_TEST_LEAVE_OUT_SMALL_ALBUMS": "1", "CALOTYPE_LOG": "node::loading=debug"}
+# The exit code of a command that names what it had to leave out.
+PARTLY_DONE = 7
 # Exit codes above this one mean a panic.
 EXIT_CODE_MAX = 7
 

@@ -63,6 +63,8 @@ class Album:
     # Somebody has quit or deleted it, or has lost a role in it. The model then does not know who can still open it.
     has_lost_members: bool = False
     removed_users: set[str] = field(default_factory=set)
+    # Those of them whose removal has reached the central server, from which every member can learn it.
+    announced_removals: set[str] = field(default_factory=set)
     is_deleted: bool = False
     has_expiring_trash: bool = False
 
@@ -124,6 +126,10 @@ class Home:
     entries: set["Entry"] = field(default_factory=set)
     # The removals that were typed here, as album and user.
     has_removed: set[tuple[Album, str]] = field(default_factory=set)
+    # Its device was revoked, and the central server has heard of that.
+    is_revoked: bool = False
+    # The photos that it should never have got.
+    leaked_photos: set["Photo"] = field(default_factory=set)
 
     @property
     def is_first(self) -> bool:
@@ -142,6 +148,8 @@ class Photo:
     # The albums that a person has named for it, whether the command worked or not, and the people who may therefore get it.
     chosen_albums: set[Album] = field(default_factory=set)
     audience: set[str] = field(default_factory=set)
+    # The homes that were revoked before it was added.
+    barred_homes: list[Home] = field(default_factory=list)
     removed_by: set[str] = field(default_factory=set)
     # By whom it was purged, and in which album.
     purges: set[tuple[str, Album]] = field(default_factory=set)

@@ -70,6 +70,8 @@ class World(Processes):
 
         self.computers: list[Computer] = []
         self.gone: list[Computer] = []
+        # Those of the gone ones that a thief can still switch on.
+        self.stolen: list[Computer] = []
         self.albums: list[Album] = []
         self.phones: list[Phone] = []
         self.links: list[Link] = []
@@ -203,6 +205,7 @@ class World(Processes):
     def share(self, album: Album, *users: str) -> None:
         """A person chooses who gets an album, with all that was chosen for it. That counts even if the command then fails."""
         album.readers.update(users)
+        album.announced_removals -= set(users)
         for photo in self.photos.values():
             if album in photo.chosen_albums:
                 photo.audience.update(users)
@@ -328,3 +331,11 @@ class World(Processes):
             self.gone.append(computer)
             for folder in computer.disk.folder.iterdir():
                 shutil.rmtree(folder)
+
+    def steal(self, computer: Computer) -> None:
+        """Its copies count as destroyed, but its disk stays as it is."""
+        with self.mishap():
+            self.tell(f"{computer.name} is stolen")
+            self.computers.remove(computer)
+            self.gone.append(computer)
+            self.stolen.append(computer)

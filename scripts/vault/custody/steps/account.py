@@ -6,9 +6,9 @@ import signal
 from driver import stop
 
 from ..drawing import draws
-from ..processes import PASSWORD
+from ..processes import PARTLY_DONE, PASSWORD
 from ..rescue import recover_from
-from ..things import Home, NotPossible
+from ..things import Computer, Home, NotPossible
 from ..world import World
 from .members import bring_together, let_in
 from .vaults import add_vault_in
@@ -92,10 +92,23 @@ def revoke(world: World) -> None:
     others = [other for other in world.computers + world.gone if other.homes[0].user == home.user and other is not home.computer]
     other = world.pick(other for other in others if not other.is_shut_out and other.name not in replaced)
 
-    world.do(home, "revoke-device", other.name, *PASSWORD, "--yes")
+    revoke_computer(world, home, other)
+
+
+def revoke_computer(world: World, home: Home, other: Computer) -> None:
+    """If that computer still exists, a thief has it from now on."""
+    result = world.run(home, "revoke-device", other.name, *PASSWORD, "--yes")
+    if result.code not in (0, PARTLY_DONE):
+        raise NotPossible
+
     other.is_shut_out = True
-    # The homes of a household are devices of other accounts, and are not revoked with it.
+    if other in world.computers:
+        world.steal(other)
+
+    # The command has to revoke each account that has a home on both computers, or else name it.
+    covered = {each.user for each in home.computer.homes} - {person["name"] for person in result.reply.get("not_revoked", [])}
+    for each in other.homes:
+        each.is_revoked = result.reply["announced"] and each.user in covered
+
     if len(other.homes) == 1 and len(home.computer.homes) == 1:
         home.computer.knows_gone.add(other.name)
-    if other in world.computers:
-        world.destroy(other)

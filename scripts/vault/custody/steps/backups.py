@@ -5,13 +5,10 @@ from urllib.error import HTTPError
 
 from ..drawing import draws
 from ..listings import check_albums
-from ..processes import comes_true
+from ..processes import PARTLY_DONE, comes_true
 from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_below
 from ..world import World
 from .links import send_photo
-
-# The exit code of a restore that names what it had to leave out.
-PARTLY_DONE = 7
 
 
 def has_rotten_file(world: World, computer: Computer) -> bool:
@@ -96,8 +93,11 @@ def check_link_works_again(world: World, link: Link) -> None:
 
 @draws("restore-backup", backups=1.5, household=0.5, links=1.5, phones=0.7, repairs=0.7, trees=0.3)
 def restore_backup(world: World) -> None:
+    restore_from(world, world.pick(backup for backup in world.backups if not backup.home.computer.is_shut_out))
+
+
+def restore_from(world: World, backup: Backup) -> Home:
     """A restored home is the same device as the old one, so the old computer breaks first."""
-    backup = world.pick(backup for backup in world.backups if not backup.home.computer.is_shut_out)
     old = backup.home
     if old in world.homes():
         world.destroy(old.computer)
@@ -128,3 +128,4 @@ def restore_backup(world: World) -> None:
         if link in world.links:
             link.home = home
             check_link_works_again(world, link)
+    return home

@@ -16,7 +16,10 @@ def any_person(world: World) -> Home:
 
 @draws("household add", household=1, backups=1, phones=0.5, repairs=0.2, trees=0.3, folders=0.2)
 def add_person(world: World) -> None:
-    first = world.pick(home for home in world.first_homes() if len(home.computer.homes) < HOMES_MAX)
+    add_person_to(world, world.pick(home for home in world.first_homes() if len(home.computer.homes) < HOMES_MAX))
+
+
+def add_person_to(world: World, first: Home) -> None:
     album = world.pick(album for album in first.albums if album.owner == first.user)
     user = f"child{world.next_number()}"
     home = Home(user, first.path / "household" / user, first.computer)

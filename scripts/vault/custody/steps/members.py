@@ -67,11 +67,17 @@ def set_role(world: World) -> None:
 @draws("remove-user", members=2, links=0.5, phones=0.5)
 def remove_user(world: World) -> None:
     """The person goes on using their computer."""
-    owner, album, user = any_member(world)
+    remove_from(world, *any_member(world))
+
+
+def remove_from(world: World, owner: Home, album: Album, user: str) -> None:
     album.has_lost_members = True
-    world.do(owner, "remove-user", user, "--yes", "--album", album.name)
+    reply = world.do(owner, "remove-user", user, "--yes", "--album", album.name)
+
     album.removed_users.add(user)
     owner.has_removed.add((album, user))
+    if reply["announced"]:
+        album.announced_removals.add(user)
 
 
 @draws("remove-user")

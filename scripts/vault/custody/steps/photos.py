@@ -25,9 +25,13 @@ def create_album(world: World) -> None:
 
 def add_photos(world: World, home: Home, album: Album, count: int, picture: Path | None = None, size: int = PHOTO_BYTES) -> None:
     photos = {photo.name: photo for photo in (world.new_photo(home, album, picture, size) for _ in range(count))}
-    # Only the home that has removed somebody surely knows of it.
+
+    # The home that has removed somebody knows of it. The other members can learn what the central server has heard.
     for photo in photos.values():
         photo.audience -= {user for other, user in home.has_removed if other is album}
+        if home.user not in album.removed_users:
+            photo.audience -= album.announced_removals
+            photo.barred_homes = [other for computer in world.stolen for other in computer.homes if other.is_revoked]
 
     for image in world.run(home, "add-image", *photos, "--album", album.name).reply.get("added", []):
         world.acknowledge_added(photos[image["name"]])

@@ -32,8 +32,8 @@ def succeed(world: World, heir: Home, album: Album) -> None:
     # Until all have followed, the model does not know in which of the two albums a photo is. It still knows that none may go.
     had_lost_members = album.has_lost_members
     album.has_lost_members = True
-    # The heir may not have heard of a removal.
-    world.share(album, *album.readers)
+    # The heir may not have heard of a removal that has not reached the central server.
+    world.share(album, *(album.readers - album.announced_removals))
 
     if world.happens(DISTURBANCE_CHANCE):
         with suppress(NotPossible), any_disturbance(world):
