@@ -2,6 +2,51 @@
 //! whatever order the edits came (a CRDT: an add-wins observed-remove set). The crate is pure: it has no clock, socket,
 //! file, thread or random source.
 //!
+//! # Example
+//!
+//! Two replicas of an album change without hearing of each other, and then exchange their changes. Alice removes a
+//! photo while Bob adds it again. Her removal names only the addition that she has seen, so the photo stays.
+//!
+//! ```
+//! use crdt::fact::{Fact, Image, Role};
+//! use crdt::id::{AlbumSeed, BlobHash, Incarnation};
+//! use crdt::keys::{Certificate, KeyPair};
+//! use crdt::{Album, Author, Draft, Trust};
+//!
+//! // A user's root key certifies the key of a device. A real program takes these seeds from a random source.
+//! let [alice, bob] = [1, 2].map(|seed| {
+//!     let root = KeyPair::from_seed(&[seed; 32]);
+//!     let device = KeyPair::from_seed(&[seed + 100; 32]);
+//!     let certificate = Certificate::issue(&root, &device.public());
+//!     Author { device, certificate, incarnation: Incarnation([seed; 16]) }
+//! });
+//!
+//! let cat = Fact::Image(Image::classic("cat.jpg", BlobHash([7; 32]), 1000, 0));
+//! let grant = Fact::Grant { user: bob.user(), role: Role::Contributor, name: "bob".into(), at: 0, invite: None };
+//!
+//! let (mut at_alice, _genesis) = Album::create(&alice, AlbumSeed([0; 16]), "trip", "alice", 0)?;
+//! at_alice.author(&alice, Draft { facts: vec![grant, cat.clone()], removes: vec![] })?;
+//! let mut at_bob = at_alice.clone();
+//!
+//! // The replicas diverge.
+//! let seen = at_alice.images().map(|image| image.id).collect();
+//! let removal = at_alice.author(&alice, Draft { facts: vec![], removes: seen })?;
+//! let addition = at_bob.author(&bob, Draft { facts: vec![cat], removes: vec![] })?;
+//! assert_eq!(at_alice.image_count(), 0);
+//! assert_ne!(at_alice.digest(), at_bob.digest());
+//!
+//! // They merge. Ops may arrive in any order, and more than once.
+//! for op in removal.iter().chain(&addition) {
+//!     at_alice.receive(op.clone(), Trust::Verify);
+//!     at_bob.receive(op.clone(), Trust::Verify);
+//! }
+//! assert_eq!(at_alice.image_count(), 1);
+//! assert_eq!(at_alice.digest(), at_bob.digest());
+//! # Ok::<(), crdt::AuthorError>(())
+//! ```
+//!
+//! # Terms and modules
+//!
 //! The words of this crate:
 //! * A *fact* is one statement, such as "this image is in the album" or "this user is a viewer".
 //! * An *op* is one edit. It carries facts that one author wrote together, and names facts that it removes. Its

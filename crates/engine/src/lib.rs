@@ -9,6 +9,7 @@
 //!
 //! How to drive it: call [`Engine::handle`] (or one of the edits) and then [`Engine::poll`] until it returns `None`.
 //! Hand in [`Event::Tick`] when [`Engine::next_timer`] is due. Start actions in the order in which they come.
+//! `examples/partition.rs` is a complete shell that connects three engines in memory. Its first lines say how to run it.
 //!
 //! An album consists of *ops*, the signed edits of its members. The bytes of its images, the *blobs*, travel apart from
 //! them. The methods of [`Engine`] are spread over the modules by topic:

@@ -153,6 +153,23 @@ pub struct Image {
     pub version: Option<Box<Version>>,
 }
 
+impl Image {
+    /// An entry that has only a name, a file and the file's size in bytes. `at` is the author's clock.
+    pub fn classic(name: &str, hash: BlobHash, size: u64, at: u64) -> Image {
+        Image {
+            name: name.to_owned(),
+            hash,
+            size,
+            at,
+            shape: None,
+            taken: None,
+            damaged: false,
+            preview: None,
+            version: None,
+        }
+    }
+}
+
 /// A member's *name to show*. Of two, the greater counts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Called {
