@@ -8,6 +8,7 @@ from typing import Any
 from text import (
     Refused,
     actor_id,
+    array,
     binary,
     hash_of,
     is_signed,
@@ -78,6 +79,7 @@ class Op:
 def parse_op(text: str) -> Op:
     """Reads an op, or raises `Refused`."""
     try:
+        require(len(text.encode()) <= 220 * 1024, "an op has at most 220 KiB")
         require(isinstance(json.loads(text), dict), "an op is an object")
         pieces = parts(text)
         keys = [json.loads(key) for key in pieces[::2]]
@@ -86,7 +88,7 @@ def parse_op(text: str) -> Op:
         texts = dict(zip(keys, pieces[1::2]))
         require(texts["facts"].startswith("["), "the facts are a list")
         return read_op(texts["header"], binary(json.loads(texts["sig"]), 64), parts(texts["facts"]))
-    except (ValueError, TypeError, KeyError, RecursionError) as error:
+    except (ValueError, TypeError, KeyError, AttributeError, RecursionError) as error:
         raise Refused(f"the op is malformed: {error!r}") from error
 
 
@@ -113,11 +115,11 @@ def read_op(header_text: str, signature: bytes, fact_texts: list[str]) -> Op:
         album=binary(header["album"], 32) if "album" in header else None,
         actor=actor,
         first=first,
-        last=first + max(1, count) - 1,
+        last=number(first + max(1, count) - 1),
         lamport=number(header["lamport"], 1),
         prev=binary(header["prev"], 32) if "prev" in header else None,
-        deps=[read_reference(*dep) for dep in header.get("deps", [])],
-        removes=read_removes(header.get("removes", [])),
+        deps=[read_reference(*dep) for dep in array(header.get("deps", []))],
+        removes=read_removes(array(header.get("removes", []))),
         has_batch="batch" in header,
         intro=read_intro(header["intro"], actor) if "intro" in header else None,
     )
@@ -133,12 +135,13 @@ def read_op(header_text: str, signature: bytes, fact_texts: list[str]) -> Op:
 
     kinds = [fact.kind for fact in op.facts]
     require(("genesis" in kinds) == (op.album is None), "the genesis, and no other op, lacks `album`")
+    require(op.album or not header.keys() & {"prev", "deps", "removes", "batch"}, "the genesis names no other op")
     require(len(kinds) == 1 or not {"genesis", "revoke"} & set(kinds), "a genesis or a revocation is the only fact of its op")
     return op
 
 
 def read_reference(actor: object, last: object, short_hash: object) -> Reference:
-    return binary(actor, 16), number(last, 1), binary(short_hash, 16)
+    return binary(actor, 16), number(last), binary(short_hash, 16)
 
 
 def read_removes(runs: list[Any]) -> set[Dot]:
@@ -181,13 +184,11 @@ def check_member_fact(kind: str, keys: dict[str, Any]) -> None:
         binary(keys["user"], 32)
         require(keys["role"] in ("viewer", "contributor", "curator"), "a grant gives one of three roles")
         check_name_length(keys["name"])
-        if "invite" in keys:
-            binary(keys["invite"], 16)
     elif kind == "role":
         binary(keys["user"], 32)
         require(keys["role"] in ("none", "viewer", "contributor", "curator"), "a role fact gives one of four roles")
     elif kind == "accept":
-        require(isinstance(keys["ops"], list) and len(keys["ops"]) <= 32, "an accept fact has at most 32 elements")
+        require(len(array(keys["ops"])) <= 32, "an accept fact has at most 32 elements")
         for *reference, length in keys["ops"]:
             read_reference(*reference)
             number(length, 1, 65536)

@@ -53,6 +53,9 @@ def member_facts(ops: set[Op]) -> list[Fact]:
 
 def revocations_against(x: Op, revocations: set[Op]) -> set[Op]:
     """The revocations of x's device that do not see x."""
+    if x.author.is_root:
+        return set()
+
     by_same_user = {op for op in revocations if op.author.user == x.author.user}
     of_device = {op for op in by_same_user if binary(op.facts[0].keys["device"], 32) == x.author.device}
     return {op for op in of_device if not op.sees(x)}
@@ -65,11 +68,10 @@ def is_held_by_revocation(replica: Replica, x: Op, revocations: set[Op], owners_
 
     against = revocations_against(x, revocations)
     limits = {fact.op for fact in owners_facts if is_limit_on(fact, x.author.user) and fact.op.sees(x)}
-    earliest = {limit for limit in limits if not any(limit.sees(other) for other in limits)}
 
-    if not earliest:
+    if not limits:
         return bool(against)
-    return all(limit.past & against for limit in earliest)
+    return all(limit.past & against for limit in limits)
 
 
 def accepts_naming(replica: Replica, x: Op, facts: list[Fact]) -> list[Fact]:
@@ -83,11 +85,10 @@ def role_of(replica: Replica, x: Op, facts: list[Fact]) -> Role:
     accepts = accepts_naming(replica, x, facts)
 
     def is_left_out(limit: Fact, grant: Fact) -> bool:
-        is_grant_itself = limit is grant
         came_before_grant = grant.op.sees(limit.op)
         came_after_x = limit.op.sees(x)
         is_waived = any(accept.op.sees(limit.op) for accept in accepts)
-        return is_grant_itself or came_before_grant or came_after_x or is_waived
+        return came_before_grant or came_after_x or is_waived
 
     def result_for(grant: Fact) -> Role:
         counted = [limit for limit in limits if not is_left_out(limit, grant)]

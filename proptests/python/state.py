@@ -14,8 +14,8 @@ def live_facts(valid: set[Op]) -> set[Fact]:
 
 def heads(valid: set[Op]) -> set[Op]:
     needed = valid.union(*(op.past for op in valid))
-    with_successor = {earlier for op in needed for earlier in op.past if earlier.actor == op.actor}
-    return needed - with_successor
+    named_as_prev = {op.prev for op in needed}
+    return {op for op in needed if op.hash not in named_as_prev}
 
 
 def digest(album: bytes, valid: set[Op]) -> bytes:

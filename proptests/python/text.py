@@ -3,6 +3,7 @@
 import base64
 import json
 import re
+from functools import lru_cache
 from typing import Any
 
 from blake3 import blake3
@@ -34,7 +35,7 @@ def parse_strict(text: str) -> dict[str, Any]:
         return dict(pairs)
 
     value = json.loads(text, parse_int=integer, parse_float=integer, parse_constant=integer, object_pairs_hook=unique)
-    require(isinstance(value, dict), "signed text is an object")
+    require(not re.search("[\ud800-\udfff]", json.dumps(value, ensure_ascii=False)), "no string has half a surrogate pair")
     require(depth(value) <= MAX_DEPTH, "values are nested at most 8 levels deep")
     return value
 
@@ -71,6 +72,12 @@ def number(value: object, lowest: int = 0, highest: int = MAX_NUMBER) -> int:
     return value
 
 
+def array(value: object) -> list[Any]:
+    if not isinstance(value, list):
+        raise Refused("a list is expected")
+    return value
+
+
 def encode(data: bytes) -> str:
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
@@ -94,6 +101,7 @@ def actor_id(user: bytes, device: bytes, incarnation: bytes) -> bytes:
     return blake3(user + device + incarnation, derive_key_context="calotype 1 actor id").digest()[:16]
 
 
+@lru_cache(maxsize=1024)
 def is_signed(key: bytes, domain: str, data: bytes, signature: bytes) -> bool:
     try:
         VerifyKey(key).verify(domain.encode() + data, signature)

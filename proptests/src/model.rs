@@ -186,17 +186,12 @@ impl Model {
         let limits: Ops =
             self.role_facts_about(by_owner, &user, true).into_iter().map(|(l, _)| l.header).collect();
         let seeing_limits: Ops = limits.into_iter().filter(|l| self.sees(l, x)).collect();
-        let minimal_limits: Ops = seeing_limits
-            .iter()
-            .filter(|l| !seeing_limits.iter().any(|other| self.sees(l, other)))
-            .copied()
-            .collect();
         let revokes = self.revokes_of_device(x);
         let unseen = |revoke: &&HeaderHash| !self.sees(revoke, x);
-        if minimal_limits.is_empty() {
+        if seeing_limits.is_empty() {
             return revokes.iter().any(|revoke| unseen(&revoke));
         }
-        minimal_limits
+        seeing_limits
             .iter()
             .all(|l| revokes.iter().filter(|revoke| self.sees(l, revoke)).any(|revoke| unseen(&revoke)))
     }
@@ -213,8 +208,7 @@ impl Model {
         let seen_grants = grants.iter().filter(|(g, _)| self.sees(x, &g.header));
         let limited_roles = seen_grants.map(|(g, role)| {
             let standing = limits.iter().filter(|(l, _)| {
-                let left_out = l == g
-                    || self.sees(&g.header, &l.header)
+                let left_out = self.sees(&g.header, &l.header)
                     || self.sees(&l.header, x)
                     || accepts.iter().any(|(a, named)| self.sees(a, &l.header) && named.contains(x));
                 !left_out
@@ -293,6 +287,8 @@ impl Model {
             Fact::Genesis { .. } | Fact::Album { .. } => Role::Owner,
             Fact::Rating { .. } | Fact::Chat { .. } | Fact::Called(_) | Fact::Revoke { .. } => Role::Viewer,
             Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
+            Fact::Opaque { kind } if kind == "rating" || kind == "chat" => Role::Viewer,
+            Fact::Opaque { kind } if kind == "album" => Role::Owner,
             Fact::Image(_)
             | Fact::Preview { .. }
             | Fact::Note(_)
@@ -302,11 +298,10 @@ impl Model {
             | Fact::Invite(_)
             | Fact::Opaque { .. } => Role::Contributor,
         });
-        let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id) {
-            Fact::Album { .. } => Role::Owner,
+        let removes = self.removed_facts(op).into_iter().map(|id| match self.fact(&id).kind() {
+            "album" => Role::Owner,
             _ if self.user(&id.header) != self.user(&op.hash) => Role::Curator,
-            Fact::Rating { .. } | Fact::Chat { .. } | Fact::Called(_) => Role::Viewer,
-            Fact::Note(note) if note.field == crdt::note::Field::Comment => Role::Viewer,
+            "rating" | "chat" => Role::Viewer,
             _ => Role::Contributor,
         });
         facts.chain(removes).max().unwrap_or(Role::Viewer)

@@ -50,7 +50,6 @@ impl Rights {
             return self.revokes(user, &intro.device).any(unseen);
         }
         // The op is held only if, at each of these limits, the owner already had a revocation that missed it.
-        // docs/internals/protocol.md asks this of the earliest limits only. That is the same, as later ones see all that these saw.
         let holds = |limit: &OpNumber| {
             self.revokes(user, &intro.device).any(|revoke| graph.sees(*limit, revoke) && unseen(revoke))
         };

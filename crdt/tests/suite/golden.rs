@@ -59,7 +59,7 @@ fn version() -> Image {
 }
 
 /// One op of each kind, by name, in causal order.
-fn ops() -> Vec<(&'static str, Arc<Op>)> {
+pub(crate) fn ops() -> Vec<(&'static str, Arc<Op>)> {
     let (owner, phone) = (device(b'O', 1), device(b'O', 2));
     let (alice, root_of_o) = (device(b'A', 1), device(b'O', 0));
     let (_, genesis) = Album::create(&owner, AlbumSeed([9; 16]), "trip", "olga", AT).unwrap();

@@ -68,24 +68,24 @@ fn is_live(story: &Story, album: &Album, name: &str) -> bool {
 }
 
 #[test]
-fn history_1_a_removal_holds_what_it_did_not_see() {
+pub(crate) fn history_1_a_removal_holds_what_it_did_not_see() {
     check("O4 remove(A) sees C1; A1 add; B1 add sees A1", "A1");
 }
 
 #[test]
-fn history_2_what_the_removal_saw_stays() {
+pub(crate) fn history_2_what_the_removal_saw_stays() {
     check("A1 add; O4 remove(A) sees A1; A2 add; a1 add", "A2 a1");
 }
 
 #[test]
-fn history_3_a_re_grant_helps_only_ops_that_see_it_and_an_accept_the_others() {
+pub(crate) fn history_3_a_re_grant_helps_only_ops_that_see_it_and_an_accept_the_others() {
     let before = "O4 remove(A) sees C1; O5 grant(A); A1 add; A2 add sees A1 O5; a1 add";
     check(before, "A1 a1");
     check(&format!("{before}; O6 accept(A1) sees A2"), "a1");
 }
 
 #[test]
-fn history_4_concurrent_role_changes_hold_what_neither_saw() {
+pub(crate) fn history_4_concurrent_role_changes_hold_what_neither_saw() {
     check(
         "O4 role(A, viewer) sees C1; C2 role(A, viewer); B1 add; A1 add; A2 rate(B1) sees B1; A3 rate(B1) sees O4 C2",
         "A1",
@@ -93,7 +93,7 @@ fn history_4_concurrent_role_changes_hold_what_neither_saw() {
 }
 
 #[test]
-fn history_5_a_removal_wins_over_a_concurrent_grant() {
+pub(crate) fn history_5_a_removal_wins_over_a_concurrent_grant() {
     check(
         "O4 remove(A) sees C1; C2 remove(A); C3 grant(A); A1 add sees C3; O5 grant(A) sees C3 A1; A2 add sees O5",
         "A1",
@@ -101,7 +101,7 @@ fn history_5_a_removal_wins_over_a_concurrent_grant() {
 }
 
 #[test]
-fn history_6_a_removed_curator_and_one_accept_that_brings_all_back() {
+pub(crate) fn history_6_a_removed_curator_and_one_accept_that_brings_all_back() {
     let before =
         "A1 add; C2 grant(E) sees A1; C3 kill(A1); O4 remove(C) sees C1 A1; E1 add sees C2; A2 add sees C3";
     let (story, album) = check(before, "C2 C3 E1");
@@ -113,7 +113,7 @@ fn history_6_a_removed_curator_and_one_accept_that_brings_all_back() {
 }
 
 #[test]
-fn history_7_a_removed_curators_fork_gives_him_nothing() {
+pub(crate) fn history_7_a_removed_curators_fork_gives_him_nothing() {
     check(
         "C2 remove(A); O4 remove(C) sees C2; c1 add (second C1); c2 grant(A) (second C2); A1 add sees c2; \
          B1 add sees A1 c1",
@@ -122,7 +122,7 @@ fn history_7_a_removed_curators_fork_gives_him_nothing() {
 }
 
 #[test]
-fn history_8_both_branches_of_a_fork_live_and_one_is_killed() {
+pub(crate) fn history_8_both_branches_of_a_fork_live_and_one_is_killed() {
     let (story, album) = check(
         "A1 add; A2 add; a2 add (second A2); B1 rate(A2) sees A2; C2 kill(a2) sees a2; O4 add sees B1 C2",
         "",
@@ -133,7 +133,7 @@ fn history_8_both_branches_of_a_fork_live_and_one_is_killed() {
 }
 
 #[test]
-fn history_9_promotion_and_demotion_are_judged_before_curators_speak() {
+pub(crate) fn history_9_promotion_and_demotion_are_judged_before_curators_speak() {
     check(
         "O4 role(A, curator) sees C1; O5 role(A, contributor); C2 remove(A) sees C1; A1 grant(E) sees O4; \
          E1 add sees A1; A2 add sees O5",
@@ -142,7 +142,7 @@ fn history_9_promotion_and_demotion_are_judged_before_curators_speak() {
 }
 
 #[test]
-fn history_10_a_contributor_promotes_and_accepts_nobody() {
+pub(crate) fn history_10_a_contributor_promotes_and_accepts_nobody() {
     check(
         "A1 role(A, curator); O4 remove(A) sees C1; B1 grant(A) sees O4; A2 add sees B1; a1 add; \
          a2 accept(A) sees A2; B2 add sees a2",
@@ -151,7 +151,7 @@ fn history_10_a_contributor_promotes_and_accepts_nobody() {
 }
 
 #[test]
-fn history_11_the_owners_lost_device() {
+pub(crate) fn history_11_the_owners_lost_device() {
     check(
         "o1 grant(E) sees O3; A1 add; R1 revoke(o) sees A1 o1; o2 remove(A) sees A1; E1 add sees o1 o2",
         "o2",
@@ -159,12 +159,12 @@ fn history_11_the_owners_lost_device() {
 }
 
 #[test]
-fn history_12_who_was_removed_cannot_hide_what_the_remover_saw() {
+pub(crate) fn history_12_who_was_removed_cannot_hide_what_the_remover_saw() {
     check("A1 add; O4 remove(C) sees A1; r1 revoke(C) sees O2; A2 add", "");
 }
 
 #[test]
-fn history_13_a_back_dated_revocation_and_the_accept_that_undoes_it() {
+pub(crate) fn history_13_a_back_dated_revocation_and_the_accept_that_undoes_it() {
     let before = "A1 add; r1 revoke(C) sees O2; B1 add sees A1 r1";
     check(before, "A1 C1");
     check(&format!("{before}; O4 accept(C1) sees B1"), "");
@@ -174,7 +174,7 @@ fn history_13_a_back_dated_revocation_and_the_accept_that_undoes_it() {
 /// it did not see. So a thief's op goes with the revoke of the stolen device, but stays where the owner had promoted the
 /// user meanwhile; only a removal by the owner's eyes could tell the two apart.
 #[test]
-fn a_promotion_keeps_what_it_saw_from_a_later_revoke() {
+pub(crate) fn a_promotion_keeps_what_it_saw_from_a_later_revoke() {
     check("A1 add; q1 revoke(A) sees C1", "A1");
     check("A1 add; O4 role(A, curator) sees A1; q1 revoke(A) sees C1", "");
     check("A1 add; O4 role(A, curator) sees A1; q1 revoke(A) sees C1; A2 add", "A2");
@@ -183,14 +183,14 @@ fn a_promotion_keeps_what_it_saw_from_a_later_revoke() {
 /// Two devices of the owner remove A, neither having seen the other. One saw A's add and knew of no revocation, the other
 /// saw both. Every removal would have to hold the add by a revocation in its own past: the first keeps it.
 #[test]
-fn of_two_removals_the_one_that_knew_of_no_revocation_keeps_what_it_saw() {
+pub(crate) fn of_two_removals_the_one_that_knew_of_no_revocation_keeps_what_it_saw() {
     check("A1 add; q1 revoke(A) sees C1; O4 remove(A) sees A1; o1 remove(A) sees A1 q1", "");
     check("A1 add; q1 revoke(A) sees C1; o1 remove(A) sees A1 q1", "A1");
 }
 
 /// A removal beside an accept holds as if the accept were not there; else one accept would protect an op for ever.
 #[test]
-fn an_accept_lifts_only_the_limits_that_it_saw() {
+pub(crate) fn an_accept_lifts_only_the_limits_that_it_saw() {
     check("A1 add; C2 remove(A); O4 accept(A1) sees A1 C2", "");
     check("A1 add; C2 remove(A); O4 accept(A1) sees A1", "A1");
 }
@@ -199,7 +199,7 @@ fn an_accept_lifts_only_the_limits_that_it_saw() {
 /// the image, and then lets C's removal hold after all. The image is held, as it would have been from the beginning.
 /// That too can be accepted.
 #[test]
-fn a_removal_that_is_accepted_later_holds_what_it_had_not_seen() {
+pub(crate) fn a_removal_that_is_accepted_later_holds_what_it_had_not_seen() {
     let before = "A1 add sees C1; c1 remove(A) sees O2; O4 remove(C) sees A1; O5 remove(A) sees c1";
     check(before, "c1");
     check(&format!("{before}; O6 accept(c1)"), "A1");
@@ -210,7 +210,7 @@ fn a_removal_that_is_accepted_later_holds_what_it_had_not_seen() {
 /// revocation that had not seen the accept. So the accept is lost, though another device of the owner had removed A
 /// knowing of it.
 #[test]
-fn an_accept_is_lost_with_its_device() {
+pub(crate) fn an_accept_is_lost_with_its_device() {
     let before = "A1 add sees C1; c1 remove(A) sees O2; O4 accept(A1) sees A1 c1";
     check(&format!("{before}; o1 remove(A) sees O4"), "");
     check(&format!("{before}; R1 revoke(O) sees A1 c1; o1 remove(A) sees O4"), "A1 O3 O4");
@@ -218,14 +218,14 @@ fn an_accept_is_lost_with_its_device() {
 
 /// Only the owner makes curators. Whom a curator names one has no more rights than before.
 #[test]
-fn a_curator_gives_no_curator() {
+pub(crate) fn a_curator_gives_no_curator() {
     check("C2 role(A, curator); A1 grant(E) sees C2; E1 add sees A1", "A1 C2 E1");
 }
 
 /// A was demoted while acting as a curator. A curator's accept gives that op a contributor's role again, not a curator's,
 /// so the grant in it stays held. Otherwise a curator's word would decide who is a curator.
 #[test]
-fn a_curators_accept_brings_no_curator_back() {
+pub(crate) fn a_curators_accept_brings_no_curator_back() {
     let before = "O4 role(A, curator) sees C1; O5 role(A, contributor); A1 grant(E) sees O4";
     check(&format!("{before}; C2 accept(A1) sees A1 O5"), "A1");
     check(&format!("{before}; O6 accept(A1) sees A1"), "");
@@ -234,7 +234,7 @@ fn a_curators_accept_brings_no_curator_back() {
 /// The owner's root key revokes a device twice, the second time having seen more. What the first revocation had not
 /// seen stays held.
 #[test]
-fn each_revocation_of_an_owners_device_counts() {
+pub(crate) fn each_revocation_of_an_owners_device_counts() {
     check("o1 grant(E) sees O3; R1 revoke(o) sees o1", "");
     check("o1 grant(E) sees O3; R1 revoke(o) sees O3; R2 revoke(o) sees o1", "o1");
 }
@@ -242,6 +242,6 @@ fn each_revocation_of_an_owners_device_counts() {
 /// Two curators remove each other. Both stay curators, since the owner alone decides who is one, and that is judged
 /// before the curators' facts.
 #[test]
-fn curators_do_not_unmake_each_other() {
+pub(crate) fn curators_do_not_unmake_each_other() {
     check("O4 role(A, curator) sees C1; C2 remove(A) sees O4; A1 remove(C) sees O4; A2 grant(E); C3 add", "");
 }

@@ -1,4 +1,4 @@
-//! The crate's quick tests: golden bytes, histories, laws, litmus tests, limits, hostile bytes.
+//! The crate's quick tests: golden bytes, histories, laws, litmus tests, limits, hostile bytes, conformance vectors.
 
 // Tests may unwrap; clippy's own exemption does not reach the helpers of integration tests.
 #![allow(clippy::unwrap_used)]
@@ -25,5 +25,6 @@ mod story;
 mod succession;
 mod texts;
 mod undo;
+mod vectors;
 #[allow(dead_code, reason = "the slow tests use the rest")]
 mod world;

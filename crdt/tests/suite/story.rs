@@ -13,7 +13,7 @@ use crdt::id::HeaderHash;
 use crdt::op::Op;
 use crdt::{Album, Author, Trust};
 
-use crate::world::{AT, OpBuilder, album, blob, device, dot, grant, image, role};
+use crate::world::{AT, OpBuilder, album, blob, device, dot, grant, image, record_op, role};
 
 /// The base all stories share: O1 genesis; O2 role(C, curator); C1 grant(A) sees O2; O3 grant(B) sees O2.
 pub const BASE: &str = "O2 role(C, curator); C1 grant(A); O3 grant(B)";
@@ -63,10 +63,10 @@ impl Story {
     }
 
     /// NAME ACTION [sees X Y] [(second Z) | (after Z)]
-    fn sentence(&mut self, sentence: &str) {
-        let (sentence, after) = match sentence.split_once("(after ") {
+    fn sentence(&mut self, whole_sentence: &str) {
+        let (sentence, after) = match whole_sentence.split_once("(after ") {
             Some((rest, z)) => (rest.trim(), Some(self.ops[z.trim_end_matches(')')].clone())),
-            None => (sentence, None),
+            None => (whole_sentence, None),
         };
         let (sentence, second) = match sentence.split_once("(second ") {
             Some((rest, z)) => (rest.trim(), Some(z.trim_end_matches(')'))),
@@ -102,6 +102,7 @@ impl Story {
         let builder =
             OpBuilder::new(&author, self.base.id(), prev.as_deref(), &refs).facts(&facts).removes(&removes);
         let op = builder.sign();
+        record_op(&op, whole_sentence);
         self.ops.insert(name.to_owned(), op.clone());
         self.authors.insert(name.to_owned(), author);
         self.last.insert(letter, name.to_owned());

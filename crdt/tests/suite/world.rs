@@ -1,5 +1,6 @@
 //! People, devices, and a builder that writes any op, honest or not.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use crdt::fact::{Fact, Image, Role};
@@ -13,6 +14,33 @@ use proptests::op_builder;
 
 /// The clock of all authors, ms since 1970.
 pub const AT: u64 = 1_700_000_000_000;
+
+/// The ops that a test wrote for one album, the genesis first. Each may have a note that describes it.
+pub type Recording = Vec<(Arc<Op>, String)>;
+
+thread_local! {
+    /// What [`record`] has collected so far, or `None` while it is not running.
+    static RECORDINGS: RefCell<Option<Vec<Recording>>> = const { RefCell::new(None) };
+}
+
+/// Runs a test, and returns the ops that it wrote with this module, for each album that it created.
+pub fn record(test: impl FnOnce()) -> Vec<Recording> {
+    RECORDINGS.set(Some(Vec::new()));
+    test();
+    RECORDINGS.take().unwrap()
+}
+
+/// Adds an op to the recording of the newest album, or replaces its note if it is there already.
+pub fn record_op(op: &Arc<Op>, note: &str) {
+    RECORDINGS.with_borrow_mut(|recordings| {
+        let Some(recording) = recordings.as_mut().and_then(|all| all.last_mut()) else { return };
+
+        match recording.iter_mut().find(|(known, _)| known == op) {
+            Some((_, old_note)) => note.clone_into(old_note),
+            None => recording.push((op.clone(), note.to_owned())),
+        }
+    });
+}
 
 /// The root key of a person named by one letter.
 pub fn root(person: u8) -> KeyPair {
@@ -37,7 +65,14 @@ pub fn user(person: u8) -> UserId {
 }
 
 pub fn album(owner: &Author) -> (Album, Arc<Op>) {
-    Album::create(owner, AlbumSeed([9; 16]), "trip", "owner", AT).unwrap()
+    let (album, genesis) = Album::create(owner, AlbumSeed([9; 16]), "trip", "owner", AT).unwrap();
+
+    RECORDINGS.with_borrow_mut(|recordings| {
+        if let Some(recordings) = recordings {
+            recordings.push(vec![(genesis.clone(), String::new())]);
+        }
+    });
+    (album, genesis)
 }
 
 pub fn grant(person: u8, role: Role) -> Fact {
@@ -121,7 +156,7 @@ impl<'a> OpBuilder<'a> {
     }
 
     pub fn try_sign(&self, header: &Header) -> Result<Arc<Op>, crdt::op::Refusal> {
-        op_builder::sign(self.author, header, &self.facts)
+        op_builder::sign(self.author, header, &self.facts).inspect(|op| record_op(op, ""))
     }
 
     /// The op without a valid signature, which costs less. Header and hash are the same, and replicas that receive it
@@ -165,7 +200,9 @@ impl Peer {
     }
 
     pub fn ask(&mut self, draft: crdt::Draft) -> Result<Vec<Arc<Op>>, crdt::AuthorError> {
-        self.album.author(&self.author, draft)
+        let ops = self.album.author(&self.author, draft)?;
+        ops.iter().for_each(|op| record_op(op, ""));
+        Ok(ops)
     }
 
     pub fn say(&mut self, fact: Fact) -> Arc<Op> {
@@ -179,6 +216,7 @@ impl Peer {
     /// Receives all ops that the other has, and checks their signatures.
     pub fn pull(&mut self, other: &Peer) {
         for op in other.album.ops() {
+            record_op(op, "");
             let receipt = self.album.receive(op.clone(), crdt::Trust::Verify);
             assert!(matches!(receipt, crdt::Receipt::Received(_) | crdt::Receipt::Duplicate), "{receipt:?}");
         }

@@ -20,7 +20,7 @@ use Role::{Contributor, Curator};
 
 /// Reorder, loss and duplication: whatever the order of 7 ops, and each twice, one state.
 #[test]
-fn all_5040_orders_of_seven_ops_give_one_state() {
+pub(crate) fn all_5040_orders_of_seven_ops_give_one_state() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Curator)]);
     let base = all[0].album.clone();
     let a1 = all[1].say(image("one"));
@@ -50,7 +50,7 @@ fn all_5040_orders_of_seven_ops_give_one_state() {
 
 /// A vector clock rebuilt as a maximum would count op 2 as received when op 3 comes, and never ask for it.
 #[test]
-fn a_gap_is_never_swallowed() {
+pub(crate) fn a_gap_is_never_swallowed() {
     let mut all = peers(&[(b'A', Contributor)]);
     let ops: Vec<Arc<Op>> = ["a", "b", "c"].iter().map(|name| all[1].say(image(name))).collect();
     let actor = all[1].author.actor();
@@ -72,7 +72,7 @@ fn a_gap_is_never_swallowed() {
 
 /// An op claims a past that nobody has: it waits, and nothing it removes disappears.
 #[test]
-fn a_vector_claimed_without_ops_removes_nothing() {
+pub(crate) fn a_vector_claimed_without_ops_removes_nothing() {
     let mut all = peers(&[(b'B', Curator)]);
     let a = all[0].say(image("kept"));
     let curator = all[1].author.clone();
@@ -159,7 +159,7 @@ fn an_add_costs_the_same_with_8_and_with_10_000_past_actors() {
 
 /// Seqs and clocks at the end of the range: refused by arithmetic, with nothing allocated by the number.
 #[test]
-fn huge_seqs_and_clocks_are_refused() {
+pub(crate) fn huge_seqs_and_clocks_are_refused() {
     let mut all = peers(&[(b'A', Contributor)]);
     let a1 = all[1].say(image("a"));
     let mut owner = all[0].clone();
@@ -196,7 +196,7 @@ fn huge_seqs_and_clocks_are_refused() {
 
 /// Restart with state: the ops read back, in the order of the store or any other, give the same album.
 #[test]
-fn restart_with_state() {
+pub(crate) fn restart_with_state() {
     let mut all = peers(&[(b'A', Contributor), (b'C', Curator)]);
     let a = all[1].say(image("a"));
     meet(&mut all);
@@ -220,7 +220,7 @@ fn restart_with_state() {
 /// Restart without state, or with an old copy: the actor forks. Both branches live, the two headers prove it, and the
 /// author's own program goes on with a new incarnation.
 #[test]
-fn restart_without_state_forks_the_actor() {
+pub(crate) fn restart_without_state_forks_the_actor() {
     let mut all = peers(&[(b'A', Contributor)]);
     all[1].say(image("before"));
     meet(&mut all);
@@ -254,7 +254,7 @@ fn restart_without_state_forks_the_actor() {
 /// peers meet, and the device hears of its own through them: both branches live, all show the same two headers, and
 /// who removes the image of one branch without having seen the other leaves the other's.
 #[test]
-fn a_fork_comes_together_through_third_peers() {
+pub(crate) fn a_fork_comes_together_through_third_peers() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Contributor), (b'C', Curator)]);
     let mut copy = all[1].clone();
     let one = all[1].say(image("one"));
@@ -289,7 +289,7 @@ fn a_fork_comes_together_through_third_peers() {
 
 /// Three in a ring, each hears from one neighbour only.
 #[test]
-fn a_ring_of_three() {
+pub(crate) fn a_ring_of_three() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Contributor)]);
     for round in 0..3 {
         for place in 0..3 {
@@ -310,7 +310,7 @@ fn a_ring_of_three() {
 
 /// A newcomer who gets the needed ops only shows the same album as one who gets everything.
 #[test]
-fn a_late_joiner() {
+pub(crate) fn a_late_joiner() {
     let mut all = peers(&[(b'A', Contributor)]);
     all[0].say(image("seen"));
     all[1].say(image("late"));
@@ -398,7 +398,7 @@ fn what_a_peer_lacks_is_found_through_the_tree() {
 /// Two replicas know one branch each of a forked actor, and neither knows that there are two. The asker's last seq is
 /// higher than that of the head it lacks. If it asked for ops above its last seq, it would never get that head.
 #[test]
-fn the_shorter_branch_of_a_fork_is_found() {
+pub(crate) fn the_shorter_branch_of_a_fork_is_found() {
     let mut all = peers(&[(b'A', Contributor)]);
     let mut copy = all[1].clone();
     for line in 0..5 {

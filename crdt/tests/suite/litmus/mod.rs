@@ -1,8 +1,8 @@
 //! The traps and litmus tests of the design, each a small story.
 
-mod delivery;
-mod refusals;
-mod sets;
+pub(crate) mod delivery;
+pub(crate) mod refusals;
+pub(crate) mod sets;
 mod writing;
 
 use std::sync::Arc;

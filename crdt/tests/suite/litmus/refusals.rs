@@ -18,7 +18,7 @@ use Role::{Contributor, Curator};
 /// A stolen or shared device key that two roots certify writes as two actors of two users; one user's revoke of it
 /// leaves the other's alone.
 #[test]
-fn one_device_key_certified_by_two_roots_is_two_actors() {
+pub(crate) fn one_device_key_certified_by_two_roots_is_two_actors() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Contributor)]);
     let shared = all[1].author.device.clone();
     let certificate = crdt::keys::Certificate::issue(&root(b'B'), &shared.public());
@@ -44,7 +44,7 @@ fn one_device_key_certified_by_two_roots_is_two_actors() {
 
 /// Dots outside the past, dots never used, seqs that carry no fact, member facts: refused, alike everywhere.
 #[test]
-fn removes_name_only_facts_of_the_past() {
+pub(crate) fn removes_name_only_facts_of_the_past() {
     let mut all = peers(&[(b'B', Curator)]);
     let id = all[0].album.id();
     let member = all[0].album.ops().nth(1).unwrap().clone();
@@ -79,7 +79,7 @@ fn removes_name_only_facts_of_the_past() {
 /// A forked actor gives one dot an image in one branch and a member fact in the other. Whoever has received both can
 /// still remove the image: member facts are passed over, and only a dot that has nothing else is refused.
 #[test]
-fn a_forked_dot_with_a_member_fact_does_not_shield_the_image() {
+pub(crate) fn a_forked_dot_with_a_member_fact_does_not_shield_the_image() {
     let mut all = peers(&[(b'A', Contributor)]);
     let id = all[0].album.id();
     let base = all[0].album.ops().last().unwrap().clone();
@@ -101,7 +101,7 @@ fn a_forked_dot_with_a_member_fact_does_not_shield_the_image() {
 
 /// An op is accepted by who has seen it, and of a run no more than there is: else an accept could be given in advance.
 #[test]
-fn accepts_name_only_ops_of_the_past() {
+pub(crate) fn accepts_name_only_ops_of_the_past() {
     let mut all = peers(&[(b'A', Contributor)]);
     let a = all[1].say(image("a"));
     pull(&mut all, 0, 1);
@@ -124,7 +124,7 @@ fn accepts_name_only_ops_of_the_past() {
 /// A device of nobody, of one named only beside the op, of a person named in the past but removed: the first two are
 /// refused, the third held.
 #[test]
-fn strangers_are_refused_and_members_held() {
+pub(crate) fn strangers_are_refused_and_members_held() {
     let mut all = peers(&[(b'A', Contributor)]);
     let id = all[0].album.id();
     let genesis = all[0].album.ops().next().unwrap().clone();
@@ -144,7 +144,7 @@ fn strangers_are_refused_and_members_held() {
 
 /// Wrong in form, key or place: refused, and nothing changes.
 #[test]
-fn forged_ops_are_refused() {
+pub(crate) fn forged_ops_are_refused() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Contributor)]);
     let album_id = all[0].album.id();
     let base = all[0].album.ops().last().unwrap().clone();
@@ -202,7 +202,7 @@ fn forged_ops_are_refused() {
 
 /// A root key revokes and does nothing else; no other key revokes; two signatures over one header are one op.
 #[test]
-fn root_keys_revoke_and_nothing_else() {
+pub(crate) fn root_keys_revoke_and_nothing_else() {
     let mut all = peers(&[(b'A', Contributor)]);
     let id = all[0].album.id();
     let base = all[0].album.ops().last().unwrap().clone();

@@ -31,7 +31,7 @@ fn one_key_added_again_a_thousand_times_stays_one_entry() {
 /// A curator removes an image without knowing that the owner has removed the curator. The removal of the image is
 /// held, so the image is back everywhere. An accept takes it away again.
 #[test]
-fn a_killer_that_becomes_held_gives_the_image_back() {
+pub(crate) fn a_killer_that_becomes_held_gives_the_image_back() {
     let mut all = peers(&[(b'C', Curator), (b'B', Viewer)]);
     let added = all[0].say(image("disputed"));
     let id = fact_id(&added, 0);
@@ -61,7 +61,7 @@ fn a_killer_that_becomes_held_gives_the_image_back() {
 /// Bob and the curator remove one image without seeing each other: one tombstone with both, the same list for everybody,
 /// and the order of what lives does not depend on who came first.
 #[test]
-fn tombstones_name_who_removed_and_all_replicas_list_alike() {
+pub(crate) fn tombstones_name_who_removed_and_all_replicas_list_alike() {
     let mut all = peers(&[(b'B', Contributor), (b'C', Curator)]);
     let image_of_bob = all[1].say(image("gone"));
     all[2].say(image("stays"));
@@ -87,7 +87,7 @@ fn tombstones_name_who_removed_and_all_replicas_list_alike() {
 
 /// Add wins: a removal kills what it saw, not what was added beside it.
 #[test]
-fn an_add_beside_a_remove_wins() {
+pub(crate) fn an_add_beside_a_remove_wins() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Curator)]);
     let first = all[1].say(image("sunset"));
     meet(&mut all);
@@ -100,7 +100,7 @@ fn an_add_beside_a_remove_wins() {
 
 /// Removed, then added again by one who saw the removal: a new dot, alive.
 #[test]
-fn remove_then_add_again() {
+pub(crate) fn remove_then_add_again() {
     let mut all = peers(&[(b'A', Contributor)]);
     let first = all[1].say(image("sunset"));
     meet(&mut all);
@@ -115,7 +115,7 @@ fn remove_then_add_again() {
 
 /// Two members add one name at once. One of the images is removed, and the other keeps the name.
 #[test]
-fn concurrent_re_adds_and_one_removed() {
+pub(crate) fn concurrent_re_adds_and_one_removed() {
     let mut all = peers(&[(b'A', Contributor), (b'B', Contributor)]);
     let a = all[1].say(image("sunset"));
     let b = all[2].say(image("sunset"));
@@ -131,7 +131,7 @@ fn concurrent_re_adds_and_one_removed() {
 
 /// Two remove one image at once: both name it, it is dead once, and stays dead when one of them is held.
 #[test]
-fn two_removals_at_once() {
+pub(crate) fn two_removals_at_once() {
     let mut all = peers(&[(b'A', Contributor), (b'C', Curator)]);
     let a = all[1].say(image("sunset"));
     meet(&mut all);
@@ -146,7 +146,7 @@ fn two_removals_at_once() {
 /// A member is removed while adding: the add is held. A second removal at the same time changes nothing. After a new
 /// grant what the member writes shows, and the old op waits for an accept.
 #[test]
-fn a_member_removed_while_adding_and_granted_again() {
+pub(crate) fn a_member_removed_while_adding_and_granted_again() {
     let mut all = peers(&[(b'A', Contributor), (b'C', Curator)]);
     let late = all[1].say(image("late"));
     all[0].say(role(b'A', Role::None));
@@ -170,7 +170,7 @@ fn a_member_removed_while_adding_and_granted_again() {
 
 /// Ratings hang on the file: they outlive its removal and show when it is back.
 #[test]
-fn an_image_removed_while_it_is_rated() {
+pub(crate) fn an_image_removed_while_it_is_rated() {
     let mut all = peers(&[(b'A', Viewer), (b'B', Viewer)]);
     let added = all[0].say(image("sunset"));
     meet(&mut all);
@@ -222,7 +222,7 @@ fn long_churn_leaves_the_live_state_small() {
 /// Changes tell the difference that a receipt made: an image that is added and removed by ops that waited together
 /// never shows.
 #[test]
-fn changes_tell_the_sum_of_what_happened() {
+pub(crate) fn changes_tell_the_sum_of_what_happened() {
     let mut all = peers(&[(b'A', Contributor)]);
     let a = all[1].say(image("a"));
     meet(&mut all);
@@ -242,7 +242,7 @@ fn changes_tell_the_sum_of_what_happened() {
 
 /// Names: the lowest keeps it, the others add digits; a hash prefix finds an entry; twins are told apart to the end.
 #[test]
-fn names_among_equals() {
+pub(crate) fn names_among_equals() {
     let mut all = peers(&[(b'A', Contributor)]);
     let named = |hash: &str| match image("n") {
         Fact::Image(image) => Fact::Image(crdt::fact::Image { hash: blob(hash), ..image }),
@@ -280,7 +280,7 @@ fn names_among_equals() {
 
 /// A kind of a later version, and a known kind with keys of a later version: kept, digested, forwarded, removable.
 #[test]
-fn unknown_facts_are_kept_and_removable() {
+pub(crate) fn unknown_facts_are_kept_and_removable() {
     let mut all = peers(&[(b'A', Contributor)]);
     let id = all[0].album.id();
     let base = all[0].album.ops().last().unwrap().clone();
