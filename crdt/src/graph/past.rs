@@ -14,10 +14,13 @@
 //!
 //! A clock need not have the op's own branch. So ops that follow each other without new deps share one clock.
 
+use std::collections::BTreeMap;
+
 use super::node::Node;
 use super::{BranchPosition, Graph, OpNumber};
 use crate::clock::Clock;
 use crate::deps::Deps;
+use crate::id::ActorId;
 
 /// The parents of an op that is being received, and the past that follows from them.
 #[derive(Debug, Clone, Default)]
@@ -48,6 +51,22 @@ impl Graph {
         let (later, earlier) = (self.node(later), self.node(earlier));
         later.branch == earlier.branch && later.depth > earlier.depth
             || later.past.get(earlier.branch) >= earlier.depth
+    }
+
+    /// The past of an op as a version vector: for each actor the last seq that the op sees.
+    pub(crate) fn last_seqs_seen_by(&self, op: OpNumber) -> BTreeMap<ActorId, u64> {
+        let mut last_seqs = BTreeMap::new();
+        for actor in &self.actors {
+            // Without a fork, the seen ops of an actor are its first ones, and a binary search finds the last of them.
+            let seen_ops = match actor.branches.len() {
+                1 => &actor.ops[..actor.ops.partition_point(|earlier| self.sees(op, *earlier))],
+                _ => &actor.ops[..],
+            };
+            if let Some(last) = seen_ops.iter().rfind(|earlier| self.sees(op, **earlier)) {
+                last_seqs.insert(actor.id, self.node(*last).last_seq());
+            }
+        }
+        last_seqs
     }
 
     /// The past of an op with these parents: their pasts merged, and the parents themselves.

@@ -200,6 +200,11 @@ impl Album {
         })
     }
 
+    /// Whether a fact is an entry of this file, or a rating, a note or a purge of it.
+    pub fn is_about_file(&self, fact: &FactId, file: &BlobHash) -> bool {
+        self.find_fact(fact).is_some_and(|fact| self.file_of(fact) == Some(*file))
+    }
+
     /// The file that an image, a rating, a note or a purge speaks of.
     pub(crate) fn file_of(&self, fact: FactPosition) -> Option<BlobHash> {
         let packed = self.graph.packed(fact);

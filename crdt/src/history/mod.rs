@@ -9,6 +9,7 @@
 //! All of this is read from the ops, so every device tells the same history. Nothing of it decides what the album
 //! contains.
 
+mod causes;
 mod deeds;
 mod first_op;
 pub(crate) mod held;
@@ -26,6 +27,7 @@ use crate::id::{ActorId, HeaderHash, PublicKey, UserId};
 use crate::limits::HASH_DIGITS_MIN;
 use crate::packed::Class;
 use crate::view::late_previews;
+pub use causes::Causes;
 pub use deeds::{Deed, Entry};
 pub(crate) use first_op::{FirstOps, first_op_of};
 pub use held_reason::HeldReason;

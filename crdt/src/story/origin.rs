@@ -6,7 +6,7 @@
 
 use crate::album::{Album, FactId};
 use crate::graph::{FactPosition, Graph, hash_prefix};
-use crate::id::UserId;
+use crate::id::{HeaderHash, UserId};
 use crate::packed::Class;
 use crate::shared::SharedSet;
 
@@ -36,6 +36,11 @@ impl RemovedEntries {
     fn original_of(&self, graph: &Graph, entry: FactPosition) -> Option<FactPosition> {
         // All ops of an undo or a restore have a `batch`.
         graph.node(entry.op).batch()?;
+        self.first_with_text_of(graph, entry)
+    }
+
+    /// The first removed entry that has the same text as this one, and that its author had seen.
+    fn first_with_text_of(&self, graph: &Graph, entry: FactPosition) -> Option<FactPosition> {
         let text = graph.fact_hash(entry);
         let first_key = (hash_prefix(&text.0), 0, FactPosition { op: 0, index: 0 });
         let candidates = self.0.starting_at(&first_key).take_while(|key| key.0 == first_key.0);
@@ -52,6 +57,19 @@ impl Album {
     /// was not received.
     pub fn added_by(&self, entry: &FactId) -> Option<UserId> {
         self.find_fact(entry).map(|entry| self.first_adder(entry))
+    }
+
+    /// Whether an op adds an image again by copying an earlier entry. The time in such a copy is that of the first addition.
+    pub fn repeats_entry(&self, op: &HeaderHash) -> bool {
+        let graph = &self.graph;
+        let Some(entry) = graph.find(op).and_then(|op| graph.facts_of(op).next()) else { return false };
+        let Some(file) = graph.packed(entry).image_keys().map(|keys| keys.hash) else { return false };
+
+        let is_original = |other: FactPosition| {
+            graph.sees(entry.op, other.op) && graph.fact_hash(other) == graph.fact_hash(entry)
+        };
+        self.live.images.of_file(graph, &file).into_iter().any(is_original)
+            || self.removed_entries.first_with_text_of(graph, entry).is_some()
     }
 
     pub(crate) fn first_adder(&self, entry: FactPosition) -> UserId {

@@ -21,6 +21,7 @@ const LINES: &[(&str, &str)] = &[
     ("comments {}", IMAGE),
     ("people {}", IMAGE),
     ("why {}", IMAGE),
+    ("get-or-set {}", IMAGE),
     ("browse {}", IMAGE),
     ("compare {} a.bmp", IMAGE),
     ("duplicates {}", IMAGE),
@@ -150,7 +151,7 @@ fn every_command_that_takes_a_name_knows_spaces_the_trash_and_other_kinds() {
             .map(|(line, _)| *line)
     };
 
-    for line in lines_with(IMAGE).filter(|line| !matches!(command_of(line), "why" | "purge")) {
+    for line in lines_with(IMAGE).filter(|line| !matches!(command_of(line), "why" | "get-or-set" | "purge")) {
         for (typed, offer) in [("gone.bmp", "gone.bmp"), ("gone away.bmp", "'gone away.bmp'")] {
             let expected = format!("you removed it\nhint: calotype restore {offer} brings it back\n");
             check(&line.replace("{}", typed), &|result| result.code != 0 && result.err.ends_with(&expected));

@@ -57,7 +57,7 @@ impl<'a> HistoryReader<'a> {
             guest: self.album.guest_in(command).map(crdt::note::Guest::signature),
             device: command.device.hex(),
             lamport: command.lamport,
-            at: command.at.map(rfc3339),
+            at: self.stated_time(&command.id, command.at),
             seen: None,
             did: self.effects_of(command),
             held: command.held.map(|Held { ops, reason }| {
@@ -67,6 +67,11 @@ impl<'a> HistoryReader<'a> {
             undoes: command.undoes.map(|id| id.hex()),
             undone_by: command.undone_by.map(|id| id.hex()),
         }
+    }
+
+    /// The time at which an op was written, RFC 3339, given the time in its first fact. `None` if the op does not say.
+    pub(crate) fn stated_time(&self, op: &CommandId, time_in_fact: Option<u64>) -> Option<String> {
+        time_in_fact.filter(|_| !self.album.repeats_entry(op)).map(rfc3339)
     }
 
     /// Whether a command has carried something here from an old album. `entry` is its description.

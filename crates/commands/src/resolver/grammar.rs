@@ -94,7 +94,7 @@ impl Slot {
 const ARGUMENTS: &[(&[&str], &[Slot])] = &[
     (&["info", "show", "open", "verify", "similar", "comments"], &[One(Image)]),
     (&["people", "set-cover", "stage open"], &[One(Image)]),
-    (&["why"], &[One(ImageOrRemoved)]),
+    (&["why", "get-or-set"], &[One(ImageOrRemoved)]),
     (&["browse", "compare", "duplicates", "holders", "pin", "unpin"], &[Many(Image)]),
     (&["copy-image", "set-date", "set-place", "set-top"], &[Many(Image)]),
     (&["remove-image", "move-image", "free-space", "keep-best"], &[Many(Image)]),

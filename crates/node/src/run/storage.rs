@@ -250,14 +250,21 @@ pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
     Write::Op { album: album.0, hash: op.hash.0, bytes: op.bytes().as_bytes().to_vec() }
 }
 
+/// If more ops than this are stored at once, the adds among them get no time of arrival. It would slow down a first download.
+const TIMED_ADDS_MAX: usize = 64;
+
 /// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
-/// and what an undo writes again has its old one.
+/// and what an undo or a repeated add writes again has its old one.
 pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
     let arrival_time = clock_ms().to_le_bytes().to_vec();
     let may_need_arrival_time = |op: &&Arc<Op>| {
         let is_removal = op.facts.is_empty() && !op.header.removes.is_empty();
         // `batch` marks undos. It also marks the later ops of a long command, which would not need the time.
-        is_removal || op.header.batch.is_some()
+        let is_marked = op.header.batch.is_some();
+
+        // Only the whole album tells a repeated add from a first one, so each add gets a time, unless very many come at once.
+        let is_add = matches!(op.facts.first().map(|first| &first.fact), Some(crdt::fact::Fact::Image(_)));
+        is_removal || is_marked || (is_add && ops.len() <= TIMED_ADDS_MAX)
     };
     let write = |op: &Arc<Op>| Write::Put {
         space: "seen",

@@ -80,9 +80,11 @@ impl Prompt<'_> {
                 Ok(LineMeaning::Task(command.into_task(&self.invocation.context(&flags)), ui, parsed_line))
             }
             PromptCommand::Common(command) => {
-                // At the prompt, long lists come in pages that fit the screen.
-                let context =
-                    Context { lines: commands::ui::lines_per_page(), ..self.invocation.context(&flags) };
+                // At the prompt, long lists come in pages that fit the screen. A graph takes two lines for each entry.
+                let lines_per_entry = if words.iter().any(|word| word == "--graph") { 2 } else { 1 };
+                let lines = commands::ui::lines_per_page().map(|lines| lines.div_ceil(lines_per_entry));
+
+                let context = Context { lines, ..self.invocation.context(&flags) };
                 Ok(LineMeaning::Task(command.into_task(&context)?, ui, parsed_line))
             }
         }

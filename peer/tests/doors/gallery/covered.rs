@@ -49,6 +49,7 @@ fails  open kid.png
 works  verify edit.png
 works  compare kid.png whole.png --width 8
 works  why kid.png
+works  get-or-set kid.png
 fails  browse kid.png
 works  get-images --name kid.png
 works  get-metadata --name kid.png

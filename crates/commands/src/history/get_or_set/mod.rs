@@ -14,6 +14,7 @@ use node::strategy_name;
 use serde_json::Value;
 
 pub(crate) use self::page::WriterNames;
+use crate::changes::history_reader::find_past_image;
 use crate::prelude::*;
 
 /// Edits that a peer lacks in the example of what would be sent, unless `--behind` says otherwise.
@@ -32,10 +33,11 @@ const KEY_DIGITS: usize = 64;
 /// send: op (each edit by itself), delta (the missing edits as one group; Almeida et al. 2018), state (everything).
 /// Digests are equal exactly where replicas have converged.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(args = arguments_of::<OrSetFlags>())]
 #[command(after_help = "Example:
   calotype get-or-set --json
   calotype get-or-set --limit 20 --skip 20
-  /getOrSet")]
+  /getOrSet sunset.jpg")]
 pub struct GetOrSet {
     #[arg(skip)]
     pub album: Option<String>,
@@ -52,6 +54,27 @@ pub struct GetOrSet {
     #[serde(default)]
     pub behind: usize,
 }
+
+/// The added argument of `get-or-set`.
+#[derive(Default, Args, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct OrSetFlags {
+    /// Show only the elements of this image, live and removed
+    #[arg(value_name = "NAME")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    image: Option<String>,
+}
+
+/// The added key of `get-or-set`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct OrSetKeys {
+    /// The name of the image to which the lists and their totals are limited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    image: Option<String>,
+}
+
+impl ReplyKeys for OrSetKeys {}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct OrSet {
@@ -154,26 +177,60 @@ impl Command for GetOrSet {
     const ACCESS: Access = Access::Terminal;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
+    takes_flags!();
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        self.run_with_flags(OrSetFlags::default(), node, progress_sender).await
+    }
+}
+
+impl TakesFlags for GetOrSet {
+    type Flags = OrSetFlags;
+
+    fn typed_flags(line: &ParsedLine) -> Option<OrSetFlags> {
+        line.read("get-or-set")
+    }
+
+    async fn run_with_flags(
+        self,
+        flags: OrSetFlags,
+        node: &Handle,
+        _progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
         let read_state = move |node: &Snapshot| {
             let id = node.album(self.album.as_deref())?.id();
-            let sizes = node.engine.snapshot().sizes(&id);
+
+            // The costs are those of the whole album, and working them out reads all its ops.
+            let sizes = if flags.image.is_none() { node.engine.snapshot().sizes(&id) } else { None };
             let album = node.album(self.album.as_deref())?;
-            Ok(Reply::OrSet(self.read_or_set(node, album, sizes.as_ref())))
+
+            let (image, file) = flags.image.map(|name| find_past_image(album, &name)).transpose()?.unzip();
+            let or_set = self.read_or_set(node, album, sizes.as_ref(), file);
+            Ok(Reply::OrSet(or_set).with_keys(&OrSetKeys { image }))
         };
         node.read_snapshot(read_state).await?
     }
 }
 
 impl GetOrSet {
-    fn read_or_set(&self, node: &Snapshot, album: &Album, sizes: Option<&Sizes>) -> OrSet {
-        let live = album.live_facts();
+    /// With `file`, only the facts about that file are listed.
+    fn read_or_set(
+        &self,
+        node: &Snapshot,
+        album: &Album,
+        sizes: Option<&Sizes>,
+        file: Option<BlobHash>,
+    ) -> OrSet {
+        let is_listed = |fact: &FactId| file.is_none_or(|file| album.is_about_file(fact, &file));
+
+        let mut live = album.live_facts();
+        live.retain(is_listed);
         let elements = cut_page(&live, self.limit, self.skip).iter().map(|id| {
             let (kind, value) = read_fact(album, id);
             Element { dot: raw_dot(id.actor, id.seq), kind, value }
         });
-        let tombstones = album.tombstones();
+        let mut tombstones = album.tombstones();
+        tombstones.retain(|tombstone| is_listed(&tombstone.id));
         // `skip` is for the elements alone: of the other two lists the newest are shown on every page.
         let skip_none = 0;
         let removed = cut_page(&tombstones, self.limit, skip_none).iter().map(|tombstone| {
@@ -188,6 +245,9 @@ impl GetOrSet {
         let held_ops = album
             .op_views()
             .filter(|op| !op.valid)
+            .filter(|op| {
+                (op.first..=op.last).any(|seq| is_listed(&FactId { actor: op.actor, seq, header: op.hash }))
+            })
             .map(|op| HeldOp { dot: raw_dot(op.actor, op.first), facts: u64::from(op.facts) });
         let held_ops: Vec<HeldOp> = held_ops.collect();
         // A replica that has written nothing yet is not listed as a writer.

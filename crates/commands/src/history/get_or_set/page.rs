@@ -7,7 +7,7 @@
 use serde_json::Value;
 use terminal::table::Cell;
 
-use super::{Actor, Cost, Element, OrSet, RawDot};
+use super::{Actor, Cost, Element, OrSet, OrSetKeys, RawDot};
 use crate::prelude::*;
 use crate::printing::layout::{Layout, WRITER_NAME_COLUMNS, width};
 
@@ -20,29 +20,41 @@ const GAP: &str = "  ";
 
 impl Show for OrSet {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let layout = Layout { paint, columns };
+        self.render(None, Layout { paint, columns })
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let keys: OrSetKeys = keys.read()?;
+        Ok(self.render(keys.image.as_deref(), Layout { paint, columns }))
+    }
+}
+
+impl OrSet {
+    /// `image` is the name of the image to which the lists are limited.
+    fn render(&self, image: Option<&str>, layout: Layout) -> Page {
         let writers = WriterNames::new(&self.actors);
         let out = [
-            self.summary(layout, &writers),
+            self.summary(image, layout, &writers),
             self.fact_tables(layout, &writers),
             self.held_ops_table(layout, &writers),
             self.cost_table(layout),
         ];
         let shown_count = self.elements.len() as u64;
         let end = self.skipped + shown_count;
+        let argument = image.map(|name| format!(" {}", as_argument(name))).unwrap_or_default();
         Page {
             out: out.concat(),
             notes: String::new(),
-            next: (end < self.total).then(|| format!("/getOrSet --limit {shown_count} --skip {end}")),
+            next: (end < self.total)
+                .then(|| format!("/getOrSet --limit {shown_count} --skip {end}{argument}")),
         }
     }
-}
 
-impl OrSet {
     /// The album, this replica, the digest and the clock.
-    fn summary(&self, layout: Layout, writers: &WriterNames<'_>) -> String {
+    fn summary(&self, image: Option<&str>, layout: Layout, writers: &WriterNames<'_>) -> String {
         let elements = human::count(self.total, "element", "elements");
-        let mut out = layout.line(&format!("{}: OR-set, add wins, {elements}", self.album));
+        let scope = image.map(|name| format!(" of {name}")).unwrap_or_default();
+        let mut out = layout.line(&format!("{}: OR-set, add wins, {elements}{scope}", self.album));
         let if_wide = |text: &'static str| if layout.is_wide() { text } else { "" };
         let name = match &self.replica {
             Some(actor) => writers.name(actor),

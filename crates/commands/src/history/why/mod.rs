@@ -208,7 +208,7 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
         header: scene.header.hex(),
         user: reader.name(&scene.user),
         device: scene.device.hex(),
-        at: scene.at.map(rfc3339),
+        at: reader.stated_time(&scene.header, scene.at),
         held: scene.held.map(|reason| reader.reason(&scene.user, reason)),
         ..StoryEvent::default()
     };

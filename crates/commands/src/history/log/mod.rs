@@ -1,9 +1,13 @@
 //! `log`: shows what happened in an album. Its history is a list of commands, each what one member did at one go. This file
 //! selects a page of them; `HistoryReader` describes each. An entry that is on hold (`held`) has no effect, as its author had
-//! no right to it.
+//! no right to it. `graph.rs` draws the same page as a causal graph.
+
+mod graph;
+mod lanes;
 
 use crdt::history;
 
+use self::graph::{CausalGraph, NodeLabel};
 use crate::changes::arrivals::{fill_arrival_times, time_text};
 use crate::changes::effects::{LogEntry, effects_text, inherited_text};
 use crate::changes::history_reader::{HistoryReader, find_past_image};
@@ -17,12 +21,15 @@ use crate::selection::select::{parse_count, users_named};
 /// One line for each command, even if it added 300 images: when, who, what, and the digits by which /undo takes it
 /// back. Times are by the clock of whoever did it. A ~ marks the time at which it arrived here, where no other is
 /// known. Nothing stands below what its author had seen before doing it. Chat is in /chat.
+///
+/// With --graph, lines lead from each change down to those that its author had seen, so they fork where changes were
+/// concurrent. Below each change stand its dots (see /getOrSet) and its vector clock. ◌ is on hold, × lost a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(args = arguments_of::<LogFlags>())]
 #[command(after_help = "Example:
   calotype log --limit 20
   calotype log --by bob --image sunset.jpg
-  /log")]
+  /log --graph")]
 pub struct Log {
     #[arg(skip)]
     pub album: Option<String>,
@@ -64,6 +71,10 @@ pub(crate) struct LogFlags {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     overruled: bool,
+    /// Draw which changes were concurrent, with their dots and vector clocks
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    graph: bool,
 }
 
 /// The added keys of `log`.
@@ -79,6 +90,9 @@ pub(crate) struct LogKeys {
     /// The ids of the entries that only repeat what was done in an old album.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub inherited: BTreeSet<String>,
+    /// With `--graph`: how the entries build on each other.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub graph: Option<CausalGraph>,
 }
 
 impl ReplyKeys for LogKeys {}
@@ -118,14 +132,14 @@ impl TakesFlags for Log {
         node: &Handle,
         _progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let ReadHistory { album, mut history, overruled, mut skipped, mut inherited, .. } =
+        let ReadHistory { album, mut history, overruled, mut skipped, mut inherited, graph, .. } =
             self.clone().read(flags, node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
         for archive in node.with(move |node| node.predecessors_of(album)).await? {
-            // A conflict in an earlier album cannot be settled any more.
-            if history.more || flags.overruled {
+            // A conflict in an earlier album cannot be settled any more, and its ops are no part of this album's graph.
+            if history.more || flags.overruled || flags.graph {
                 break;
             }
             let limit = self.limit.map(|limit| limit - history.entries.len());
@@ -141,7 +155,7 @@ impl TakesFlags for Log {
         }
 
         let archived_from = (history.entries.len() > own_entries).then_some(own_entries);
-        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited }))
+        Ok(Reply::Log(history).with_keys(&LogKeys { archived_from, overruled, inherited, graph }))
     }
 }
 
@@ -153,6 +167,7 @@ struct ReadHistory {
     /// The ids of the entries that have carried photos here.
     inherited: BTreeSet<String>,
     overruled: Vec<OverruledWork>,
+    graph: Option<CausalGraph>,
     /// With these, the next `log` need not read the large commands again.
     new_summaries: Vec<(CommandId, Summary)>,
 }
@@ -205,6 +220,8 @@ impl Log {
             commands.iter().zip(&entries).filter(|(command, entry)| reader.is_inherited(command, entry));
         let inherited: BTreeSet<String> = carrying.map(|(_, entry)| entry.id.clone()).collect();
 
+        let graph = flags.graph.then(|| CausalGraph::read(node, album, &commands));
+
         // A command that is on hold has its own mark.
         commands.retain(|command| command.held.is_none());
         let mut found = album.overruled_in(&commands);
@@ -223,6 +240,7 @@ impl Log {
             skipped,
             inherited,
             overruled,
+            graph,
             new_summaries: reader.take_new_summaries(),
         })
     }
@@ -241,18 +259,21 @@ impl Show for History {
 impl History {
     fn render(&self, keys: &LogKeys, paint: Paint) -> Page {
         let overruled: BTreeMap<_, _> = keys.overruled.iter().map(|work| (&work.command, work)).collect();
-        let row = |entry: &LogEntry| {
+        let marked_text = |entry: &LogEntry| {
             let mark = overruled.get(&entry.id).map(|work| format!(" ({})", work.mark())).unwrap_or_default();
-            let without_effect = entry.undone_by.is_some() || entry.held.is_some();
-            let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
             let text = match keys.inherited.contains(&entry.id) {
                 true => text_around(entry, inherited_text(&entry.did)),
                 false => entry_text(entry),
             };
+            text + &mark
+        };
+        let row = |entry: &LogEntry| {
+            let without_effect = entry.undone_by.is_some() || entry.held.is_some();
+            let time = time_text(entry.at.as_ref(), entry.seen.as_ref());
             vec![
                 left(human::short_id(&entry.id)).paint(|t| paint.dim(t)),
                 left(time).paint(|t| paint.dim(t)),
-                left(text + &mark).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
+                left(marked_text(entry)).paint(|t| if without_effect { paint.dim(t) } else { t.to_owned() }),
             ]
         };
         let notes = match (self.entries.len() as u64, self.more) {
@@ -262,6 +283,19 @@ impl History {
             }
             (_, false) => String::new(),
         };
+
+        if let Some(graph) = &keys.graph {
+            let label = |entry: &LogEntry| {
+                let symbol = match (&entry.held, overruled.get(&entry.id)) {
+                    (Some(_), _) => '◌',
+                    (None, Some(_)) => '×',
+                    (None, None) => '○',
+                };
+                let id = paint.dim(&clean(&human::short_id(&entry.id)));
+                NodeLabel { symbol, text: format!("{id}  {}", clean(&marked_text(entry))) }
+            };
+            return Page { out: graph.draw(self.entries.iter().map(label), paint), notes, next: None };
+        }
 
         let mut rows: Vec<_> = self.entries.iter().map(row).collect();
         if let Some(position) = keys.archived_from.filter(|position| *position < rows.len()) {
