@@ -22,7 +22,7 @@ case "${1:-}" in
   shell)
     needs shellcheck
     files '*.sh' | xargs shellcheck --exclude SC1091 .ci/run
-    bash scripts/lint/runs_on_macos.sh scripts/e2e/{demo_partition,demo_offline,any_system}.sh
+    bash scripts/lint/runs_on_macos.sh scripts/e2e/{demo_partition,demo_offline,stories,any_system}.sh
     ;;
   python)
     needs ruff

@@ -1,6 +1,5 @@
 # Peers for the demos, from outside: processes on loopback in a temporary folder, spoken to by one-shots with --json.
 # Sourced, not run. Everything started here is ended, and the folder removed, however the demo ends.
-# The README's demos use this file, so it must work with the bash 3.2 and the tools of macOS.
 
 source "$(dirname "${BASH_SOURCE[0]}")/waiting.sh"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# How the scripts wait, and how they judge speed. Sourced. The README's demos use it, so it must work with bash 3.2.
+# How the scripts wait, and how they judge speed. Sourced.
 
 # The one deadline of all waits; driver.py reads the same file. It only ends a script that hangs, so it is far longer than anything
 # takes on a busy computer.

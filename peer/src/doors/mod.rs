@@ -57,6 +57,7 @@ mod password;
 mod people_at_home;
 mod perform;
 mod preview;
+mod prompted_line;
 mod recipe_names;
 mod repeat;
 mod repl;

@@ -12,6 +12,9 @@ const ERRORS: &str = include_str!("../../../docs/errors.md");
 /// Pages about `calotype-lab`. Its flags are its own, and a word behind a slash is a route there.
 const LAB_PAGES: [&str; 2] = ["docs/lab.md", "docs/sound.md"];
 
+/// Only `calotype demo` knows these. `doors/story_files.rs` plays the examples that have them.
+const STORY_COMMANDS: [&str; 6] = ["split", "heal", "kill", "restart", "strategy", "saveStory"];
+
 /// In an entry of the reference, this link stands for all flags of the table that it leads to.
 const WHICH_IMAGES: &str = "(#which-images)";
 
@@ -230,6 +233,7 @@ fn what_the_documents_show_can_be_typed() {
             // A command's bare name only speaks of it, and needs no arguments.
             let (is_name, wrong) = match typed.strip_prefix('/') {
                 Some(_) if LAB_PAGES.contains(&page.as_str()) => continue,
+                Some(line) if STORY_COMMANDS.contains(&line.split(' ').next().unwrap()) => continue,
                 Some(line) => {
                     let words = match commands::command_line::read(typed) {
                         Ok(commands::command_line::TypedLine::Command(words)) => words,

@@ -92,6 +92,8 @@ fn every_command_has_help_and_an_example_that_parses() {
         }
         let help = command.render_long_help().to_string();
         let examples = help.split("Example:\n").nth(1).unwrap_or_else(|| panic!("{name} has no example"));
+        // `peer/tests/doors/story_files.rs` plays the story that follows the examples of `demo`.
+        let examples = examples.split("A story:").next().unwrap();
         let mut examples_parsed = 0;
         for example in examples.lines().map(str::trim).filter(|line| !line.is_empty()) {
             examples_parsed += 1;

@@ -101,7 +101,7 @@ use crate::selection::at_place;
 use crate::succession::{continue_album, follow_albums, hand_over, successions};
 use crate::system::{
     at_prompt, block, central, complete, config, doctor, fsck, health, household, net, notices, offline,
-    online, peers, prompt, send_to_vaults, shutdown, status, sync, unblock, uncovers, unsent,
+    online, peers, prompt, replicas, send_to_vaults, shutdown, status, sync, unblock, uncovers, unsent,
 };
 use crate::ui::json;
 use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
@@ -276,7 +276,7 @@ commands! {
     sync: in_album Sync asks Sync answers Synced(SyncReport);
     offline: plain Offline says Offline;
     online: plain Online asks Online answers Online(OnlineReport);
-    block: plain Block asks Block;
+    block: plain Block asks Block asks BlockAccount;
     unblock: plain Unblock asks Unblock;
     config: typed Config(Config);
     notices: typed Notices(Arguments) asks Notices asks TestNotice answers Notices(NoticeSwitches);
@@ -312,6 +312,7 @@ commands! {
     unsent: asks Unsent answers NotSent(UnsentImages);
     central: asks TrustCentral answers Trusted(TrustedCentral);
     prompt: says Prompt answers Prompt(PromptFacts);
+    replicas: asks ReadReplicas answers Replicas(Replicas);
     last_change: asks LastChange answers UndoTarget(UndoTarget);
     extended: asks Extended answers Extended(ExtendedReply);
     at_prompt: asks AtPrompt;

@@ -30,3 +30,24 @@ impl Command for Block {
         ))
     }
 }
+
+/// Blocks or unblocks a user whom this node need not know yet. `calotype demo` splits its peers into groups with it.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct BlockAccount {
+    /// The user's id in hex.
+    pub user: String,
+    pub is_blocked: bool,
+}
+
+impl Command for BlockAccount {
+    const ACCESS: Access = Access::Terminal;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        let no_id = || Failure::new(Code::Usage, format!("{:?} is not the id of a user", self.user), "");
+        let user = UserId::from_hex(&self.user).ok_or_else(no_id)?;
+
+        blocked::set_account_blocked(node, user, self.is_blocked).await?;
+        reply_done(if self.is_blocked { "blocked" } else { "unblocked" })
+    }
+}

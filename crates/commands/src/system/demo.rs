@@ -5,25 +5,70 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// Run a demo in which three members edit offline, crash and sync
+use crate::extension::{ParsedLine, arguments_of};
+
+/// Play a story with several real peers, or the built-in demo
 ///
-/// Starts alice, bob and carol as processes of their own, with their own central, in a temporary folder; your homes
-/// are not touched. Each step says what was done, what was seen and what that proves. Ends with 0 only if all held.
+/// The peers run on this computer, with their own central, in a temporary folder; your homes are not touched. Ends with
+/// 0 only if all went as expected. Without a story, three members go through conflicts, a crash and a cheat.
 ///
-/// With --gallery the three fill a sample album instead, and you try it in your browser until Ctrl-C.
+/// A story is a text file like the one above. Each name before a > is a peer that has an account already, and types
+/// what follows as at the prompt. After each line the peers sync as far as they can. A line without a prompt is text
+/// that the reply above it must contain, which is also how to expect an error; ... stands for any text. # starts a
+/// comment. If a peer adds a photo that is not there, the story makes up a picture. In the end all peers are started
+/// and connected again, and must have the same albums and files.
+///
+/// A story has five commands of its own. `/split alice bob | carol` lets peers reach only their own group, and `/heal`
+/// ends that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or
+/// `state` sets how the peer at the prompt sends its changes.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<StoryFlags>())]
 #[command(after_help = "Example:
   calotype demo
+  calotype demo add-wins
+  calotype demo my.story
+  calotype demo -i
   calotype demo --gallery
-  calotype demo --photos ~/Pictures/trip --keep")]
+
+A story:
+  alice > /createAlbum trip
+  alice > /addUser bob
+  bob > /enterAlbum trip
+  demo > /split alice | bob
+  bob > /addImage cat.jpg
+  demo > /kill bob
+  demo > /heal
+  demo > /restart bob
+  alice > /why cat.jpg
+  cat.jpg is in trip")]
 pub struct Demo {
-    /// Open a sample album of the three in a browser
+    /// Open a sample album in a browser
     #[arg(long)]
     pub gallery: bool,
     /// Use the photos in this folder instead of the demo's own
     #[arg(long, value_name = "DIR")]
     pub photos: Option<PathBuf>,
-    /// Keep the temporary folder with the three homes
+    /// Keep the temporary folder with the peers' homes
     #[arg(long)]
     pub keep: bool,
+}
+
+/// The added arguments of `demo`.
+#[doc(hidden)]
+#[derive(Debug, Default, Args)]
+#[non_exhaustive]
+pub struct StoryFlags {
+    /// A story's file, or a built-in story: add-wins, two-cameras, filter, ratings, partition, crash, lost-central,
+    /// removed-member, strategies
+    #[arg(value_name = "FILE", conflicts_with_all = ["gallery", "photos"])]
+    pub story: Option<PathBuf>,
+    /// Type for all peers at one prompt, after the story if one is given
+    #[arg(long, short, conflicts_with_all = ["gallery", "photos"])]
+    pub interactive: bool,
+}
+
+impl StoryFlags {
+    pub fn of_line(line: &ParsedLine) -> Self {
+        line.read("demo").unwrap_or_default()
+    }
 }

@@ -20,6 +20,7 @@ pub(crate) mod offline;
 pub(crate) mod online;
 pub(crate) mod peers;
 pub(crate) mod prompt;
+pub(crate) mod replicas;
 pub(crate) mod send_to_vaults;
 pub(crate) mod shutdown;
 pub(crate) mod status;

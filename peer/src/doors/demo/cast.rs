@@ -1,250 +1,303 @@
-//! The peers of `calotype demo`. Each is a child process that runs `calotype up` with a home (its data folder) inside the demo's
-//! folder. [`Peer`] starts, stops and kills that process, and sends it requests through its control socket, as any command does.
-//! Peers learn of each other's changes only after a moment, so the demo's steps wait for them with [`wait_until`].
+//! The peers of a demo and their central, and what can happen to them: they are split into groups, killed and started again.
+//!
+//! The *central* is the small server for accounts. A story has one in a process of its own, so that it can be killed alone.
+//! The built-in demo uses the embedded one, which the first peer serves and the others take over.
 
-use std::ffi::OsString;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
-use std::time::{Duration, Instant};
 
+use futures_util::future::join_all;
 use serde::Deserialize;
-use tokio::process::{Child, Command};
 
-use commands::api::{
-    AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, Images, NodeState, OrSet,
-    PeerList, Reply, Request, Result,
-};
-use commands::control::Control;
+use super::peer::Peer;
+use super::process::{Process, own_command, wait_until};
+use super::samples;
+use super::settling::{self, Meetings, Unsettled};
+use super::world::list;
+use commands::api::{BlockAccount, Code, Failure, Result};
 
-/// How long the demo waits for something that should happen.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
-/// Pause between two checks of a condition that the demo waits for.
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// How long a peer may take to exit after SIGTERM: the time that the program promises, and some more for a busy machine.
-const EXIT_TIMEOUT: Duration = Duration::from_secs(8);
+/// The name by which a story kills and restarts its central.
+pub const CENTRAL: &str = "central";
+/// In a larger album not every member connects with every other one, which [`settling`] counts on.
+const PEERS_MAX: usize = 12;
 
-/// Calls `check` again and again until it returns `Ok`. `what` names the condition. The last `Err` says what was seen instead;
-/// both are in the failure if the condition does not become true in time.
-pub async fn wait_until<T>(what: &str, mut check: impl AsyncFnMut() -> Result<T, String>) -> Result<T> {
-    let deadline = Instant::now() + WAIT_TIMEOUT;
-    loop {
-        let last_seen = match check().await {
-            Ok(value) => return Ok(value),
-            Err(last_seen) => last_seen,
-        };
-        if Instant::now() >= deadline {
-            let why = format!("{what}: not within {} s; last seen: {last_seen}", WAIT_TIMEOUT.as_secs());
-            return Err(Failure::new(Code::Internal, why, ""));
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
-/// What a peer writes into its ready file (`--ready-file`) once it has started.
-#[derive(Debug, Deserialize)]
-pub struct Ready {
-    pub pid: u32,
-    pub user: Option<String>,
-    pub album: Option<String>,
-}
-
-pub struct Peer {
-    /// Name of the account, and of the peer's folder and log.
-    pub name: &'static str,
-    /// The demo's folder.
+pub struct Cast {
+    /// The demo's temporary folder.
     dir: PathBuf,
-    child: Option<platform::process::Tied<Child>>,
-    control: Control,
-    /// Id of the process. 0 until it was started.
-    pid: u32,
+    peers: Vec<Peer>,
+    /// `None` if the peers use the embedded central.
+    central: Option<Central>,
+    /// The names of the peers in each group of a split. The peers that are in none form a group too.
+    groups: Vec<Vec<String>>,
+    meetings: Meetings,
 }
 
-impl Peer {
-    /// A peer of this name in the demo's folder `dir`. Its process is not started yet.
-    pub fn new(name: &'static str, dir: &Path) -> Self {
-        Peer { name, dir: dir.to_owned(), child: None, control: Control::for_home(&home(dir, name)), pid: 0 }
-    }
+struct Central {
+    process: Process,
+    address: String,
+}
 
-    pub fn home(&self) -> PathBuf {
-        home(&self.dir, self.name)
-    }
-
-    pub fn control(&self) -> &Control {
-        &self.control
-    }
-
-    pub fn pid(&self) -> u32 {
-        self.pid
-    }
-
-    /// Starts the process for the first time, with a new account, and waits until it is ready.
-    pub async fn start_with_new_account(&mut self) -> Result<Ready> {
-        self.start_with_new_account_and(&[]).await
-    }
-
-    /// The same with further flags of `calotype up`.
-    pub async fn start_with_new_account_and(&mut self, more_flags: &[&str]) -> Result<Ready> {
-        let password_file = self.dir.join("password");
-        let flags = ["--register", "--user", self.name, "--password-file"].map(OsString::from);
-        let more_flags = more_flags.iter().map(OsString::from);
-        self.start(flags.into_iter().chain([password_file.into()]).chain(more_flags)).await
-    }
-
-    /// Starts the process again, and waits until it is ready. The home has the account, so this needs no password.
-    pub async fn start_again(&mut self) -> Result<Ready> {
-        self.start([]).await
-    }
-
-    async fn start(&mut self, flags: impl IntoIterator<Item = OsString>) -> Result<Ready> {
-        let ready_file = self.dir.join(format!("{}.json", self.name));
-        let _ = platform::scratch::remove_file(&ready_file);
-        let mut command = command(&self.dir, &self.home(), self.name)?;
-        command.arg("up").arg("--ready-file").arg(&ready_file).args(flags);
-        let mut child = platform::process::start_tied_async(&mut command)
-            .map_err(|e| io_failure(&format!("start {}", self.name), &e))?;
-        let ready: Ready = wait_until(&format!("{} gets ready", self.name), async || {
-            // `Err` would mean "try again". A process that has exited ends the wait, with a failure as its result.
-            if let Ok(Some(status)) = child.try_wait() {
-                return Ok(Err(self.start_failure(status)));
+impl Cast {
+    /// Prepares the demo's empty folder `dir`.
+    pub fn new(dir: &Path) -> Result<Self> {
+        let write_files = || {
+            for name in ["homes", "user", "run", "central", "files", "files/samples"] {
+                platform::private::folder().create(dir.join(name))?;
             }
-            let text = std::fs::read(&ready_file).map_err(|_| "no ready file".to_owned())?;
-            serde_json::from_slice(&text).map(Ok).map_err(|e| e.to_string())
+            let password = u128::from_ne_bytes(rand::random());
+            std::fs::write(dir.join("password"), format!("{password:032x}\n"))
+        };
+        write_files().map_err(|e| {
+            let hint = format!("free some space, or set {} to another folder", platform::dirs::TEMP_VARIABLE);
+            Failure::new(Code::DiskFull, format!("cannot write {}: {e}", dir.display()), hint)
+        })?;
+        samples::write_all(&dir.join("files").join("samples"))?;
+
+        Ok(Cast {
+            dir: dir.to_owned(),
+            peers: Vec::new(),
+            central: None,
+            groups: Vec::new(),
+            meetings: Meetings::new(),
         })
-        .await??;
-        self.pid = ready.pid;
-        self.child = Some(child);
-        Ok(ready)
     }
 
-    /// The failure of a peer that exited while it was starting, with the last lines of its log.
-    fn start_failure(&self, status: std::process::ExitStatus) -> Failure {
-        let log = std::fs::read_to_string(self.dir.join(format!("{}.log", self.name))).unwrap_or_default();
-        let lines: Vec<&str> = log.lines().collect();
-        let last_lines = &lines[lines.len().saturating_sub(4)..];
-        let why = format!("{} ended at its start ({status}): {}", self.name, last_lines.join(" / "));
-        Failure::new(Code::Internal, why, "")
+    pub fn dir(&self) -> &Path {
+        &self.dir
     }
 
-    /// Kills the process without warning, like a power cut.
-    pub async fn kill(&mut self) -> Result<()> {
-        if let Some(mut child) = self.child.take() {
-            child.kill().await.map_err(|e| io_failure(&format!("kill {}", self.name), &e))?;
+    /// The folder in which the peers' lines are typed. It has the sample photos in `samples`.
+    pub fn files_dir(&self) -> PathBuf {
+        self.dir.join("files")
+    }
+
+    pub fn peers(&self) -> &[Peer] {
+        &self.peers
+    }
+
+    pub fn peer(&self, name: &str) -> Result<&Peer> {
+        Ok(&self.peers[self.position_of(name)?])
+    }
+
+    pub fn peer_mut(&mut self, name: &str) -> Result<&mut Peer> {
+        let position = self.position_of(name)?;
+        Ok(&mut self.peers[position])
+    }
+
+    /// Letter case does not matter, as in the names of accounts.
+    fn position_of(&self, name: &str) -> Result<usize> {
+        let position = self.peers.iter().position(|peer| peer.name.to_lowercase() == name.to_lowercase());
+        position.ok_or_else(|| {
+            let names: Vec<&str> = self.peers.iter().map(|peer| peer.name.as_str()).collect();
+            let hint =
+                format!("the peers are {}; a name becomes a peer by standing before a >", list(&names));
+            Failure::new(Code::NotFound, format!("there is no peer {name:?}"), hint)
+        })
+    }
+
+    /// Starts a central in a process of its own, which the peers that are added afterwards use. If it ran before, it gets its
+    /// old address again.
+    pub async fn start_central(&mut self) -> Result<()> {
+        #[derive(Deserialize)]
+        struct Ready {
+            address: String,
+        }
+
+        let mut command = own_command(&self.dir)?;
+        let central = self.central.get_or_insert_with(|| Central {
+            process: Process::new(CENTRAL, &self.dir),
+            address: "127.0.0.1:0".to_owned(),
+        });
+        command.args(["central", "--no-mdns", "--listen", &central.address]);
+        command.arg("--data").arg(self.dir.join("server"));
+
+        central.address = central.process.start::<Ready>(command).await?.address;
+        Ok(())
+    }
+
+    /// Starts a peer with a new account for each of these names that has none yet.
+    pub async fn add_peers(&mut self, names: &[&str]) -> Result<()> {
+        let central = self.central.as_ref().map_or("embedded", |central| &central.address).to_owned();
+        let old_count = self.peers.len();
+
+        for name in names {
+            if self.peer(name).is_err() {
+                self.peers.push(Peer::new(name, &self.dir, &central));
+            }
+        }
+
+        let started: Result<()> = if self.peers.len() > PEERS_MAX {
+            Err(Failure::new(Code::Usage, format!("a story can have at most {PEERS_MAX} peers"), ""))
+        } else {
+            join_all(self.peers[old_count..].iter_mut().map(Peer::start)).await.into_iter().collect()
+        };
+        if let Err(failure) = started {
+            for mut peer in self.peers.split_off(old_count) {
+                peer.process.kill().await;
+            }
+            return Err(failure);
+        }
+        self.enforce_groups().await
+    }
+
+    /// From now on peers reach only those in their own group. Without groups, all reach each other again.
+    pub async fn split(&mut self, groups: &[Vec<String>]) -> Result<()> {
+        let mut peer_names = Vec::new();
+        for group in groups {
+            let names = group.iter().map(|name| self.peer(name).map(|peer| peer.name.clone()));
+            peer_names.push(names.collect::<Result<Vec<String>>>()?);
+        }
+
+        self.groups = peer_names;
+        self.enforce_groups().await
+    }
+
+    /// The names of the peers in each group, with the group of those that the split has not named.
+    pub fn groups(&self) -> Vec<Vec<String>> {
+        let names = self.peers.iter().map(|peer| peer.name.clone());
+        let others: Vec<String> = names.filter(|name| self.group_of(name).is_none()).collect();
+
+        let mut groups = self.groups.clone();
+        if !others.is_empty() {
+            groups.push(others);
+        }
+        groups
+    }
+
+    fn group_of(&self, name: &str) -> Option<usize> {
+        self.groups.iter().position(|group| group.iter().any(|member| member == name))
+    }
+
+    /// Has each running peer block the peers of the other groups, and unblock those of its own. A peer that was killed catches up
+    /// with that when it has started again. Until then the other side's block keeps the two apart.
+    async fn enforce_groups(&mut self) -> Result<()> {
+        for position in 0..self.peers.len() {
+            let own_group = self.group_of(&self.peers[position].name);
+            let strangers = self.peers.iter().filter(|other| self.group_of(&other.name) != own_group);
+            let strangers: BTreeSet<String> = strangers.map(|other| other.user_id.clone()).collect();
+
+            let peer = &mut self.peers[position];
+            if !peer.process.is_running() {
+                continue;
+            }
+            for user in strangers.symmetric_difference(&peer.cut_off_from) {
+                peer.ask(BlockAccount { user: user.clone(), is_blocked: strangers.contains(user) }).await?;
+            }
+            peer.cut_off_from = strangers;
         }
         Ok(())
     }
 
-    /// Asks the process to exit, with SIGTERM, and kills it if it does not in time. Returns whether it exited with 0 in time.
-    pub async fn stop(&mut self) -> bool {
-        let Some(mut child) = self.child.take() else { return true };
-        if let Some(id) = child.id() {
-            let _ = platform::process::ask_to_end(id);
+    /// Kills a peer or the central without warning.
+    pub async fn kill(&mut self, name: &str) -> Result<()> {
+        let process = self.process_named(name)?;
+        if !process.is_running() {
+            return Err(not_running_failure(name));
         }
-        match tokio::time::timeout(EXIT_TIMEOUT, child.wait()).await {
-            Ok(Ok(status)) => status.success(),
-            _ => {
-                let _ = child.kill().await;
-                false
+
+        process.kill().await;
+        Ok(())
+    }
+
+    /// Starts a peer or the central again. If it runs, it is ended in good order first.
+    pub async fn restart(&mut self, name: &str) -> Result<()> {
+        self.process_named(name)?.stop().await;
+        if name.eq_ignore_ascii_case(CENTRAL) {
+            return self.start_central().await;
+        }
+
+        self.peer_mut(name)?.start().await?;
+        self.enforce_groups().await
+    }
+
+    fn process_named(&mut self, name: &str) -> Result<&mut Process> {
+        if !name.eq_ignore_ascii_case(CENTRAL) {
+            return Ok(&mut self.peer_mut(name)?.process);
+        }
+
+        let is_embedded = || Failure::new(Code::Usage, "the central runs inside one of the peers", "");
+        self.central.as_mut().map(|central| &mut central.process).ok_or_else(is_embedded)
+    }
+
+    /// Undoes all that has gone wrong: whatever was killed runs again, and all peers are online and may reach each other.
+    pub async fn reunite(&mut self) -> Result<()> {
+        if !self.has_central() {
+            self.start_central().await?;
+        }
+        for peer in self.peers.iter_mut().filter(|peer| !peer.process.is_running()) {
+            peer.start().await?;
+        }
+        self.split(&[]).await?;
+
+        for peer in &self.peers {
+            let state = peer.replicas().await?;
+            for user in state.blocked {
+                peer.ask(BlockAccount { user, is_blocked: false }).await?;
             }
         }
+
+        // `/online` waits a while for members who are still offline, so the peers go online together.
+        let files_dir = self.files_dir();
+        let go_online = async |peer: &Peer| {
+            if peer.replicas().await?.is_offline {
+                peer.type_line("/online", &files_dir).await?;
+            }
+            Ok::<(), Failure>(())
+        };
+        join_all(self.peers.iter().map(go_online)).await.into_iter().collect::<Result<()>>()?;
+        self.settle().await
     }
 
-    /// Removes the folder of the peer's sockets if that is outside the demo's folder.
-    pub fn remove_sockets(&self) {
-        let sockets = node::control_socket_path(&self.home());
-        if let Some(folder) = sockets.parent().filter(|folder| !folder.starts_with(&self.dir)) {
-            let _ = platform::scratch::remove_folder(folder);
-        }
+    /// The embedded central counts as running, since any peer takes it over.
+    fn has_central(&self) -> bool {
+        self.central.as_ref().is_none_or(|central| central.process.is_running())
     }
 
-    pub async fn ask(&self, request: impl Into<Request>) -> Result<Reply> {
-        self.control.ask_at_once(request.into()).await.map_err(|mut failure| {
-            failure.message = format!("{}: {}", self.name, failure.message);
-            failure.reply = None;
-            failure
+    /// Waits until the peers that can reach each other have exchanged everything.
+    pub async fn settle(&mut self) -> Result<()> {
+        let has_central = self.has_central();
+
+        // The inner `Err` ends the wait with a failure, and the outer one means "not yet".
+        wait_until("the peers settle", async || {
+            if let Err(failure) = self.peers.iter_mut().try_for_each(|peer| peer.process.check_alive()) {
+                return Ok(Err(failure));
+            }
+
+            let states = settling::read_states(&self.peers).await.map_err(|failure| failure.message)?;
+            match settling::check(&states, has_central, &mut self.meetings) {
+                Ok(()) => Ok(Ok(())),
+                Err(Unsettled::NotYet(why)) => Err(why),
+                Err(Unsettled::Diverged(why)) => {
+                    Ok(Err(Failure::new(Code::Internal, why, "please report this")))
+                }
+            }
         })
+        .await?
     }
 
-    /// Like [`Peer::ask`], for a request whose reply has a known type.
-    pub async fn get<T: TryFrom<Reply, Error = Failure>>(&self, request: impl Into<Request>) -> Result<T> {
-        self.ask(request).await?.try_into()
+    /// Ends all peers in good order. Returns the names of those that did not exit with 0 in time.
+    pub async fn stop_peers(&mut self) -> Vec<String> {
+        let exits = join_all(self.peers.iter_mut().map(|peer| peer.process.stop())).await;
+        let failed = self.peers.iter().zip(exits).filter(|(_, has_succeeded)| !has_succeeded);
+        failed.map(|(peer, _)| peer.name.clone()).collect()
     }
 
-    /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
-    pub async fn or_set(&self) -> Result<OrSet> {
-        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).await
-    }
-
-    pub async fn images(&self) -> Result<Vec<ImageEntry>> {
-        Ok(self.get::<Images>(GetImages::default()).await?.images)
-    }
-
-    pub async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
-        Ok(self.images().await?.into_iter().find(|image| image.name == name))
-    }
-
-    pub async fn status(&self) -> Result<NodeState> {
-        self.get(Request::Status).await
-    }
-
-    /// Names of the users whose peers are linked with this peer now.
-    pub async fn linked_users(&self) -> Result<Vec<String>> {
-        let peers = self.get::<PeerList>(Request::Peers).await?.peers.into_iter();
-        Ok(peers.filter(|peer| peer.state == "linked").map(|peer| peer.user).collect())
-    }
-
-    /// Adds files to the album. Files that cannot be added are left out; it fails only if none can be added.
-    pub async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
-        match self.control.get(AddImage { paths, ..AddImage::default() }).await {
-            Err(failure) => match Reply::from_failure(&failure) {
-                Some(Reply::Added(images)) if !images.added.is_empty() => Ok(images),
-                _ => Err(failure),
-            },
-            result => result,
+    /// Kills whatever still runs, so that the demo's folder can be removed.
+    pub async fn end(&mut self) {
+        for peer in &mut self.peers {
+            peer.process.kill().await;
+            peer.remove_sockets();
+        }
+        if let Some(central) = &mut self.central {
+            central.process.kill().await;
         }
     }
-
-    pub async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
-        let (paths, name) = (vec![path.to_owned()], Some(name.to_owned()));
-        let images: AddedImages = self.get(AddImage { paths, name, ..AddImage::default() }).await?;
-        let not_added = || Failure::new(Code::Internal, format!("{} did not add the file", self.name), "");
-        images.added.into_iter().next().ok_or_else(not_added)
-    }
 }
 
-fn home(dir: &Path, name: &str) -> PathBuf {
-    dir.join("homes").join(name)
-}
-
-/// A command that runs this program with a home in the demo's folder and none of the user's own settings or data.
-fn command(dir: &Path, home: &Path, name: &str) -> Result<Command> {
-    let program = std::env::current_exe().map_err(|e| io_failure("find this program", &e))?;
-    let log = std::fs::OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(dir.join(format!("{name}.log")))
-        .map_err(|e| io_failure(&format!("write the log of {name}"), &e))?;
-    let mut command = Command::new(program);
-    command.envs(platform::dirs::environment_of_another_home(&dir.join("user"), &dir.join("run")));
-    command.env(platform::desktop::OFF_VARIABLE, "1");
-    command.env("CALOTYPE_NO_PORT_MAPPING", "1");
-    command.env("CALOTYPE_CENTRAL_DIR", dir.join("central"));
-    for variable in ["CALOTYPE_HOME", "CALOTYPE_CENTRAL"] {
-        command.env_remove(variable);
-    }
-    command
-        .arg("--home")
-        .arg(home)
-        .arg("--no-input")
-        .current_dir(dir)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(log)
-        // The peers must not outlive the demo, however it ends.
-        .kill_on_drop(true);
-    Ok(command)
-}
-
-/// `action` is what could not be done: "start bob".
-fn io_failure(action: &str, error: &std::io::Error) -> Failure {
-    Failure::new(Code::Internal, format!("cannot {action}: {error}"), "")
+pub fn not_running_failure(name: &str) -> Failure {
+    Failure::new(
+        Code::Usage,
+        format!("{name} was killed, and is not running"),
+        format!("type `demo > /restart {name}` first"),
+    )
 }

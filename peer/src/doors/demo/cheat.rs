@@ -9,10 +9,12 @@
 //!
 //! An honest edit gets through meanwhile, and at last alice removes her.
 
-use super::cast::{Peer, wait_until};
 use super::mallory::Mallory;
+use super::peer::Peer;
 use super::pictures::Seed;
+use super::process::wait_until;
 use super::report::Report;
+use super::steps::compare_current_album;
 use super::world::{World, short};
 use commands::api::{Code, Failure, RemoveUser, Result};
 
@@ -21,17 +23,17 @@ pub async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
     let raft = world.paint("raft.jpg", Seed(10))?;
     let mallory = world.mallory.take();
     let mut mallory = mallory.ok_or_else(|| Failure::new(Code::Internal, "mallory is not there", ""))?;
-    let all = world.all();
-    world.wait_for_agreement(&all).await?;
+    let digest = world.wait_for_agreement().await?;
+    let all = world.all()?;
     wait_until("mallory is linked with all three", async || match mallory.count_links() {
         links if links >= all.len() => Ok(()),
         links => Err(format!("{links} links")),
     })
     .await?;
-    try_forbidden_ops(world, &mut mallory, report).await?;
+    try_forbidden_ops(all, &digest, &mut mallory, report).await?;
     try_forged_op(&all, &mut mallory).await?;
     report.action("she sends an op in another's name, and then bytes that are no message");
-    let added = world.alice.add(&raft, "raft.jpg").await?;
+    let added = world.cast.peer("alice")?.add(&raft, "raft.jpg").await?;
     wait_until("nobody is linked with her", async || {
         mallory.send_invalid_message().await.map_err(|f| f.message)?;
         match mallory.count_links() {
@@ -41,25 +43,26 @@ pub async fn cheat(world: &mut World, report: &mut Report) -> Result<()> {
     })
     .await?;
     report.check_passed("all three refused them, counted them in /status, and hung up on her");
-    world.wait_for_agreement(&all).await?;
-    let raft_at_bob = world.bob.image("raft.jpg").await?;
+    world.wait_for_agreement().await?;
+    let raft_at_bob = world.cast.peer("bob")?.image("raft.jpg").await?;
     report.check(
         raft_at_bob.is_some_and(|image| image.hash == added.hash && image.local),
         "meanwhile alice's raft.jpg reached bob and carol",
     );
-    world.alice.ask(RemoveUser::new("mallory".to_owned())).await?;
+    world.cast.peer("alice")?.ask(RemoveUser::new("mallory".to_owned())).await?;
     mallory.shut_down().await;
-    let (digest, images) = world.wait_for_agreement(&all).await?;
-    let result = format!("alice removed her; all three have digest {} and {images} images", short(&digest));
-    report.check(world.show_the_same(&all).await?, result);
-    Ok(())
+    report.action("alice removed her");
+    world.wait_for_agreement().await?;
+    compare_current_album(world, report).await
 }
 
 /// Mallory sends ops that her role does not allow. Checks that all peers hold them, and that the album stays the same.
-async fn try_forbidden_ops(world: &World, mallory: &mut Mallory, report: &mut Report) -> Result<()> {
-    let all = world.all();
-    let (digest_before, _) = world.wait_for_agreement(&all).await?;
-
+async fn try_forbidden_ops(
+    all: [&Peer; 3],
+    digest_before: &str,
+    mallory: &mut Mallory,
+    report: &mut Report,
+) -> Result<()> {
     let mut held_before = Vec::new();
     for peer in all {
         held_before.push(peer.or_set().await?.held);
@@ -83,7 +86,7 @@ async fn try_forbidden_ops(world: &World, mallory: &mut Mallory, report: &mut Re
     for peer in all {
         has_same_digest &= peer.or_set().await?.digest == digest_before;
     }
-    let result = format!("all three received and hold both: the digest is still {}", short(&digest_before));
+    let result = format!("all three received and hold both: the digest is still {}", short(digest_before));
     report.check(has_same_digest, result);
     Ok(())
 }

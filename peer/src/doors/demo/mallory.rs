@@ -22,8 +22,8 @@ use engine::wire::{Answer, Call, Epoch, decode_answer, encode_call, encode_messa
 use net::{Event, Net};
 use tokio::sync::mpsc;
 
-use super::cast::wait_until;
 use super::forged_ops;
+use super::process::wait_until;
 use commands::api::{Code, Failure, Result};
 
 /// A peer sorts the album's heads (the last op of each writer) into this many buckets, the leaves of a hash tree.

@@ -13,7 +13,7 @@ use filters::{Channels, Raster, Samples};
 use commands::api::{Code, Failure, Result};
 
 /// Size of a painted picture, in pixels.
-const SIZE: (u32, u32) = (640, 480);
+const SIZE: (u32, u32) = (400, 300);
 /// Number of hill ridges, one behind the other.
 const RIDGES: usize = 4;
 
@@ -22,7 +22,6 @@ type Rgb = [f32; 3];
 
 /// What a picture shows.
 struct Scene {
-    name: &'static str,
     /// Colours of the sky at the top, the sky at the horizon, the farthest ridge and the nearest ridge.
     colors: [Rgb; 4],
     sun: Sun,
@@ -40,40 +39,38 @@ struct Sun {
     color: Rgb,
 }
 
-/// A small number that stands for one picture: it decides on the scene, and on the shapes of hills and water.
+/// A number below [`Seed::END`] that stands for one picture: it decides on the scene, and on the shapes of hills and water.
 #[derive(Clone, Copy)]
 pub struct Seed(pub u32);
+
+impl Seed {
+    /// The painting code multiplies seeds, so they must be far below the greatest `u32`.
+    pub const END: u32 = 1 << 26;
+}
 
 const fn rgb(hex: u32) -> Rgb {
     [(hex >> 16 & 255) as f32, (hex >> 8 & 255) as f32, (hex & 255) as f32]
 }
 
-/// Each has its name, its four colours, the sun's centre, radius and colour, and where the water begins.
+/// A sunset, a morning, a fjord, dunes, a forest, a night, a lavender field and a glacier.
+/// Each has its four colours, the sun's centre, radius and colour, and where the water begins.
 const SCENES: [Scene; 8] = [
-    scene("sunset.jpg", [0x2b1a55, 0xff9a56, 0x8a3f5f, 0x1c0f2b], [0.62, 0.47], 34.0, 0xfff0b8, 0.72),
-    scene("morning.jpg", [0x6fb1e8, 0xffe3c4, 0xa6b9c9, 0x3e5b53], [0.25, 0.38], 26.0, 0xfffbe8, 1.0),
-    scene("fjord.jpg", [0x3f79b5, 0xd6ebf5, 0x7f9fb8, 0x22394a], [0.80, 0.20], 20.0, 0xffffff, 0.64),
-    scene("dunes.jpg", [0x5d9bd0, 0xfbe2b0, 0xe0a860, 0xa8642d], [0.40, 0.22], 24.0, 0xfff6d0, 1.0),
-    scene("forest.jpg", [0x9fc3d6, 0xeef3e2, 0x86a58b, 0x15301f], [0.50, 0.30], 18.0, 0xfdfdf0, 1.0),
+    scene([0x2b1a55, 0xff9a56, 0x8a3f5f, 0x1c0f2b], [0.62, 0.47], 34.0, 0xfff0b8, 0.72),
+    scene([0x6fb1e8, 0xffe3c4, 0xa6b9c9, 0x3e5b53], [0.25, 0.38], 26.0, 0xfffbe8, 1.0),
+    scene([0x3f79b5, 0xd6ebf5, 0x7f9fb8, 0x22394a], [0.80, 0.20], 20.0, 0xffffff, 0.64),
+    scene([0x5d9bd0, 0xfbe2b0, 0xe0a860, 0xa8642d], [0.40, 0.22], 24.0, 0xfff6d0, 1.0),
+    scene([0x9fc3d6, 0xeef3e2, 0x86a58b, 0x15301f], [0.50, 0.30], 18.0, 0xfdfdf0, 1.0),
     Scene {
         has_stars: true,
-        ..scene("night.jpg", [0x050a1e, 0x24305c, 0x1a2347, 0x04060f], [0.74, 0.20], 22.0, 0xf2f2e4, 0.78)
+        ..scene([0x050a1e, 0x24305c, 0x1a2347, 0x04060f], [0.74, 0.20], 22.0, 0xf2f2e4, 0.78)
     },
-    scene("lavender.jpg", [0x7c8fd8, 0xf9d5e5, 0x9a7fb8, 0x41265e], [0.18, 0.44], 28.0, 0xfff1e0, 1.0),
-    scene("glacier.jpg", [0x8ec9f0, 0xf4fbff, 0xbcd8e8, 0x5d8aa8], [0.66, 0.16], 16.0, 0xffffff, 0.80),
+    scene([0x7c8fd8, 0xf9d5e5, 0x9a7fb8, 0x41265e], [0.18, 0.44], 28.0, 0xfff1e0, 1.0),
+    scene([0x8ec9f0, 0xf4fbff, 0xbcd8e8, 0x5d8aa8], [0.66, 0.16], 16.0, 0xffffff, 0.80),
 ];
 
 /// A scene without stars. The colours are written as in HTML.
-const fn scene(
-    name: &'static str,
-    colors: [u32; 4],
-    sun_center: [f32; 2],
-    sun_radius: f32,
-    sun_color: u32,
-    water: f32,
-) -> Scene {
+const fn scene(colors: [u32; 4], sun_center: [f32; 2], sun_radius: f32, sun_color: u32, water: f32) -> Scene {
     Scene {
-        name,
         colors: [rgb(colors[0]), rgb(colors[1]), rgb(colors[2]), rgb(colors[3])],
         sun: Sun { center: sun_center, radius: sun_radius, color: rgb(sun_color) },
         water,
@@ -81,60 +78,27 @@ const fn scene(
     }
 }
 
-/// Paints the eight pictures into a folder.
-pub fn paint_all(dir: &Path) -> Result<()> {
-    for (seed, scene) in (0..).zip(&SCENES) {
-        write(&dir.join(scene.name), &jpeg(&paint(scene, seed))?)?;
-    }
-    Ok(())
-}
-
-/// Paints one more picture. Each `seed` gives a different one.
+/// Paints a picture, in the format that the path's extension names. Each `seed` gives a different one.
 pub fn paint_one(path: &Path, seed: Seed) -> Result<()> {
     let scene = &SCENES[seed.0 as usize % SCENES.len()];
-    // The seeds below 1,000 are for `paint_all`.
-    write(path, &jpeg(&paint(scene, 1_000 + seed.0))?)
+    let format = format_of(path).unwrap_or(Media::Jpeg);
+
+    let encoded = codec::encode_as(format, &paint(scene, seed.0), &Metadata::default());
+    write(path, &encoded.map_err(painting_failure)?.bytes)
 }
 
-/// Writes a large uncompressed picture (a BMP), which takes a while to send. It is a painted one, four times as wide and high.
-pub fn paint_panorama(path: &Path) -> Result<()> {
-    let small = paint(&SCENES[2], 7);
-    let (width, height) = (small.width * 4, small.height * 4);
-    // `paint` always makes samples of 8 bits.
-    let Samples::U8(small_samples) = &small.samples else { return Ok(()) };
-    let mut bytes = bmp_header(width, height);
-    bytes.reserve((width * height * 3) as usize);
-    for y in (0..height).rev() {
-        for x in 0..width {
-            let offset = ((y / 4 * small.width + x / 4) * 3) as usize;
-            // Each pixel gets some noise, so that no two chunks of the file have the same bytes.
-            let grain = (hash(x, y, 99) & 7) as u8;
-            // BMP wants blue, green and red.
-            let [red, green, blue] = [0, 1, 2].map(|i| small_samples[offset + i].saturating_add(grain));
-            bytes.extend([blue, green, red]);
-        }
+/// The format for a picture with this path. `None` if no picture can be painted for its extension.
+pub fn format_of(path: &Path) -> Option<Media> {
+    match path.extension()?.to_str()?.to_ascii_lowercase().as_str() {
+        "jpg" | "jpeg" => Some(Media::Jpeg),
+        "png" => Some(Media::Png),
+        "webp" => Some(Media::Webp),
+        _ => None,
     }
-    write(path, &bytes)
 }
 
-/// The headers of a BMP with 24 bits a pixel and the bottom row first. BMP pads each row to a multiple of four bytes; `width` must
-/// need no padding.
-fn bmp_header(width: u32, height: u32) -> Vec<u8> {
-    const HEADER_BYTES: u32 = 54;
-    const INFO_HEADER_BYTES: u32 = 40;
-    /// 72 dpi.
-    const PIXELS_PER_METRE: u32 = 2835;
-    let sample_bytes = width * height * 3;
-    // The size of the file, a reserved field, and where the pixels begin.
-    let file_header = [HEADER_BYTES + sample_bytes, 0, HEADER_BYTES];
-    // Two fields of 16 bits: 1 plane, and 24 bits a pixel.
-    let planes_and_bits = 1 | 24 << 16;
-    let no_compression = 0;
-    let info_header = [INFO_HEADER_BYTES, width, height, planes_and_bits, no_compression, sample_bytes];
-    // The resolution in both directions, and two counts of colours for a palette, which there is not.
-    let info_header_end = [PIXELS_PER_METRE, PIXELS_PER_METRE, 0, 0];
-    let words = file_header.into_iter().chain(info_header).chain(info_header_end);
-    b"BM".iter().copied().chain(words.flat_map(u32::to_le_bytes)).collect()
+fn painting_failure(error: codec::EncodeError) -> Failure {
+    Failure::new(Code::Internal, format!("painting: {error}"), "please report this")
 }
 
 /// Writes into the demo's own temporary folder. If that fails, the disk is most likely full.
@@ -152,7 +116,7 @@ pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
 pub fn jpeg(raster: &Raster) -> Result<Vec<u8>> {
     codec::encode_version(raster, Media::Jpeg, &Metadata::default())
         .map(|encoded| encoded.bytes)
-        .map_err(|e| Failure::new(Code::Internal, format!("painting: {e}"), "please report this"))
+        .map_err(painting_failure)
 }
 
 fn paint(scene: &Scene, seed: u32) -> Raster {
@@ -246,35 +210,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pictures_are_images_all_different_and_always_the_same() {
+    fn each_seed_gives_its_own_picture_in_the_format_of_the_name() {
         let dir = tempfile::tempdir().unwrap();
-        paint_all(dir.path()).unwrap();
-        paint_one(&dir.path().join("more.jpg"), Seed(3)).unwrap();
-        let mut hashes = std::collections::BTreeSet::new();
-        for entry in std::fs::read_dir(dir.path()).unwrap() {
-            let bytes = std::fs::read(entry.unwrap().path()).unwrap();
-            let probe = codec::probe(&bytes, &codec::Limits::default()).unwrap();
-            assert_eq!((probe.media, probe.width, probe.height), (Media::Jpeg, 640, 480));
-            hashes.insert(*blake3::hash(&bytes).as_bytes());
-        }
-        assert_eq!(hashes.len(), SCENES.len() + 1);
-        let second_dir = tempfile::tempdir().unwrap();
-        paint_all(second_dir.path()).unwrap();
-        for scene in &SCENES {
-            let read = |dir: &Path| std::fs::read(dir.join(scene.name)).unwrap();
-            assert_eq!(read(dir.path()), read(second_dir.path()));
-        }
-    }
+        let painted = |name: &str, seed: u32| {
+            paint_one(&dir.path().join(name), Seed(seed)).unwrap();
+            std::fs::read(dir.path().join(name)).unwrap()
+        };
 
-    #[test]
-    fn the_panorama_is_large_and_an_image() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("panorama.bmp");
-        paint_panorama(&path).unwrap();
-        let bytes = std::fs::read(&path).unwrap();
-        assert!(bytes.len() > 10_000_000);
-        let decoded = codec::decode(&bytes, &codec::Limits::default()).unwrap();
-        assert_eq!((decoded.raster.width, decoded.raster.height), (2560, 1920));
-        assert!(decoded.damaged.is_none());
+        assert_eq!(painted("a.jpg", 3), painted("b.jpg", 3));
+        assert_ne!(painted("a.jpg", 3), painted("a.jpg", 3 + SCENES.len() as u32));
+
+        for (name, media) in [("a.JPG", Media::Jpeg), ("a.png", Media::Png), ("a.webp", Media::Webp)] {
+            let probe = codec::probe(&painted(name, Seed::END - 1), &codec::Limits::default()).unwrap();
+            assert_eq!((probe.media, probe.width, probe.height), (media, SIZE.0, SIZE.1));
+        }
     }
 }

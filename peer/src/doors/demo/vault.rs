@@ -4,22 +4,28 @@ use commands::api::{AddVault, Result, Sync};
 use node::vaults::Place;
 use remote::{Address, Credentials, Options, Store};
 
-use super::cast::Peer;
+use super::comparing::compare_albums;
+use super::peer::Peer;
 use super::pictures::Seed;
 use super::report::Report;
-use super::world::{World, short};
+use super::world::World;
 
 const SYNC_TIMEOUT_MS: u64 = 60_000;
 const NAME: &str = "postcard.jpg";
 
 pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()> {
     let (stick, postcard) = (Address::Folder(world.dir().join("stick")), world.paint(NAME, Seed(11))?);
-    let have_others_ended = world.bob.stop().await & world.carol.stop().await;
-    let added = world.alice.add(&postcard, NAME).await?;
-    use_vault(&world.alice, &stick).await?;
-    let digest = world.alice.or_set().await?.digest;
+    let mut have_others_ended = true;
+    for name in ["bob", "carol"] {
+        have_others_ended &= world.cast.peer_mut(name)?.process.stop().await;
+    }
+
+    let alice = world.cast.peer_mut("alice")?;
+    let added = alice.add(&postcard, NAME).await?;
+    use_vault(alice, &stick).await?;
+    let album = alice.or_set().await?;
     report.action(format!("with bob off, alice added {NAME}, typed /addVault stick, and switched off"));
-    report.check(world.alice.stop().await && have_others_ended, "no peer is running");
+    report.check(alice.process.stop().await && have_others_ended, "no peer is running");
 
     let store = Store::open(&stick, &Credentials::default(), Options::default())?;
     let (files, picture) = (store.list("").await?, std::fs::read(&postcard).unwrap_or_default());
@@ -35,13 +41,21 @@ pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()>
         format!("none of the stick's {} files has the picture, its name or its hash", files.len()),
     );
 
-    world.bob.start_again().await?;
-    let has_lacked_it = world.bob.image(NAME).await?.is_none();
-    use_vault(&world.bob, &stick).await?;
+    world.cast.restart("bob").await?;
+    let bob = world.cast.peer("bob")?;
+    let has_lacked_it = bob.image(NAME).await?.is_none();
+    use_vault(bob, &stick).await?;
     report.action("bob switched on, and typed /addVault stick");
-    world.check_export(&world.bob).await?;
-    let has_all = has_lacked_it && world.bob.or_set().await?.digest == digest;
-    report.check(has_all, format!("he has {NAME} now, and alice's digest {}", short(&digest)));
+    compare_albums(&world.cast, |name| name == album.album).await?;
+    let has_file = bob.image(NAME).await?.is_some_and(|image| image.local);
+
+    // The digests may differ, because a member who has written nothing yet tells a vault their key with an empty op.
+    let clock = bob.or_set().await?.clock;
+    let has_changes = album.clock.iter().all(|(actor, seq)| clock.get(actor) >= Some(seq));
+    report.check(
+        has_lacked_it && has_file && has_changes,
+        format!("he has {NAME} now, and all of alice's changes"),
+    );
     Ok(())
 }
 

@@ -7,8 +7,10 @@
 
 use std::time::Duration;
 
-use super::cast::{Peer, wait_until};
 use super::mallory::{Mallory, Newcomer};
+use super::peer::Peer;
+use super::pictures::Seed;
+use super::process::wait_until;
 use super::report::Report;
 use super::world::World;
 use commands::api::{AddUser, News, Result, Stage, StageAct, StageState};
@@ -24,23 +26,26 @@ const RECIPE_OF_OTHERS: &str = "invert";
 
 /// Mallory joins, all vote, the coordinator is killed, and the vote goes on.
 pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()> {
-    let all = world.all();
-    world.wait_for_agreement(&all).await?;
+    let name = "lake.jpg".to_owned();
+    world.cast.peer("alice")?.add(&world.paint(&name, Seed(2))?, &name).await?;
+    world.wait_for_agreement().await?;
+
+    let all = world.all()?;
+    let [alice, bob, _] = all;
     let newcomer = Newcomer::register(&world.central_dir(), MALLORY).await?;
-    world.alice.ask(AddUser::new(MALLORY.to_owned())).await?;
+    alice.ask(AddUser::new(MALLORY.to_owned())).await?;
     let mallory = newcomer.enter_album(world.dir(), all.len()).await?;
     report.action("alice added mallory, whose program is not calotype: now there are four peers");
 
-    let name = "lake.jpg".to_owned();
-    act(&world.alice, StageAct::Open { name }).await?;
+    act(alice, StageAct::Open { name }).await?;
     let opened =
         wait_for_same_state(&all, "the stage is on all screens", |state| state.coordinator.is_some()).await?;
     let coordinator = opened.coordinator.map(|member| member.user).unwrap_or_default();
     let recipes = vec![RECIPE_OF_MALLORY.to_owned(), RECIPE_OF_OTHERS.to_owned()];
     let vote_ms = VOTE_DURATION.as_millis() as u64;
-    act(&world.alice, StageAct::Propose { recipes, vote_ms }).await?;
+    act(alice, StageAct::Propose { recipes, vote_ms }).await?;
 
-    for peer in [&world.alice, &world.bob] {
+    for peer in [alice, bob] {
         // A peer refuses a vote until the proposal has reached it.
         wait_for_same_state(&[peer], "the proposal is shown", |state| state.round.is_some()).await?;
         act(peer, StageAct::Vote { recipe: RECIPE_OF_OTHERS.to_owned() }).await?;
@@ -48,16 +53,16 @@ pub async fn vote_on_style(world: &mut World, report: &mut Report) -> Result<()>
 
     // A vote names its stage by the Lamport time (a logical clock) of the first event.
     let opening_time = opened.events.first().map_or(0, |event| event.lamport);
-    vote_twice(&mallory, opening_time, &world.alice).await?;
+    vote_twice(&mallory, opening_time, alice).await?;
     report.action(format!("alice and bob vote for {RECIPE_OF_OTHERS}, mallory for {RECIPE_OF_MALLORY}, and for {RECIPE_OF_MALLORY} again"));
 
     kill_coordinator(world, report, &coordinator).await?;
-    world.peer_named(&coordinator).start_again().await?;
-    let all = world.all();
+    world.cast.restart(&coordinator).await?;
+    let all = world.all()?;
     let has_winner = |state: &StageState| state.style.as_deref() == Some(RECIPE_OF_OTHERS);
     wait_for_same_state(&all, "all see the same stage", has_winner).await?;
     report.check_passed(format!("{coordinator} is back, and sees the same events in the same order"));
-    act(&world.alice, StageAct::Close).await?;
+    act(world.cast.peer("alice")?, StageAct::Close).await?;
     world.mallory = Some(mallory);
     Ok(())
 }
@@ -83,9 +88,9 @@ async fn vote_twice(mallory: &Mallory, opening_time: u64, witness: &Peer) -> Res
 
 /// Kills the peer of this name, and checks how the others end the vote.
 async fn kill_coordinator(world: &mut World, report: &mut Report, coordinator: &str) -> Result<()> {
-    world.peer_named(coordinator).kill().await?;
+    world.cast.kill(coordinator).await?;
     report.action(format!("{coordinator} counts the votes: kill -9 {coordinator}"));
-    let others: Vec<&Peer> = world.all().into_iter().filter(|peer| peer.name != coordinator).collect();
+    let others: Vec<&Peer> = world.all()?.into_iter().filter(|peer| peer.name != coordinator).collect();
     let decided = wait_for_same_state(&others, "the vote is decided", |state| state.style.is_some()).await?;
     let votes = decided.round.map(|round| round.ballots).unwrap_or_default();
     let [votes_of_others, votes_of_mallory] =

@@ -3,6 +3,7 @@
 
 use super::passwords::{self, Question};
 use crate::doors::Invocation;
+use crate::doors::prompted_line::{PromptedLine, copied_prompt_failure};
 use commands::api::{AddClassic, Code, Failure, Result, Say};
 use commands::command_line::{self, TypedLine};
 use commands::extension::ParsedLine;
@@ -31,6 +32,12 @@ pub fn read_line(invocation: &Invocation, line: &str, ui: Ui) -> Result<LineMean
     let words = match command_line::read(line)? {
         TypedLine::Empty => return Ok(LineMeaning::Nothing),
         TypedLine::Chat(text) => {
+            if let Some(prompted) = PromptedLine::read(&text) {
+                let hint =
+                    "it was not sent as chat. `calotype demo FILE` plays lines that begin with a prompt";
+                return Err(Failure { hint: hint.to_owned(), ..copied_prompt_failure(prompted.typed) });
+            }
+
             let say = Say::new(invocation.flags.album.clone(), text);
             return Ok(LineMeaning::Task(DoorTask::Ask(say.into()), ui, ParsedLine::default()));
         }

@@ -104,7 +104,7 @@ impl<'a> Script<'a> {
                 continue;
             }
             if code != CANCELLED && !ui.json {
-                ui.print_message(&format!("in line {} of the script\n", self.line_number));
+                ui.print_message(&failed_line_note(self.line_number));
 
                 if !self.invocation.keep_going && self.lines.may_have_more().await {
                     ui.print_message("the script ends here; with --keep-going it goes on after an error\n");
@@ -297,6 +297,11 @@ impl<'a> Script<'a> {
             host.close().await;
         }
     }
+}
+
+/// What is printed after the failure of a line.
+pub(super) fn failed_line_note(line_number: usize) -> String {
+    format!("in line {line_number} of the script\n")
 }
 
 fn has_json_flag(line: &str) -> bool {

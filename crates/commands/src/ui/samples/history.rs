@@ -237,6 +237,18 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             undone(entry("alice", vec![rated(Some(5), Some(3))]), vec![rated(Some(3), Some(5))], vec![]),
         ),
         (
+            "replicas",
+            Reply::Replicas(Replicas {
+                user: HASH.into(),
+                albums: [(
+                    OTHER_HASH.into(),
+                    Replica { name: "trip".into(), digest: HASH.into(), ..Replica::default() },
+                )]
+                .into(),
+                ..Replicas::default()
+            }),
+        ),
+        (
             "last change",
             Reply::UndoTarget(UndoTarget {
                 album_id: OTHER_HASH.into(),

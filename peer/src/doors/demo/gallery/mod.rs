@@ -14,16 +14,18 @@ use platform::signals::Signals;
 pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Result<u8> {
     ui.print_message("alice, bob and carol are filling an album, in a temporary folder on this machine\n");
     let prepare = async {
-        let files = sample::write_photos(world.pictures_dir(), world.photos.clone());
-        let ((), files) = tokio::try_join!(start_peers(world), files)?;
+        let files = sample::write_photos(world.cast.files_dir(), world.photos.clone());
+        let ((), files) = tokio::try_join!(world.start_peers(), files)?;
         sample::fill(world, files).await?;
+        let [alice, bob, _] = world.all()?;
+
         // Nobody knows their passwords, so the page must not ask for their recovery words.
-        for home in [world.alice.home(), world.bob.home()] {
+        for home in [alice.home(), bob.home()] {
             GalleryFolder::of_home(&home).note_words_kept()?;
         }
-        let (home, album) = (world.alice.home(), Some(sample::ALBUM.to_owned()));
+        let (home, album) = (alice.home(), Some(sample::ALBUM.to_owned()));
         let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None, by_name: false };
-        web::print_link(wish, world.alice.control(), ui).await
+        web::print_link(wish, alice.control(), ui).await
     };
     let printed = tokio::select! {
         biased;
@@ -33,7 +35,7 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
     if printed.is_err() {
         return Ok(exit_code_of_output(printed));
     }
-    let bob = world.bob.home().display().to_string();
+    let bob = world.cast.peer("bob")?.home().display().to_string();
     ui.print_message(&format!(
         "You are alice. Ctrl-C ends the demo. To be bob in another browser, and see each other's changes arrive:\n  \
          calotype --home {} gallery\n",
@@ -41,18 +43,4 @@ pub async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) -> Resu
     ));
     stop_signal.received().await;
     Ok(0)
-}
-
-/// They keep to this machine, whatever is done in the page.
-async fn start_peers(world: &mut World) -> Result<()> {
-    // The page translates this name of a computer (`crates/page/assets/core/people.js`).
-    let flags = ["--no-lan", "--no-mdns", "--no-internet", "--device-name", "folder on this computer"];
-
-    // The first one serves the central.
-    world.bob.start_with_new_account_and(&flags).await?;
-    tokio::try_join!(
-        world.alice.start_with_new_account_and(&flags),
-        world.carol.start_with_new_account_and(&flags)
-    )?;
-    Ok(())
 }

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use codec::Limits;
 use rayon::prelude::*;
 
-use super::super::pictures;
 use super::super::world::World;
+use super::super::{pictures, samples};
 use commands::api::{
     AddUser, Caption, Code, Comment, CreateAlbum, DescribeAlbum, EnterAlbum, Failure, Filter, RateImage,
     Request, Result, Say, SelectFlags, SetCover, SetPlace, Tag,
@@ -22,7 +22,8 @@ const CAROL: usize = 2;
 const THIS_DAY: &str = "";
 
 struct Photo {
-    webp: &'static [u8],
+    /// The name of its sample.
+    sample: &'static str,
     /// When it was taken, as `20250614` and `183000`.
     day: &'static str,
     time: &'static str,
@@ -36,13 +37,13 @@ struct Photo {
 macro_rules! photos {
     ($($file:literal $day:expr, $time:literal $added_by:ident $stars:tt $tag:literal $caption:literal;)*) => {
         [$(Photo {
-            webp: include_bytes!(concat!(env!("CARGO_MANIFEST_DIR"), "/../samples/", $file, ".webp")),
+            sample: concat!($file, ".webp"),
             day: $day, time: $time, added_by: $added_by, stars: $stars, tag: $tag, caption: $caption,
         }),*]
     };
 }
 
-/// The newest first. `samples/README.md` has their origin and licence.
+/// The newest first.
 const PHOTOS: [Photo; 17] = photos! {
     "lake-sherburne" "20250614", "183000" ALICE [5, 5, 4] "mountains" "The lake, after nine hours on foot";
     "perched-osprey" "20250614", "151200" BOB [0, 4, 0] "animals" "";
@@ -101,8 +102,8 @@ pub async fn write_photos(dir: PathBuf, own: Vec<PathBuf>) -> Result<Vec<PathBuf
 }
 
 /// Makes the album of these files, and a small second one. Returns when all three have everything.
-pub async fn fill(world: &World, files: Vec<PathBuf>) -> Result<()> {
-    let (peers, has_own_photos) = (world.all(), !world.photos.is_empty());
+pub async fn fill(world: &mut World, files: Vec<PathBuf>) -> Result<()> {
+    let (peers, has_own_photos) = (world.all()?, !world.photos.is_empty());
     share(world, CAROL, "Calendar", "Next year's, for the kitchen").await?;
     if !has_own_photos {
         peers[CAROL].add_all(IN_CALENDAR.map(|photo| files[photo].clone()).into()).await?;
@@ -115,30 +116,30 @@ pub async fn fill(world: &World, files: Vec<PathBuf>) -> Result<()> {
         let own = PHOTOS.iter().zip(&files).filter(|(photo, _)| photo.added_by == member);
         peer.add_all(own.map(|(_, file)| file.clone()).collect()).await?;
     }
-    world.wait_for_agreement(&peers).await?;
+    world.cast.settle().await?;
 
     let names: Vec<String> =
         files.iter().filter_map(|file| Some(file.file_name()?.to_string_lossy().into_owned())).collect();
     if !has_own_photos {
         for (member, request) in remarks(&names) {
-            peers[member].ask(request).await?;
+            world.all()?[member].ask(request).await?;
         }
     }
     for (member, text) in CHAT.into_iter().filter(|_| !has_own_photos) {
-        peers[member].ask(Say::new(None, text)).await?;
+        world.all()?[member].ask(Say::new(None, text)).await?;
         // The next line answers this one.
-        world.wait_for_agreement(&peers).await?;
+        world.cast.settle().await?;
     }
     Ok(())
 }
 
 /// Makes an album that all three have entered.
 async fn share(world: &World, owner: usize, name: &str, description: &str) -> Result<()> {
-    let owner = world.all()[owner];
+    let owner = world.all()?[owner];
     owner.ask(CreateAlbum { name: name.into() }).await?;
     owner.ask(DescribeAlbum { album: None, text: Some(description.into()) }).await?;
-    for peer in world.all().into_iter().filter(|peer| peer.name != owner.name) {
-        owner.ask(AddUser::new(peer.name)).await?;
+    for peer in world.all()?.into_iter().filter(|peer| peer.name != owner.name) {
+        owner.ask(AddUser::new(peer.name.clone())).await?;
         peer.ask(EnterAlbum::new(name)).await?;
     }
     Ok(())
@@ -188,9 +189,10 @@ impl Photo {
     fn write(&self, dir: &Path) -> Result<PathBuf> {
         let day = if self.day == THIS_DAY { this_day_of_2020() } else { self.day.to_owned() };
         let path = dir.join(format!("IMG_{day}_{}.jpg", self.time));
-        let decoded = codec::decode(self.webp, &Limits::default()).map_err(|error| {
-            Failure::new(Code::Internal, format!("a sample photo: {error}"), "please report this")
-        })?;
+        let decoded = codec::decode(samples::named(self.sample).unwrap_or_default(), &Limits::default())
+            .map_err(|error| {
+                Failure::new(Code::Internal, format!("a sample photo: {error}"), "please report this")
+            })?;
         pictures::write(&path, &pictures::jpeg(&decoded.raster)?)?;
         Ok(path)
     }

@@ -10,6 +10,7 @@ use commands::{bare, command_line};
 
 use super::everyday_words::is_everyday;
 use super::{IsName, Slip};
+use crate::doors::prompted_line::{PromptedLine, copied_prompt_failure};
 
 /// What to tell somebody who has typed a word of another program.
 #[derive(Clone, Copy)]
@@ -213,7 +214,8 @@ fn after_own_prompt(line: &str) -> Option<&str> {
         let is_short = prompt.split(" (").next().is_some_and(|name| !name.trim_end().contains(' '));
         *prompt == "calotype " || (has_album && prompt.ends_with(' ')) || (is_short && typed.starts_with('/'))
     });
-    prompts.next().map(|(_, typed)| typed)
+    let after_last_prompt = prompts.next().map(|(_, typed)| typed);
+    after_last_prompt.or_else(|| PromptedLine::read(line).map(|prompted| prompted.typed))
 }
 
 /// What follows a shell's prompt, such as `$ ` or `anna@laptop:~$ `, if the line begins with one.
@@ -241,9 +243,7 @@ fn without_slash(command: bare::BareCommand) -> Slip {
 }
 
 fn copied_with_prompt(typed: &str) -> Slip {
-    let message = format!("the prompt was copied too; type only: {typed}");
-    let failure = Failure::new(Code::Usage, message, "it was not sent as chat");
-    Slip { failure, possible_lines: vec![typed.to_owned()], is_secret: false }
+    Slip { failure: copied_prompt_failure(typed), possible_lines: vec![typed.to_owned()], is_secret: false }
 }
 
 /// The slip for a line with a word of another program. `arguments` is what follows that word.

@@ -1,0 +1,201 @@
+//! One peer of `calotype demo`: a child process that runs `calotype up` with a home (its data folder) inside the demo's folder.
+//! The demo sends it requests through its control socket, as any command does, or has a script type a line for it.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::de::IgnoredAny;
+use tokio::process::Command;
+
+use super::process::{Process, io_failure, own_command};
+use crate::doors::script::failed_line_note;
+use commands::api::{
+    AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, Images, NodeState, OrSet,
+    ReadReplicas, Replicas, Reply, Request, Result,
+};
+use commands::control::Control;
+
+/// How long one typed line may take.
+const LINE_TIMEOUT: Duration = Duration::from_secs(300);
+/// With these flags a peer keeps to this computer, whatever is typed.
+const LOOPBACK_FLAGS: [&str; 3] = ["--no-lan", "--no-mdns", "--no-internet"];
+/// The gallery translates this name of a computer (`crates/page/assets/core/people.js`).
+const DEVICE_NAME: &str = "folder on this computer";
+
+pub struct Peer {
+    /// Name of the account, and of the peer's folder and log.
+    pub name: String,
+    /// The id of the account. Empty until the peer has started.
+    pub user_id: String,
+    pub process: Process,
+    /// The value of `--replication` from the next start on.
+    pub strategy: &'static str,
+    /// The ids of the users whom the peer has blocked because a story has split the peers.
+    pub cut_off_from: BTreeSet<String>,
+    /// The demo's folder.
+    dir: PathBuf,
+    /// The value of `--central`.
+    central: String,
+    control: Control,
+}
+
+/// What a peer has answered to a typed line.
+pub struct Answer {
+    /// All that was printed, errors included.
+    pub text: String,
+    pub is_error: bool,
+}
+
+impl Peer {
+    /// A peer of this name in the demo's folder `dir`. Its process is not started yet.
+    pub fn new(name: &str, dir: &Path, central: &str) -> Self {
+        Peer {
+            name: name.to_owned(),
+            user_id: String::new(),
+            process: Process::new(name, dir),
+            strategy: "op",
+            cut_off_from: BTreeSet::new(),
+            dir: dir.to_owned(),
+            central: central.to_owned(),
+            control: Control::for_home(&home(dir, name)),
+        }
+    }
+
+    pub fn home(&self) -> PathBuf {
+        home(&self.dir, &self.name)
+    }
+
+    pub fn control(&self) -> &Control {
+        &self.control
+    }
+
+    /// Starts the process, and waits until it is ready. The first start makes the account.
+    pub async fn start(&mut self) -> Result<()> {
+        let is_first_start = self.user_id.is_empty();
+
+        let mut command = self.command()?;
+        command.args(["up", "--replication", self.strategy]).args(LOOPBACK_FLAGS);
+        if is_first_start {
+            command.args(["--register", "--user", &self.name]);
+            command.arg("--password-file").arg(self.dir.join("password"));
+        }
+        self.process.start::<IgnoredAny>(command).await?;
+
+        if is_first_start {
+            self.user_id = self.replicas().await?.user;
+        }
+        Ok(())
+    }
+
+    /// Carries out a line as a script of this peer would. Relative paths in it start at `folder`.
+    pub async fn type_line(&self, line: &str, folder: &Path) -> Result<Answer> {
+        let failure = |error| io_failure(&format!("type a line for {}", self.name), &error);
+        let input_path = self.dir.join(format!("{}.typed", self.name));
+        let output_path = self.dir.join(format!("{}.answer", self.name));
+        std::fs::write(&input_path, format!("{line}\n")).map_err(failure)?;
+
+        // Both streams share one file, so that replies and errors keep the order in which a terminal would show them.
+        let output = std::fs::File::create(&output_path).map_err(failure)?;
+        let mut command = self.command()?;
+        command.stdin(std::fs::File::open(&input_path).map_err(failure)?);
+        command.stdout(output.try_clone().map_err(failure)?).stderr(output);
+
+        command.args(LOOPBACK_FLAGS).args(["--no-sync", "--color", "never"]);
+        command.arg("--password-file").arg(self.dir.join("password"));
+        command.current_dir(folder).env_remove("CALOTYPE_LOG");
+
+        let mut script = platform::process::start_tied_async(&mut command).map_err(failure)?;
+        let Ok(status) = tokio::time::timeout(LINE_TIMEOUT, script.wait()).await else {
+            let why = format!("{} has not answered within {} s", self.name, LINE_TIMEOUT.as_secs());
+            return Err(Failure::new(
+                Code::Internal,
+                why,
+                "a story cannot have a command that runs until Ctrl-C",
+            ));
+        };
+
+        let output = std::fs::read(&output_path).map_err(failure)?;
+        let output = String::from_utf8_lossy(&output);
+        let is_error = !status.map_err(failure)?.success();
+
+        // The script has only this one line, so its number would mislead.
+        let text = match output.rsplit_once(&failed_line_note(1)) {
+            Some((before_note, _)) if is_error => before_note,
+            _ => &*output,
+        };
+        Ok(Answer { text: text.to_owned(), is_error })
+    }
+
+    /// A command that runs this program in the peer's home.
+    fn command(&self) -> Result<Command> {
+        let mut command = own_command(&self.dir)?;
+        command.arg("--home").arg(self.home());
+        command.args(["--central", &self.central, "--device-name", DEVICE_NAME, "--no-input"]);
+        Ok(command)
+    }
+
+    /// Removes the folder of the peer's sockets if that is outside the demo's folder.
+    pub fn remove_sockets(&self) {
+        let sockets = node::control_socket_path(&self.home());
+        if let Some(folder) = sockets.parent().filter(|folder| !folder.starts_with(&self.dir)) {
+            let _ = platform::scratch::remove_folder(folder);
+        }
+    }
+
+    pub async fn ask(&self, request: impl Into<Request>) -> Result<Reply> {
+        self.control.ask_at_once(request.into()).await.map_err(|mut failure| {
+            failure.message = format!("{}: {}", self.name, failure.message);
+            failure.reply = None;
+            failure
+        })
+    }
+
+    /// Like [`Peer::ask`], for a request whose reply has a known type.
+    pub async fn get<T: TryFrom<Reply, Error = Failure>>(&self, request: impl Into<Request>) -> Result<T> {
+        self.ask(request).await?.try_into()
+    }
+
+    /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
+    pub async fn or_set(&self) -> Result<OrSet> {
+        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).await
+    }
+
+    pub async fn images(&self) -> Result<Vec<ImageEntry>> {
+        Ok(self.get::<Images>(GetImages::default()).await?.images)
+    }
+
+    pub async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
+        Ok(self.images().await?.into_iter().find(|image| image.name == name))
+    }
+
+    pub async fn status(&self) -> Result<NodeState> {
+        self.get(Request::Status).await
+    }
+
+    pub async fn replicas(&self) -> Result<Replicas> {
+        self.get(ReadReplicas {}).await
+    }
+
+    /// Adds files to the album. Files that cannot be added are left out; it fails only if none can be added.
+    pub async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
+        match self.control.get(AddImage { paths, ..AddImage::default() }).await {
+            Err(failure) => match Reply::from_failure(&failure) {
+                Some(Reply::Added(images)) if !images.added.is_empty() => Ok(images),
+                _ => Err(failure),
+            },
+            result => result,
+        }
+    }
+
+    pub async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
+        let (paths, name) = (vec![path.to_owned()], Some(name.to_owned()));
+        let images: AddedImages = self.get(AddImage { paths, name, ..AddImage::default() }).await?;
+        let not_added = || Failure::new(Code::Internal, format!("{} did not add the file", self.name), "");
+        images.added.into_iter().next().ok_or_else(not_added)
+    }
+}
+
+fn home(dir: &Path, name: &str) -> PathBuf {
+    dir.join("homes").join(name)
+}

@@ -1,0 +1,330 @@
+//! Reads the text of a story into its steps. docs/how-to/stories.md describes the format.
+//!
+//! ```text
+//! # A comment.
+//! alice > /why cat.jpg        a step: alice types a command
+//! cat.jpg is in trip          text that its reply must contain
+//! demo > /kill alice          a step that the demo itself carries out
+//! ```
+
+use crate::doors::demo::cast::CENTRAL;
+use crate::doors::encoding;
+use crate::doors::prompted_line::{NOBODY, PromptedLine};
+use commands::api::{Code, Failure, Result};
+use commands::{bare, command_line};
+
+/// The name in the prompt of a line that no peer types.
+const NARRATOR: &str = "demo";
+const STRATEGIES: [&str; 3] = ["op", "delta", "state"];
+
+#[derive(Debug, Default, PartialEq)]
+pub struct Story {
+    pub steps: Vec<Step>,
+    /// The comments after the last step.
+    pub closing_comments: Vec<String>,
+}
+
+/// A line with a prompt, and what is expected of its reply.
+#[derive(Debug, PartialEq)]
+pub struct Step {
+    /// Counted from 1.
+    pub line_number: usize,
+    /// The comments between the step before and this one, with their `#`. An empty line is an empty comment.
+    pub comments: Vec<String>,
+    /// The peer at the prompt. `None` for `demo >` and `central >`.
+    pub peer: Option<String>,
+    /// The album that the prompt names.
+    pub album: Option<String>,
+    /// What follows the prompt.
+    pub typed: String,
+    pub action: Action,
+    /// The texts that the reply must contain, each with the number of its line.
+    pub expected: Vec<(usize, String)>,
+}
+
+#[derive(Debug, PartialEq)]
+pub enum Action {
+    /// The line only introduces its peer.
+    Nothing,
+    /// The peer of this name types the line, as an ordinary command or as chat.
+    Type(String),
+    /// Without groups, this is `/heal`.
+    Split(Vec<Vec<String>>),
+    Kill(String),
+    Restart(String),
+    Strategy {
+        peer: String,
+        strategy: &'static str,
+    },
+}
+
+impl Story {
+    /// Reads a story's file. `name` is what failures call it.
+    pub fn read(bytes: &[u8], name: &str) -> Result<Story> {
+        if encoding::is_utf_16(bytes) {
+            return Err(encoding::utf_16_failure(Code::Usage, name));
+        }
+        if bytes.contains(&0) {
+            let why = format!("{name} has zero bytes, so it is UTF-16 or no text");
+            return Err(Failure::new(Code::Usage, why, encoding::SAVE_AS_UTF_8));
+        }
+        let Ok(text) = std::str::from_utf8(bytes) else {
+            return Err(Failure::new(Code::Usage, format!("{name} is not UTF-8"), encoding::SAVE_AS_UTF_8));
+        };
+
+        let mut story = Story::default();
+        for (line_number, line) in (1..).zip(text.trim_end().replace("\r\n", "\n").split(['\n', '\r'])) {
+            story.add_line(line_number, line).map_err(|failure| at_line(failure, name, line_number))?;
+        }
+
+        if story.peer_names().is_empty() {
+            let hint = "begin with a line such as `alice > /createAlbum trip`";
+            return Err(Failure::new(Code::Usage, format!("no peer types anything in {name}"), hint));
+        }
+        Ok(story)
+    }
+
+    /// The names at the prompts, in their order. A name may be there several times.
+    pub fn peer_names(&self) -> Vec<&str> {
+        self.steps.iter().filter_map(|step| step.peer.as_deref()).collect()
+    }
+
+    fn add_line(&mut self, line_number: usize, line: &str) -> Result<()> {
+        let line = command_line::trim_invisible(line);
+
+        // The README starts each peer with such a line. Here all are running already.
+        if line.starts_with("$ ") {
+            return Ok(());
+        }
+        if line.is_empty() || line.starts_with('#') {
+            self.closing_comments.push(line.to_owned());
+            return Ok(());
+        }
+
+        if let Some(prompted) = PromptedLine::read(line) {
+            let step = Step::new(&prompted)?;
+            self.steps.push(Step {
+                line_number,
+                comments: std::mem::take(&mut self.closing_comments),
+                ..step
+            });
+            return Ok(());
+        }
+
+        if let Some(PromptedLine { user, typed, .. }) = PromptedLine::read_loosely(line) {
+            let hint = format!("commands begin with a slash. To chat, write `{user} > /say {typed}`");
+            return Err(Failure::new(Code::Usage, format!("{typed:?} is no command"), hint));
+        }
+        let Some(step) = self.steps.last_mut().filter(|_| !line.starts_with('/')) else {
+            let hint = "begin a command with who types it, as in `alice > /list`, and a comment with #";
+            return Err(Failure::new(Code::Usage, format!("{line:?} has no prompt"), hint));
+        };
+        step.expected.push((line_number, line.to_owned()));
+        Ok(())
+    }
+}
+
+impl Step {
+    /// A step without a line number, comments or expected texts.
+    pub fn new(line: &PromptedLine<'_>) -> Result<Step> {
+        let typed = without_comment(line.typed);
+        let mut words = typed.split_whitespace();
+        let command = words.next().unwrap_or_default().to_lowercase();
+        let arguments: Vec<&str> = words.collect();
+
+        let is_reserved = [NARRATOR, CENTRAL, NOBODY].iter().any(|name| line.user.eq_ignore_ascii_case(name));
+        let mut peer = (!is_reserved).then(|| line.user.to_owned());
+
+        let action = match (command.as_str(), &arguments[..], peer.clone()) {
+            ("", _, _) => Action::Nothing,
+            ("/register", [name], None) if line.user == NOBODY => {
+                peer = Some(new_peer_name(name)?);
+                Action::Nothing
+            }
+            ("/split", _, _) => Action::Split(read_groups(&arguments.join(" "))?),
+            ("/heal", [], _) => Action::Split(Vec::new()),
+            ("/heal", _, _) => return Err(usage("/heal takes no names", "demo > /heal")),
+            ("/kill", _, _) => Action::Kill(read_target(line, &command, &arguments)?),
+            ("/restart", _, _) => Action::Restart(read_target(line, &command, &arguments)?),
+            ("/strategy", _, peer) => read_strategy(peer, &arguments)?,
+            (_, _, None) => {
+                return Err(usage(&format!("only a peer can type {command}"), &format!("alice > {typed}")));
+            }
+            (_, _, Some(peer)) => {
+                refuse_unplayable(&command)?;
+                Action::Type(peer)
+            }
+        };
+
+        Ok(Step {
+            line_number: 0,
+            comments: Vec::new(),
+            peer,
+            album: line.album.map(str::to_owned),
+            typed: typed.to_owned(),
+            action,
+            expected: Vec::new(),
+        })
+    }
+
+    /// The step as a line of a story.
+    pub fn line(&self) -> String {
+        let typed = match &self.action {
+            Action::Nothing => String::new(),
+            Action::Kill(name) if self.peer.is_none() => format!("/kill {name}"),
+            Action::Restart(name) if self.peer.is_none() => format!("/restart {name}"),
+            _ => self.typed.clone(),
+        };
+
+        // Without an album in the prompt, a line of chat would not be read as a step.
+        let say = if typed.is_empty() || typed.starts_with('/') { "" } else { "/say " };
+        format!("{} > {say}{typed}", self.peer.as_deref().unwrap_or(NARRATOR)).trim_end().to_owned()
+    }
+}
+
+/// A line without the comment at its end, which begins with a `#` between spaces. Chat, captions and quoted words keep theirs.
+fn without_comment(line: &str) -> &str {
+    let first_word = line.split_whitespace().next().unwrap_or_default();
+    let command = first_word.strip_prefix('/').and_then(bare::command_named);
+    if command.is_none_or(|name| matches!(name, "say" | "caption" | "comment" | "describe-album"))
+        && !is_story_command(first_word)
+    {
+        return line;
+    }
+
+    for (position, _) in line.match_indices('#') {
+        let (before, after) = (&line[..position], &line[position + 1..]);
+        let stands_alone = before.ends_with(char::is_whitespace) && after.starts_with(char::is_whitespace);
+        if stands_alone && command_line::split(before).is_ok() {
+            return before.trim_end();
+        }
+    }
+    line
+}
+
+fn is_story_command(word: &str) -> bool {
+    ["/split", "/heal", "/kill", "/restart", "/strategy"].contains(&word.to_lowercase().as_str())
+}
+
+/// The name in `calotype > /register NAME`. It becomes the name of a folder, so it has to be one that a prompt could have.
+fn new_peer_name(name: &str) -> Result<String> {
+    let prompt = format!("{name} >");
+    let step = PromptedLine::read(&prompt).map(|line| Step::new(&line)).transpose()?;
+    step.and_then(|step| step.peer)
+        .ok_or_else(|| usage(&format!("no peer can be called {name:?}"), "alice >"))
+}
+
+/// Reads `alice bob | carol`.
+fn read_groups(text: &str) -> Result<Vec<Vec<String>>> {
+    let example = "demo > /split alice bob | carol";
+    if text.contains(',') {
+        return Err(usage("/split takes spaces between names, and | between groups", example));
+    }
+
+    let names_in = |group: &str| group.split_whitespace().map(str::to_owned).collect::<Vec<String>>();
+    let groups: Vec<Vec<String>> = text.split('|').map(names_in).collect();
+    if groups.iter().any(Vec::is_empty) {
+        return Err(usage("/split needs a name in each group", example));
+    }
+
+    let mut names: Vec<String> = groups.iter().flatten().map(|name| name.to_lowercase()).collect();
+    names.sort();
+    match names.windows(2).find(|pair| pair[0] == pair[1]) {
+        Some(pair) => Err(usage(&format!("/split names {} twice", pair[0]), example)),
+        None => Ok(groups),
+    }
+}
+
+/// Whom `/kill` or `/restart` means: the name that follows it, or else the one at the prompt.
+fn read_target(line: &PromptedLine<'_>, command: &str, arguments: &[&str]) -> Result<String> {
+    match arguments {
+        [name] => Ok((*name).to_owned()),
+        [] if !line.user.eq_ignore_ascii_case(NARRATOR) => Ok(line.user.to_owned()),
+        _ => Err(usage(&format!("{command} takes one name"), &format!("demo > {command} bob"))),
+    }
+}
+
+fn read_strategy(peer: Option<String>, arguments: &[&str]) -> Result<Action> {
+    let typed = arguments.join(" ");
+    let strategy = STRATEGIES.into_iter().find(|strategy| strategy.eq_ignore_ascii_case(&typed));
+
+    match (peer, strategy) {
+        (Some(peer), Some(strategy)) => Ok(Action::Strategy { peer, strategy }),
+        _ => {
+            Err(usage("/strategy takes op, delta or state, at the prompt of a peer", "bob > /strategy delta"))
+        }
+    }
+}
+
+/// Refuses the commands that would not return, or would not do what they do at a real prompt.
+fn refuse_unplayable(command: &str) -> Result<()> {
+    let (why, hint) = match command.strip_prefix('/').and_then(bare::command_named) {
+        Some("watch" | "watch-folder") => ("runs until Ctrl-C, so a story cannot have it", "leave it out"),
+        Some("quit") => ("does not end a peer of a story", "`demo > /kill NAME` does"),
+        Some("register") => ("is not needed, because every peer has an account already", "leave it out"),
+        _ => return Ok(()),
+    };
+    Err(Failure::new(Code::Usage, format!("{command} {why}"), hint))
+}
+
+fn usage(message: &str, example: &str) -> Failure {
+    Failure::new(Code::Usage, message, format!("for example: `{example}`"))
+}
+
+/// The failure, with the place in the story where it has happened.
+pub fn at_line(failure: Failure, story_name: &str, line_number: usize) -> Failure {
+    Failure { message: format!("{story_name}, line {line_number}: {}", failure.message), ..failure }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<Story> {
+        Story::read(text.as_bytes(), "my.story")
+    }
+
+    #[test]
+    fn line_ends_and_a_byte_order_mark_change_nothing() {
+        let text = "# Hello\nalice > /why cat.jpg\n  cat.jpg is in trip\n";
+        let story = read(text).unwrap();
+        assert_eq!(story.steps[0].comments, ["# Hello"]);
+        assert_eq!(story.steps[0].expected, [(3, "cat.jpg is in trip".to_owned())]);
+
+        for other in [text.replace('\n', "\r\n"), text.replace('\n', "\r"), format!("\u{feff}{text}")] {
+            assert_eq!(read(&other).unwrap(), story);
+        }
+    }
+
+    #[test]
+    fn a_step_is_written_as_a_line_that_means_the_same() {
+        for (line, written) in [
+            ("bob@trip (1 peer) > hello # there", "bob > /say hello # there"),
+            ("bob > /offline  # he leaves", "bob > /offline"),
+            ("bob > /tag 'no # 1' a.jpg # first", "bob > /tag 'no # 1' a.jpg"),
+            ("bob > /caption a.jpg room # 4", "bob > /caption a.jpg room # 4"),
+            ("central > /kill", "demo > /kill central"),
+            ("calotype > /register carol", "carol >"),
+        ] {
+            assert_eq!(read(&format!("{line}\nalice >")).unwrap().steps[0].line(), written);
+        }
+    }
+
+    #[test]
+    fn a_wrong_line_is_named_before_anything_is_played() {
+        for (line, cause) in [
+            ("bob > offline", "is no command"),
+            ("/offline", "has no prompt"),
+            ("demo > /offline", "only a peer can type"),
+            ("demo > /kill", "takes one name"),
+            ("demo > /split alice,bob carol", "| between groups"),
+            ("demo > /split alice | Alice", "names alice twice"),
+            ("bob > /strategy fast", "op, delta or state"),
+            ("bob > /watch", "until Ctrl-C"),
+            ("calotype > /register ../bob", "no peer can be called"),
+        ] {
+            let message = read(&format!("alice >\n{line}")).unwrap_err().message;
+            assert!(message.starts_with("my.story, line 2: ") && message.contains(cause), "{message}");
+        }
+    }
+}
