@@ -27,6 +27,7 @@ mod contract {
 #[cfg(unix)]
 mod doors {
     mod prompt;
+    mod random_stories;
     mod story_files;
 
     mod gallery {
