@@ -181,7 +181,11 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
 }
 
 fn temporary_folder() -> Result<TempDir> {
-    tempfile::Builder::new().prefix("calotype-demo-").tempdir().map_err(|e| {
+    let folder = tempfile::Builder::new().prefix("calotype-demo-").tempdir();
+    let private =
+        folder.and_then(|folder| platform::private::close_to_others(folder.path()).map(|()| folder));
+
+    private.map_err(|e| {
         let hint = format!("set {} to a folder that you may write to", platform::dirs::TEMP_VARIABLE);
         Failure::new(Code::Denied, format!("cannot make a temporary folder: {e}"), hint)
     })

@@ -148,7 +148,10 @@ impl Step {
             ("/restart", _, _) => Action::Restart(read_target(line, &command, &arguments)?),
             ("/strategy", _, peer) => read_strategy(peer, &arguments)?,
             (_, _, None) => {
-                return Err(usage(&format!("only a peer can type {command}"), &format!("alice > {typed}")));
+                let cause = format!(
+                    "only a peer can type {command}; the demo has /split, /heal, /kill, /restart and /strategy"
+                );
+                return Err(usage(&cause, &format!("alice > {typed}")));
             }
             (_, _, Some(peer)) => {
                 refuse_unplayable(&command)?;

@@ -64,7 +64,9 @@ impl Performance {
         let flags = StoryFlags::of_line(&invocation.parsed_line);
         if flags.interactive && (invocation.flags.json || !std::io::stdin().is_terminal()) {
             let hint = "write the lines into a file, and play that with `calotype demo FILE`";
-            return Err(Failure::new(Code::Usage, "`demo -i` needs a terminal, and has no JSON", hint));
+            let cause =
+                if invocation.flags.json { "`demo -i` has no JSON" } else { "`demo -i` needs a terminal" };
+            return Err(Failure::new(Code::Usage, cause, hint));
         }
 
         let mut own_dirs = vec![invocation.cwd.clone()];
