@@ -82,6 +82,7 @@ fn a_member_who_was_off_sends_nothing_to_the_removed_one_until_she_is_added_agai
     assert_stays_out(&world, "carol", "lake.bmp", 1);
 
     assert_eq!(access_of(&bob)["paused"], json!([{"user": "carol", "album": "trip", "by": "alice"}]));
+    assert!(!bob.ok(&["members"]).contains("carol"));
     let synced = bob.run(&["sync", "--timeout", "2s"], "");
     assert!(!synced.out.contains("carol"), "{synced:?}");
 
@@ -278,6 +279,8 @@ fn one_command_revokes_a_household_and_names_whoever_has_a_password_of_their_own
     assert_eq!(reply["also_revoked"][0]["name"], "anna");
     assert_eq!(reply["not_revoked"][0]["name"], "ben");
 
+    assert_eq!(access_of(&desk)["not_revoked"], reply["not_revoked"]);
+
     // What Ben is told to type.
     let command = reply["not_revoked"][0]["command"].as_str().unwrap();
     let device = command.split("revoke-device ").nth(1).and_then(|rest| rest.split('`').next()).unwrap();
@@ -286,12 +289,44 @@ fn one_command_revokes_a_household_and_names_whoever_has_a_password_of_their_own
         .ok(&["revoke-device", device, "--yes", "--password-file", "bens-password"]);
 
     let _desk = desk.up(&[]);
+    wait_for("the warning to end", || (access_of(&desk)["not_revoked"] == json!([])).then_some(()));
     add_photo(&world, &desk, "lake.bmp", 1);
     wait_for("the photo in Anna's new home", || has_photo(&world, "desk/household/anna", 1).then_some(()));
 
     for home in ["alice", "alice/household/anna", "alice/household/ben"] {
         assert_stays_out(&world, home, "lake.bmp", 1);
     }
+}
+
+#[test]
+fn a_person_who_is_not_recovered_yet_is_told_to_recover_and_then_to_revoke() {
+    let world = World::new();
+    let peers = world.trip(&["alice"]);
+    let (alice, anna) = (world.home("alice"), world.home("alice/household/anna"));
+    words(&world, &alice);
+
+    // Her own password keeps her key out of the vault.
+    alice.ok(&["household", "add", "anna", "--album", "trip"]);
+    let first_password = "alice/household/anna/first-password";
+    anna.ok(&["change-password", "--password-file", first_password, "--new-password-file", "pw"]);
+
+    fs::create_dir(world.path("shelf")).unwrap();
+    alice.ok(&["add-vault", "shelf", "--all-albums", "--password-file", "pw"]);
+    for home in [&alice, &anna] {
+        home.ok(&["sync", "--timeout", "30s"]);
+    }
+    end_all(peers);
+
+    let desk = world.home("desk");
+    desk.run(&["recover", "alice", "--vault", "shelf", "--words-file", "words", "--password-file", "pw"], "");
+    let revoked = desk.run(&["revoke-device", "alice", "--yes", "--password-file", "pw"], "");
+
+    assert_eq!(revoked.code, 7, "{revoked:?}");
+    assert!(
+        revoked.err.contains("recover anna") && revoked.err.contains("revoke-device alice"),
+        "{revoked:?}"
+    );
+    assert_eq!(access_of(&desk)["not_revoked"][0]["name"], "anna");
 }
 
 #[test]

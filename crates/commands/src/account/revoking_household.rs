@@ -16,6 +16,8 @@ use crate::prelude::*;
 
 /// How long to look for the household in a vault for all albums.
 const VAULT_WAIT: Duration = Duration::from_secs(5);
+/// The database's space of the accounts that were left on a revoked computer, by the revoked device.
+const LEFT_SPACE: &str = "accounts-left";
 
 /// What has become of the other accounts on a revoked computer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -43,6 +45,27 @@ pub(crate) struct UnrevokedPerson {
     pub(crate) why: String,
     /// What they have to type, and where.
     pub(crate) command: String,
+}
+
+/// An account that `status` names until its user has revoked a further device.
+#[derive(Serialize, Deserialize)]
+struct LeftAccount {
+    person: UnrevokedPerson,
+    /// How many of their devices were revoked at the time.
+    revoked_count: usize,
+}
+
+fn revoked_count_of(node: &Snapshot, name: &str) -> usize {
+    node.engine.exclusions().devices.iter().filter(|(user, _)| node.name_of(user) == name).count()
+}
+
+/// The people whom the revocation of this device has left out, and who have not revoked anything since. Blocks.
+pub(crate) fn people_still_to_revoke(node: &Snapshot, device: &PublicKey) -> Vec<UnrevokedPerson> {
+    let stored = node.db().get(LEFT_SPACE, &device.0).ok().flatten().unwrap_or_default();
+    let mut accounts: Vec<LeftAccount> = serde_json::from_slice(&stored).unwrap_or_default();
+
+    accounts.retain(|account| revoked_count_of(node, &account.person.name) <= account.revoked_count);
+    accounts.into_iter().map(|account| account.person).collect()
 }
 
 /// What this home knows of the computer on which the revoked device was.
@@ -76,7 +99,7 @@ impl LostComputer {
 }
 
 /// The devices of members that are known to be on the same computer as a revoked one, and are not revoked.
-pub(crate) fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(UserId, PublicKey)> {
+fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(UserId, PublicKey)> {
     let computer = LostComputer::of(node, revoked);
     let is_member = |user: &UserId| node.engine.albums().any(|album| album.role_of(user) > Role::None);
 
@@ -91,7 +114,7 @@ pub(crate) fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(U
 
 impl UnrevokedPerson {
     /// Somebody whose home is not on this computer.
-    pub(crate) fn elsewhere(name: String, device: Option<PublicKey>) -> Self {
+    fn elsewhere(name: String, device: Option<PublicKey>) -> Self {
         let which = device.map_or("NAME".to_owned(), |device| human::short_id(&device.hex()));
         let command = format!(
             "`calotype revoke-device {which}` on another computer of theirs; without one, `calotype recover {}` comes first",
@@ -105,10 +128,16 @@ impl UnrevokedPerson {
         }
     }
 
-    fn in_home(person: &PersonsHome, device: Option<&Device>, why: String) -> Self {
-        let home = quote_if_needed(&person.path.to_string_lossy()).to_string();
-        let which = device.map_or("NAME".to_owned(), |device| human::short_id(&device.device));
-        let command = format!("`calotype --home {home} revoke-device {which}` on this computer");
+    /// `which` names the device in their command.
+    fn in_home(person: &PersonsHome, device: Option<&Device>, which: &str, why: String) -> Self {
+        let program = format!("calotype --home {}", quote_if_needed(&person.path.to_string_lossy()));
+        let mut command = format!("`{program} revoke-device {}` on this computer", quote_if_needed(which));
+
+        // After a recovery, the home of somebody who has recovery words of their own is missing.
+        if person.require_present().is_err() {
+            let name = quote_if_needed(&person.name);
+            command = format!("`{program} recover {name}` with their recovery words, and then {command}");
+        }
 
         UnrevokedPerson { name: person.name.clone(), is_certain: device.is_some(), why, command }
     }
@@ -155,7 +184,23 @@ impl OtherAccounts {
                 accounts.not_revoked.push(UnrevokedPerson::elsewhere(name, device));
             }
         }
+
+        accounts.remember_those_left(node, device).await?;
         Ok(accounts)
+    }
+
+    async fn remember_those_left(&self, node: &Handle, device: PublicKey) -> Result<()> {
+        let people = self.not_revoked.clone();
+        let add_counts = move |node: &mut Node| {
+            let with_count = |person: UnrevokedPerson| LeftAccount {
+                revoked_count: revoked_count_of(node, &person.name),
+                person,
+            };
+            people.into_iter().map(with_count).collect::<Vec<_>>()
+        };
+
+        let accounts = node.with(add_counts).await?;
+        node.keep_json(LEFT_SPACE, &device.0, &accounts).await
     }
 
     async fn revoke_in_home(
@@ -164,7 +209,10 @@ impl OtherAccounts {
         computer: &LostComputer,
         progress_sender: &ProgressSender,
     ) -> Result<(), UnrevokedPerson> {
-        let failed = |device, why: &str| UnrevokedPerson::in_home(person, device, why.to_owned());
+        let failed = |device: Option<&Device>, why: &str| {
+            let which = device.map(|device| human::short_id(&device.device)).or(computer.label.clone());
+            UnrevokedPerson::in_home(person, device, which.as_deref().unwrap_or("NAME"), why.to_owned())
+        };
 
         let listing =
             covering::ask(person, Request::Devices, progress_sender).await.and_then(DeviceList::try_from);
@@ -210,13 +258,13 @@ impl OtherAccounts {
         Ok(())
     }
 
-    /// The failure if an account is known to be left on that computer.
+    /// The failure if an account may be left on that computer.
     pub(super) fn shortfall(&self) -> Option<Failure> {
-        let left = self.not_revoked.iter().filter(|person| person.is_certain);
-        let names: Vec<String> = left.map(|person| person.name.clone()).collect();
+        let names: Vec<String> = self.not_revoked.iter().map(|person| person.name.clone()).collect();
 
         (!names.is_empty()).then(|| {
-            let message = format!("that computer still gets new photos as {}", human::list_names(&names, 10));
+            let message =
+                format!("that computer can still get new photos as {}", human::list_names(&names, 10));
             Failure::new(
                 Code::Partial,
                 message,
@@ -241,7 +289,7 @@ impl OtherAccounts {
             let (name, why) =
                 (shorten(&person.name, USER_NAME_COLUMNS), shorten(&person.why, 2 * REASON_COLUMNS));
             let condition = if person.is_certain { "" } else { "if they had an account there, " };
-            let command = shorten(&person.command, 4 * REASON_COLUMNS);
+            let command = shorten(&person.command, 6 * REASON_COLUMNS);
             page.notes +=
                 &format!("warning: not revoked for {name}: {why}; {condition}they have to type {command}\n");
         }

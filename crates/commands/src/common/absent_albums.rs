@@ -30,6 +30,10 @@ pub struct AbsentAlbum {
 
 impl AbsentAlbum {
     pub(crate) fn all(node: &Snapshot) -> Vec<Self> {
+        // A revoked computer is not to get them.
+        if node.is_revoked() {
+            return Vec::new();
+        }
         Inventory::of(node).gaps().into_iter().map(Self::from_gap).collect()
     }
 

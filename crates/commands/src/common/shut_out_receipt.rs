@@ -95,7 +95,7 @@ impl ShutOutReceipt {
 
     /// What follows from computers that have not heard.
     pub(crate) fn advice(&self) -> Option<&'static str> {
-        let advice = "until such a computer reaches this one, another that has heard, or the central server, it can send new photos";
+        let advice = "such a computer can send them new photos until it has heard; leave this one on, to tell it and the central server";
         (!self.not_heard.is_empty()).then_some(advice)
     }
 

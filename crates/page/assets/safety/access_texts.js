@@ -14,7 +14,7 @@ function receiptTitle({ who, album, computers, not_heard: notHeard }) {
 }
 
 /** @param {ShutOutReceipt} receipt */
-const notHeardText = ({ not_heard: names }) => t("Not heard yet: {names}. Until then, new photos can still be sent from there.", { names: listed(names) });
+const notHeardText = ({ who, not_heard: names }) => t("Not told yet: {names}. From there, {who} can still get new photos. Leave this computer on.", { who, names: listed(names) });
 
 /** The whole receipt, for the message after a removal or a revocation. @param {ShutOutReceipt} receipt */
 export const receiptText = (receipt) => (receipt.not_heard.length ? `${receiptTitle(receipt)} · ${notHeardText(receipt)}` : receiptTitle(receipt));

@@ -3,7 +3,7 @@
 use node::shut_out::{Recipients, Subject};
 
 use super::jobs::album_flag;
-use crate::account::revoking_household::{UnrevokedPerson, accounts_left_with};
+use crate::account::revoking_household::{UnrevokedPerson, people_still_to_revoke};
 use crate::backup::restore::recipients_text;
 use crate::common::holders::device_name;
 use crate::common::shut_out_receipt::ShutOutReceipt;
@@ -50,10 +50,7 @@ impl AccessReport {
             report.receipts.extend(ShutOutReceipt::of(node, &progress));
 
             if let Subject::Device(_, device) = progress.subject {
-                let left = accounts_left_with(node, &device).into_iter();
-                report
-                    .not_revoked
-                    .extend(left.map(|(user, it)| UnrevokedPerson::elsewhere(node.name_of(&user), Some(it))));
+                report.not_revoked.extend(people_still_to_revoke(node, &device));
             }
         }
 
@@ -89,13 +86,17 @@ impl AccessReport {
         let mut rows = Vec::new();
         let mut add = |label, text: String, advice: String| {
             rows.push((label, text));
-            rows.push(("", shorten(&advice, 4 * REASON_COLUMNS)));
+            rows.push(("", shorten(&advice, 6 * REASON_COLUMNS)));
         };
 
         for person in &self.not_revoked {
             let name = shorten(&person.name, USER_NAME_COLUMNS);
-            let text = format!("a computer that you have revoked still gets new photos as {name}");
-            add("PROBLEM", text, format!("they have to type {}", person.command));
+            let text = format!("a computer that you have revoked can still get new photos as {name}");
+            add(
+                "PROBLEM",
+                text,
+                format!("if they had an account there, they have to type {}", person.command),
+            );
         }
 
         for PausedEntry { user, album, by } in &self.paused {
