@@ -13,25 +13,27 @@ bob > /enterAlbum costs
 carol > /enterAlbum costs
 dave > /enterAlbum costs
 
-# Each of the three rates one photo. The line `sent` says what that has cost.
+# Each of the three rates one photo. The end of the line `sent` says what an edit costs with their strategy.
 # op sends each change by itself.
 bob > /rateImage casa-mila.webp 5
 bob > /net
 strategy op
-sent 1 edit ... B an edit
+1 written here
 
 # delta sends the changes of a moment together, which pays off when there are many.
 carol > /rateImage casa-mila.webp 4
 carol > /net
 strategy delta
-sent 1 edit ... B an edit
+1 written here
 
 # state sends the whole album after each change.
 dave > /rateImage casa-mila.webp 3
 dave > /net
 strategy state
-sent 1 edit ... kB an edit
+1 written here
 
 # A peer can also work out what each strategy would send to a member who is behind.
 alice > /getOrSet --limit 3
 what each strategy would send
+op 1 msg ... B
+state 1 msg ... kB

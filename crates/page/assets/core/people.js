@@ -6,7 +6,7 @@ import { nameOf } from "./names.js";
 
 /** Steps of this many degrees keep the colours of different initials far apart. */
 const GOLDEN_ANGLE = 137.5;
-/** What the demo calls its three computers (peer/src/doors/demo/gallery/mod.rs). It is the only such name that is not the user's own. */
+/** What the demo calls its three computers (peer/src/doors/demo/peer.rs). It is the only such name that is not the user's own. */
 const DEMO_LABEL = "folder on this computer"; // untranslated
 
 /**
