@@ -1,4 +1,5 @@
-//! Today's program goes on with a release's continued album, its set-aside files and its exported tree.
+//! Today's program goes on with a release's continued album, its set-aside files, its exported tree, its remembered
+//! backup and its watched folder.
 //!
 //! `looks.json` compares answers with those of the release, and would be content with an empty recording. These tests state what
 //! the recording has to contain. The section "Two people work apart" of `calls.txt`, and the two after it, make these things.
@@ -16,6 +17,9 @@ use crate::released::stage::{Stage, files_below};
 
 /// The releases whose recordings have none of this. Every other recording must have all of it.
 const EARLIER_RELEASES: [&str; 5] = ["4e59e8e", "24355c52", "0cc12e71", "2a58455d", "b0b019bd"];
+
+/// The one later release whose recording has no remembered backup and no watched folder.
+const RELEASE_WITHOUT_WATCHING: &str = "1196c062";
 
 /// The photos of the continued album `lake`, each with the member who first added it.
 const LAKE_PHOTOS: [(&str, &str); 3] = [("a.bmp", "kim"), ("c.bmp", "kim"), ("taken.jpg", "kim")];
@@ -200,5 +204,28 @@ fn an_exported_tree_is_recognised_and_kept_current() {
         let sidecar = String::from_utf8_lossy(&current["drawings/2026/01/taken.jpg.xmp"]);
         assert!(sidecar.contains("Written later"), "{sidecar}");
         assert!(current["drawings/album.txt"].starts_with(b"Album: drawings\n"));
+    }
+}
+
+#[test]
+fn a_backup_is_remembered_and_a_watched_folder_goes_on() {
+    for stage in recorded_machines().filter(|stage| !stage.is_of(RELEASE_WITHOUT_WATCHING)) {
+        // The folder gets a new photo. The one that the user has removed from the album must not come back with it.
+        fs::copy(stage.path("d.bmp"), stage.path("wes-inbox/d.bmp")).unwrap();
+        let answers = play_without_failure(
+            &stage,
+            "wes begins XDG_CONFIG_HOME={here}/wes-config up --ready-file wes.ready
+            wes retries info d.bmp --album phone
+            wes ends up
+            wes shows get-images --album phone",
+        );
+        let listing = answers.answer_to("wes shows get-images --album phone");
+        assert_eq!(names_and_authors(listing), [("a.bmp", "wes"), ("d.bmp", "wes")]);
+
+        // Nothing but the release's record can tell where a lost original is.
+        let answers = play(&stage, "wes loses a.bmp\nwes runs fsck\nwes shows status");
+        let missing = &answers.answer_to("wes shows status")["further_copies"]["missing"];
+        let place = missing[0]["place"]["name"].as_str().unwrap_or_else(|| panic!("no place in {missing}"));
+        assert!(place.ends_with("wes-stick"), "{place}");
     }
 }

@@ -1,9 +1,10 @@
 //! Lets homes work in another folder than the one in which they were recorded.
 //!
-//! A home stores the folders of its vaults and its published links as whole paths, and for a phone a
-//! port and the inode of its ledger. None of these holds on the computer that runs the test. Only these values are replaced, and not
-//! by today's libraries: everything around them stays as the release wrote it.
+//! A home stores the folders of its vaults, published links, backups and exported trees as whole paths, and for a phone a port and
+//! the inode of its ledger. The settings name a watched folder. None of these holds on the computer that runs the test. Only these
+//! values are replaced, and not by today's libraries: everything around them stays as the release wrote it.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::MetadataExt as _;
@@ -15,13 +16,18 @@ use serde_json::{Value, json};
 
 use crate::released::{phone, read};
 
-const HOMES_WITH_PLACES: [&str; 3] = ["fay", "gus", "gus/household/mia"];
+const HOMES_WITH_PLACES: [&str; 6] = ["alice", "fay", "gus", "gus/household/mia", "nia", "wes"];
+const FILES_WITH_PLACES: [&str; 3] = ["web-space.json", "backup-places.json", "vault-settings.json"];
+/// The folder with the settings of the home that watches a folder.
+const SETTINGS: &str = "wes-config/calotype";
 const HOME_WITH_PHONE: &str = "fay";
 /// Stands in a recording for the folder of all homes.
 const HERE: &str = "{here}";
 
 /// Takes the path of `machine` out of the homes that were copied from there.
 pub fn move_out(homes: &Path, machine: &Path) {
+    replace_in_settings(homes, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
+
     for home in homes_with_places(homes) {
         replace_in_places(&home, machine.canonicalize().unwrap().to_str().unwrap(), HERE);
 
@@ -32,6 +38,8 @@ pub fn move_out(homes: &Path, machine: &Path) {
 
 /// Makes recorded homes at home in the folder to which they were copied.
 pub fn move_in(machine: &Path) {
+    replace_in_settings(machine, HERE, machine.canonicalize().unwrap().to_str().unwrap());
+
     for home in homes_with_places(machine) {
         replace_in_places(&home, HERE, machine.canonicalize().unwrap().to_str().unwrap());
     }
@@ -56,11 +64,26 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
     fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect()
 }
 
-/// Replaces a text where a home names the places of its published links and its vaults.
+/// Older recordings have no settings.
+fn replace_in_settings(machine: &Path, old: &str, new: &str) {
+    let folder = machine.join(SETTINGS);
+    if !folder.exists() {
+        return;
+    }
+
+    for file in entries(&folder) {
+        fs::write(&file, read(&file).replace(old, new)).unwrap();
+    }
+}
+
+/// Replaces a text where a home names the places of its published links, its vaults and its other copies.
 fn replace_in_places(home: &Path, old: &str, new: &str) {
-    for file in entries(&home.join("gallery")) {
+    let gallery = home.join("gallery");
+    let gallery_files = if gallery.exists() { entries(&gallery) } else { Vec::new() };
+
+    for file in entries(home).into_iter().chain(gallery_files) {
         let is_link = file.extension().is_some_and(|extension| extension == "link" || extension == "chosen");
-        if is_link || file.ends_with("web-space.json") {
+        if is_link || FILES_WITH_PLACES.iter().any(|name| file.ends_with(name)) {
             fs::write(&file, read(&file).replace(old, new)).unwrap();
         }
     }
@@ -73,16 +96,35 @@ fn replace_in_places(home: &Path, old: &str, new: &str) {
     let rows = select.query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?))).unwrap();
     let rows: Vec<(String, Vec<u8>, Vec<u8>)> = rows.map(Result::unwrap).collect();
 
-    for (space, key, value) in rows {
-        let Ok(text) = String::from_utf8(value) else { continue };
-        if !text.contains(old) {
+    let replaced = |bytes: &[u8]| {
+        str::from_utf8(bytes).map_or(bytes.to_vec(), |text| text.replace(old, new).into_bytes())
+    };
+
+    // The record of a backup or a tree is stored under a hash of its place, and so are the parts of its list of files.
+    let records = rows.iter().filter(|(space, ..)| space == "further_copies");
+    let new_hashes: BTreeMap<&[u8], Vec<u8>> =
+        records.map(|(_, key, value)| (&key[..], copy_key(&replaced(value)))).collect();
+
+    for (space, key, value) in &rows {
+        let new_hash = key.get(..blake3::OUT_LEN).and_then(|hash| new_hashes.get(hash));
+        let new_key = new_hash.map_or_else(|| replaced(key), |hash| [hash, &key[hash.len()..]].concat());
+        let new_value = replaced(value);
+        if (&new_key, &new_value) == (key, value) {
             continue;
         }
 
-        let value = text.replace(old, new).into_bytes();
-        let update = "UPDATE kv SET value = ?3, chk = ?4 WHERE space = ?1 AND key = ?2";
-        database.execute(update, params![space, key, value, row_checksum(&space, &key, &value)]).unwrap();
+        let update = "UPDATE kv SET key = ?3, value = ?4, chk = ?5 WHERE space = ?1 AND key = ?2";
+        let checksum = row_checksum(space, &new_key, &new_value);
+        database.execute(update, params![space, key, new_key, new_value, checksum]).unwrap();
     }
+}
+
+/// The key that the release gives the record of a backup or a tree.
+fn copy_key(record: &[u8]) -> Vec<u8> {
+    let record: Value = serde_json::from_slice(record).unwrap();
+    let name = json!([record["kind"], record["place"]]).to_string();
+
+    blake3::hash(name.as_bytes()).as_bytes().to_vec()
 }
 
 /// The checksum that the release gives a row of the table `kv`.
