@@ -4,7 +4,6 @@
 //! here is sent the same command, with the password that such a home keeps. Whoever cannot be covered so is named.
 
 use crdt::keys::KeyPair;
-use node::computers::Computers;
 use node::household::{FIRST_PASSWORD, PersonsHome};
 use node::vaults::SpareKey;
 
@@ -81,7 +80,7 @@ impl LostComputer {
         let label = known.and_then(|known| known.label.clone());
 
         // If the revoked home is on this very computer, its neighbours are not lost with it.
-        let is_here = Computers::new(&node.known_devices).is_here(device);
+        let is_here = known.is_some_and(node::computers::is_on_this_computer);
         let tag = known.and_then(|known| known.computer.as_ref()).filter(|_| !is_here);
 
         let compared = node

@@ -32,6 +32,9 @@ use store::Home;
 use zeroize::Zeroizing;
 
 use super::random_bytes;
+
+/// The file of a home that keeps its password, because its user has not chosen one yet.
+pub(crate) const KEPT_PASSWORD: &str = "first-password";
 use messages::{Code, Failure};
 
 pub use crate::config::EMBEDDED;

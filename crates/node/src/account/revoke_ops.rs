@@ -127,7 +127,7 @@ pub(crate) async fn run(handle: Handle) {
     loop {
         let read_account = |node: &mut Node| {
             let account = node.account.clone().filter(|_| !node.unrecorded_revocations().is_empty())?;
-            Some((account, node.home.path().join(crate::household::FIRST_PASSWORD)))
+            Some((account, node.home.path().join(super::KEPT_PASSWORD)))
         };
         if let Ok(Some((account, password_file))) = handle.with(read_account).await {
             let unseal = move || account.unseal_root(&std::fs::read_to_string(password_file).ok()?).ok();

@@ -81,6 +81,12 @@ pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<&str> {
     known.computer.as_deref().or(was_found_here.then_some(tag_of_this_computer()))
 }
 
+/// Whether a device is another home on this computer.
+#[doc(hidden)]
+pub fn is_on_this_computer(known: &KnownDevice) -> bool {
+    tag_of_device(known) == Some(tag_of_this_computer())
+}
+
 /// Which of the known devices share a computer, at one moment.
 pub struct Computers {
     /// For each device that is on this computer or shares one with another device, a number for that computer.

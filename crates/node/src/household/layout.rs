@@ -22,7 +22,7 @@ fn is_household_folder(folder: &Path) -> io::Result<bool> {
 }
 
 /// The file in a person's home with the password of their account, until they have kept their recovery words.
-pub const FIRST_PASSWORD: &str = "first-password";
+pub const FIRST_PASSWORD: &str = crate::account::KEPT_PASSWORD;
 
 /// The first home and the homes inside it. Every home has one; for most it has no further people.
 #[derive(Clone, Debug, PartialEq, Eq)]
