@@ -23,7 +23,8 @@ use crate::selection::select::{parse_count, users_named};
 /// known. Nothing stands below what its author had seen before doing it. Chat is in /chat.
 ///
 /// With --graph, lines lead from each change down to those that its author had seen, so they fork where changes were
-/// concurrent. Below each change stand its dots (see /getOrSet) and its vector clock. ◌ is on hold, × lost a conflict.
+/// concurrent. Below each change stand its dots (see /getOrSet) and its vector clock. A dotted circle marks a change
+/// that is on hold, and a cross one that lost a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(args = arguments_of::<LogFlags>())]
 #[command(after_help = "Example:
