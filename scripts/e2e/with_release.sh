@@ -210,6 +210,7 @@ stays_out() {
 # program, and the guest has to keep them out.
 shutting_out() {
   local third="$2-friend" laptop="$2-laptop"
+  "$1" does "$2" set-role "$4" contributor
   "$3" join_world "$third"
   "$1" does "$2" add-user "$third"
   "$3" does "$third" enter-album trip
