@@ -345,7 +345,11 @@ fn members_get_pushes_only_about_changes() {
 
     let without = list(1, 3, &[(&alice, Role::Owner), (&carol, Role::Viewer)]);
     let pushes = store_list(&mut registry, 1, signed_list(&without, &alice, None), 0).unwrap();
-    assert_eq!(pushes, [Delivery { to: vec![2], push: album_push(true) }]);
+    let read_lists = Push::Peer { album, cert: alice.cert.clone(), addresses: Vec::new() };
+    assert_eq!(
+        pushes,
+        [Delivery { to: vec![2], push: album_push(true) }, Delivery { to: vec![3], push: read_lists }]
+    );
     assert_eq!(registry.albums(2, None).unwrap().albums, []);
     assert_eq!(error_code(registry.album_peers(2, &album, None, 0)), Code::NotFound);
     assert_eq!(registry.announce(2, vec![], 9).unwrap(), []);
