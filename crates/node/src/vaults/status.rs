@@ -300,11 +300,15 @@ impl Vault {
                     can_be_read && is_due(file)
                 })
         };
+
+        // A computer that was told that it is out writes nothing, so nothing is on its way.
+        let may_write =
+            me.is_some_and(|me| vault::is_member(album, me)) && !engine.is_excluded_from(self.album);
         let state = match me {
             _ if settings.is_offered() => VaultState::Ok,
             _ if error.is_some() => VaultState::Failed,
             _ if progress.read_at.is_none() => VaultState::Unread,
-            Some(me) if vault::is_member(album, me) && has_unsent() => VaultState::Sending,
+            _ if may_write && has_unsent() => VaultState::Sending,
             _ if to_fetch_files > 0 => VaultState::Fetching,
             Some(me) if guard.awaited_link(album, &me.user()).is_some() => VaultState::Waiting,
             _ => VaultState::Ok,

@@ -9,7 +9,7 @@
 //! | a member list without somebody | the central | that member is *paused* in that album | `pauses` |
 //! | the op that removed somebody | any peer | the same | `pauses` |
 //!
-//! [`Node::renew_exclusions`] turns all of that into one value, [`engine::Exclusions`]. The engine, the gate, the writer of vaults
+//! `Node::renew_exclusions` turns all of that into one value, [`engine::Exclusions`]. The engine, the gate, the writer of vaults
 //! and the answers to invitations ask only that. `proofs` has the form in which peers pass the news on, and `exchange` does so.
 //! `receipts` keeps track of who has heard, and `restored` of the albums that a backup may have taken back to earlier members.
 
