@@ -40,7 +40,7 @@ OPENINGS = {
     "moving trees": [],
     "changing albums": ["create_album", "new_member", "set_watch_folder"],
     "exports among pictures": ["create_album", "new_member"],
-    "removed members": ["new_member", "new_member"],
+    "removed members": ["new_member", "new_member", "link"],
     "thieves": ["new_member", "add_vault", "link"],
 }
 

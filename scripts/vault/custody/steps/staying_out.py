@@ -154,6 +154,9 @@ def restore_from_before_shutting_out(world: World) -> None:
     other = world.pick(home for home in others if home.user not in album.removed_users)
     is_central_restored = world.happens(0.7)
 
+    # A third computer that is on would hear of it, and tell the restored one.
+    for computer in world.computers:
+        world.switch_off(computer)
     back_up_computer(world, owner.computer)
     copy_central(world, "central", "central-backup")
     world.switch_on(owner.computer)
