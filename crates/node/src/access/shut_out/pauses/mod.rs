@@ -315,12 +315,14 @@ impl Node {
     /// Whether the album's list has to wait until the user types `online`. Until then the other members are to notice no change, and
     /// a list that drops somebody would make them pause that member.
     pub(crate) fn keeps_list_back(&self, album: &Album) -> bool {
-        let listed =
-            self.shut_out.pauses.at_central.get(&album.id()).into_iter().flat_map(|list| &list.members);
-        let mut removed =
-            listed.filter(|member| matches!(album.lowered(&member.user), Some((_, Role::None, _))));
+        let record = self.shut_out.pauses.records.get(&album.id());
+        let Some(since_ms) = record.and_then(|record| record.unannounced_since_ms) else { return false };
 
-        self.handle.is_offline() && removed.next().is_some()
+        let is_unannounced_removal = |user: UserId| match album.lowered(&user) {
+            Some((_, Role::None, at_ms)) => at_ms >= since_ms,
+            _ => false,
+        };
+        self.handle.is_offline() && album.members().any(|member| is_unannounced_removal(member.user))
     }
 
     /// How to make the list of an album's members. `None` if the central has one that knows more, and this device has nothing to add.
