@@ -2,8 +2,8 @@
 //! to the other.
 
 use crdt::history;
+use renderdag::{Ancestor, GraphRowRenderer, Renderer as _};
 
-use super::lanes::Lanes;
 use crate::history::get_or_set::{Actor, RawDot, WriterNames, list_actors};
 use crate::prelude::*;
 
@@ -63,13 +63,13 @@ impl CausalGraph {
     /// Draws the graph. `labels` has one for each entry.
     pub(super) fn draw(&self, labels: impl Iterator<Item = NodeLabel>, paint: Paint) -> String {
         let writers = WriterNames::new(&self.actors);
-        let mut lanes = Lanes::default();
+        let mut renderer = GraphRowRenderer::new().output().build_box_drawing();
 
         let mut out = String::new();
         for (node, label) in self.nodes.iter().zip(labels) {
-            let rows = lanes.draw(&node.id, label.symbol, &node.parents);
-            out += &format!("{} {}\n", rows.upper, label.text);
-            out += &format!("{} {}\n", rows.lower, paint.dim(&node.dots_and_clock(&writers)));
+            let parents = node.parents.iter().map(Ancestor::Parent).collect();
+            let text = format!("{}\n{}", label.text, paint.dim(&node.dots_and_clock(&writers)));
+            out += &renderer.next_row(&node.id, parents, label.symbol.to_string(), text);
         }
         out
     }

@@ -3,7 +3,6 @@
 //! no right to it. `graph.rs` draws the same page as a causal graph.
 
 mod graph;
-mod lanes;
 
 use crdt::history;
 
