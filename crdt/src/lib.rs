@@ -125,7 +125,7 @@ pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
 pub use view::{
     ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline,
-    RatingView, ShownNames,
+    RatingView, ShownNames, name_with_digits,
 };
 
 /// Returns `error` if a rule is broken. Checks can then stand one below the other: `fail_if(broken, error)?`.

@@ -24,7 +24,7 @@ impl Album {
     }
 
     /// A name for each of these files that ever had an entry: from the newest live one, or else from the newest of the
-    /// others.
+    /// others. It is as [`Album::shown_name`] gives it.
     pub fn names_of(&self, files: &BTreeSet<BlobHash>) -> BTreeMap<BlobHash, String> {
         // A purged entry is live too, but in no index.
         let unpurged = files.iter().filter(|file| self.purges.of_file(file).next().is_none());
@@ -42,7 +42,6 @@ impl Album {
                 *newest = fact;
             }
         }
-        let name_of = |entry| self.name_now(entry).to_owned();
-        entries.into_iter().map(|(file, entry)| (file, name_of(entry))).collect()
+        entries.into_iter().map(|(file, entry)| (file, self.shown_name_of(entry))).collect()
     }
 }

@@ -188,7 +188,9 @@ impl Album {
 /// Finds an image in the trash by the name it is shown under there, or by the first digits (6 or more) of its file's
 /// hash.
 pub fn gone_named<'a>(gone: &'a [GoneView], text: &str) -> Found<&'a GoneView> {
-    if let Some(view) = gone.iter().find(|view| view.name == text) {
+    let has_digits = |view: &&GoneView| crate::name_with_digits(&view.name, &view.image.hash) == text;
+    let with_digits = || gone.iter().filter(|view| text.starts_with(&view.name)).find(has_digits);
+    if let Some(view) = gone.iter().find(|view| view.name == text).or_else(with_digits) {
         return Found::One(view);
     }
     let digits = text.to_ascii_lowercase();

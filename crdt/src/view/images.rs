@@ -182,7 +182,15 @@ impl Album {
             same_name.into_iter().zip(shown_names)
         });
         let mut shown_as_text = entries.filter(|(_, shown_name)| shown_name == text);
-        shown_as_text.next().and_then(|(entry, name)| self.image_view(entry, name))
+        if let Some((entry, name)) = shown_as_text.next() {
+            return self.image_view(entry, name);
+        }
+
+        // The first entry of a name is shown without its digits, but they find it too.
+        let (name, _) = text.rsplit_once('~')?;
+        let first = *self.live.images.named(&self.graph, name).first()?;
+        let has_digits = super::name_with_digits(name, &self.graph.packed(first).file()) == text;
+        self.image_view(first, name.to_owned()).filter(|_| has_digits)
     }
 
     /// A live entry by its identity.

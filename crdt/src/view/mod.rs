@@ -27,6 +27,7 @@ pub use images::{Found, Glance, ImageView};
 pub use members::MemberView;
 pub use passes::FileNumbers;
 pub use ratings::RatingView;
+pub use shown_names::name_with_digits;
 
 /// A received fact.
 #[derive(Debug, Clone, PartialEq, Eq)]

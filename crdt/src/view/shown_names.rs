@@ -8,16 +8,57 @@
 //! cat.jpg~1a2b3c~9f8e7d        if that is still not unique: digits of the hash of the op (the edit) that added it
 //! cat.jpg~1a2b3c~9f8e7d~42     if one op added several of them: the entry's sequence number
 //! ```
+//!
+//! Which entry is the first changes when others come or go. So the name with the digits of the file finds any entry, also the first.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::album::Album;
+use super::ImageView;
+use crate::album::{Album, FactId};
 use crate::graph::{FactPosition, Graph};
-use crate::id::HeaderHash;
+use crate::id::{BlobHash, HeaderHash};
 use crate::limits::HASH_DIGITS_MIN;
 use crate::live;
 
 impl Album {
+    /// The different files that are in the album under this name, each by its first entry. The one that keeps the name comes first.
+    pub fn namesakes(&self, name: &str) -> Vec<ImageView> {
+        let entries = self.live.images.named(&self.graph, name);
+        let shown_names = self.shown_names(&entries);
+
+        let mut files = BTreeSet::new();
+        let named_entries = entries.into_iter().zip(shown_names);
+        let firsts = named_entries.filter(|(entry, _)| files.insert(self.graph.packed(*entry).file()));
+        firsts.filter_map(|(entry, shown_name)| self.image_view(entry, shown_name)).collect()
+    }
+
+    /// What people call the image of a received entry, live or not. It is the name in the album's lists. A removed image has its
+    /// digits if another image has its name now.
+    pub fn shown_name(&self, id: &FactId) -> Option<String> {
+        let entry = self.find_fact(id).filter(|fact| self.graph.packed(*fact).image_keys().is_some())?;
+        Some(self.shown_name_of(entry))
+    }
+
+    pub(crate) fn shown_name_of(&self, entry: FactPosition) -> String {
+        let name = self.name_now(entry);
+        let file = self.graph.packed(entry).file();
+
+        // People see one file under one name as one image, which is called as its first entry is.
+        let same_name = self.live.images.named(&self.graph, name);
+        match same_name.iter().position(|other| self.graph.packed(*other).file() == file) {
+            None if same_name.is_empty() => name.to_owned(),
+            None => self.name_with_file_digits(entry),
+            Some(0) => name.to_owned(),
+            Some(index) => self.shown_names(&same_name).swap_remove(index),
+        }
+    }
+
+    /// Whether one received fact comes before another in the total order. Of two entries with one name, that one keeps it.
+    pub fn is_before(&self, one: &FactId, other: &FactId) -> bool {
+        let order_of = |id| self.find_fact(id).map(|fact| self.graph.order(fact));
+        order_of(one).zip(order_of(other)).is_some_and(|(one, other)| one < other)
+    }
+
     /// The names under which these entries are shown, in their order. All of them must have the same name.
     pub(crate) fn shown_names(&self, entries: &[FactPosition]) -> Vec<String> {
         let Some((first, others)) = entries.split_first() else { return Vec::new() };
@@ -40,14 +81,18 @@ impl Album {
     }
 
     fn name_with_file_digits(&self, entry: FactPosition) -> String {
-        let file = live::image_keys(&self.graph, entry).hash;
-        format!("{}~{}", self.name_now(entry), &file.hex()[..HASH_DIGITS_MIN])
+        name_with_digits(self.name_now(entry), &live::image_keys(&self.graph, entry).hash)
     }
 
     /// The name that a note gave to an entry, or else the one it was added under.
     pub(crate) fn name_now(&self, entry: FactPosition) -> &str {
         self.live.images.name(&self.graph, entry)
     }
+}
+
+/// The name that means the image with this file, whichever other images have the same name.
+pub fn name_with_digits(name: &str, file: &BlobHash) -> String {
+    format!("{name}~{}", &file.hex()[..HASH_DIGITS_MIN])
 }
 
 /// What it takes to tell apart entries that still have the same name with the digits of their files.
