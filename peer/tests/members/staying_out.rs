@@ -86,6 +86,12 @@ fn a_member_who_was_off_sends_nothing_to_the_removed_one_until_she_is_added_agai
     let synced = bob.run(&["sync", "--timeout", "2s"], "");
     assert!(!synced.out.contains("carol"), "{synced:?}");
 
+    // Bob has no op to show her, but she is not left to believe that she is a member.
+    let role_of_carol =
+        || serde_json::from_str::<Value>(&carol.run(&["status", "--json"], "").out).unwrap()["role"].take();
+    wait_for("carol to be told", || (role_of_carol() == "none").then_some(()));
+    assert!(carol.run(&["say", "hello"], "").err.contains("you were removed from trip by alice"));
+
     // The owner's return settles it, and completes her receipt.
     let _alice = alice.up(&[]);
     world.sync(&["alice", "bob"]);
@@ -237,6 +243,13 @@ fn a_restored_computer_learns_of_a_revocation_from_the_revoked_computer() {
 
         let is_told = || laptop.run(&["sync", "--timeout", "2s"], "").err.contains("revoked");
         wait_for("the laptop to be told", || is_told().then_some(()));
+
+        // The central runs, and only refuses it.
+        for command in ["status", "devices"] {
+            let run = laptop.run(&[command], "");
+            let text = run.out + &run.err;
+            assert!(!text.contains(" down ") && !text.contains("cannot be reached"), "{text}");
+        }
         end_all(peers);
     });
     assert_eq!(restored["recipients"]["computers"], json!(["laptop"]));

@@ -51,6 +51,14 @@ impl Snapshot {
         self.engine.all_albums().filter(is_out).map(move |album| Subject::Member(album.id(), user))
     }
 
+    /// What to tell a user who is paused by member lists alone, of which no op is here.
+    fn unlistings_of(&self, user: UserId) -> impl Iterator<Item = Proof> {
+        let paused = self.paused_members().into_iter().filter(move |paused| paused.user == user);
+        let by_list = paused.filter(move |paused| self.shut_out.pauses.removal(paused.album, user).is_none());
+
+        by_list.map(|paused| Proof::Unlisted { album: paused.album, by: paused.by })
+    }
+
     /// What a linked device of this user is to hear. Members get the other removals with the album's ops.
     fn subjects_for(&self, user: UserId) -> BTreeSet<Subject> {
         let is_member_of = |album: &AlbumId| {
@@ -87,8 +95,8 @@ impl Snapshot {
         let user = certificate.user();
         let subjects =
             std::iter::once(Subject::Device(user, certificate.device)).chain(self.removals_of(user));
-        let proofs: Vec<Proof> =
-            subjects.filter_map(|subject| self.proof_of(subject)).take(PROOFS_MAX).collect();
+        let proofs = subjects.filter_map(|subject| self.proof_of(subject)).chain(self.unlistings_of(user));
+        let proofs: Vec<Proof> = proofs.take(PROOFS_MAX).collect();
 
         (!proofs.is_empty()).then(|| encode_proofs(&proofs))
     }
@@ -105,7 +113,7 @@ impl Node {
         // Revocations come first, since a revoked device's word removes nobody.
         let revocations = proofs.iter().filter_map(|proof| match proof {
             Proof::Revocation(revocation) => Some(revocation.clone()),
-            Proof::Removal(_) => None,
+            _ => None,
         });
         self.take_revocations(revocations.collect());
 
@@ -121,6 +129,10 @@ impl Node {
                     has_new_removal |= is_new;
                     verdict
                 }
+                Proof::Unlisted { album, by } => {
+                    self.take_unlisting(album, by, sending_user);
+                    Verdict::Ignored
+                }
             });
         }
 
@@ -128,6 +140,18 @@ impl Node {
             self.access_changed();
         }
         verdicts
+    }
+
+    /// The word counts as the central's own would, if it comes from a member and the central does not list the album for this user.
+    fn take_unlisting(&mut self, id: AlbumId, by: UserId, sender: Option<UserId>) {
+        let Some(album) = self.engine.album(&id) else { return };
+        let is_from_member = sender.is_some_and(|sender| album.role_of(&sender) > Role::None);
+        let is_listed = self.central.listed_albums.iter().any(|listed| listed.album == id);
+
+        if is_from_member && !is_listed && album.may(&by, Role::Curator) {
+            let (name, by) = (album.name().to_owned(), self.name_of(&by));
+            self.note_uninvited(id, name, by);
+        }
     }
 
     fn take_verdict(&mut self, peer: PublicKey, subject: Subject, verdict: Verdict) {
@@ -199,9 +223,12 @@ fn tell(node: &mut Node, peer: PublicKey) {
     // A member who was let in again is no subject any more, so a second removal is told as news.
     let subjects = node.readable.subjects_for(partner.user);
     let untold = subjects.difference(&partner.told);
-    let proofs: Vec<Proof> = untold.filter_map(|subject| node.readable.proof_of(*subject)).collect();
+    let mut proofs: Vec<Proof> = untold.filter_map(|subject| node.readable.proof_of(*subject)).collect();
     partner.told.retain(|subject| subjects.contains(subject));
-    partner.told.extend(proofs.iter().map(Proof::subject));
+    partner.told.extend(proofs.iter().filter_map(Proof::subject));
+
+    // These do not count as told, so that the op follows once it is here.
+    proofs.extend(node.readable.unlistings_of(partner.user));
     if proofs.is_empty() {
         return;
     }
@@ -212,7 +239,7 @@ fn tell(node: &mut Node, peer: PublicKey) {
             // If the link has broken, the next one tells all again.
             let Some(verdicts) = ask(&net, peer, proofs).await else { break };
 
-            let subjects: Vec<Subject> = proofs.iter().map(Proof::subject).collect();
+            let subjects: Vec<Subject> = proofs.iter().map_while(Proof::subject).collect();
             let take_verdicts = move |node: &mut Node| {
                 for (subject, verdict) in subjects.into_iter().zip(verdicts) {
                     node.take_verdict(peer, subject, verdict);

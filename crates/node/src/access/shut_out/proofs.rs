@@ -23,6 +23,12 @@ const OP_BYTES_MAX: usize = 4 * 1024;
 pub enum Proof {
     Revocation(Revocation),
     Removal(Removal),
+    /// The sender's word that the central's member list has dropped the receiver. It proves nothing, and is only shown to that user.
+    /// The list itself is not sent, because it may name members who came later.
+    Unlisted {
+        album: AlbumId,
+        by: UserId,
+    },
 }
 
 /// The op that removed a member, with the certificate of the device that signed it.
@@ -56,10 +62,11 @@ pub(super) enum Verdict {
 }
 
 impl Proof {
-    pub(super) fn subject(&self) -> Subject {
+    pub(super) fn subject(&self) -> Option<Subject> {
         match self {
-            Proof::Revocation(revocation) => Subject::Device(revocation.user(), revocation.device),
-            Proof::Removal(removal) => Subject::Member(removal.album, removal.user),
+            Proof::Revocation(revocation) => Some(Subject::Device(revocation.user(), revocation.device)),
+            Proof::Removal(removal) => Some(Subject::Member(removal.album, removal.user)),
+            Proof::Unlisted { .. } => None,
         }
     }
 
@@ -68,6 +75,7 @@ impl Proof {
         match self {
             Proof::Revocation(revocation) => revocation.is_valid(),
             Proof::Removal(removal) => removal.check().is_some(),
+            Proof::Unlisted { .. } => false,
         }
     }
 }
