@@ -292,6 +292,7 @@ fn the_table_of_the_documentation_is_true() {
 #[test]
 fn every_file_of_a_named_folder_gets_an_answer() {
     let Some(folder) = std::env::var_os("CALOTYPE_PHOTOS") else {
+        crate::skip::skip_optional("CALOTYPE_PHOTOS names no folder");
         return;
     };
     let mut folders = vec![Path::new(&folder).to_path_buf()];
