@@ -12,6 +12,8 @@ use crate::clean::CELL_MAX;
 /// Least width to which a column of text is shrunk. Roles and IPv4 addresses are shorter, so they are never cut. Names
 /// and IPv6 addresses can be longer.
 const SHRUNK_MIN: usize = 24;
+/// Greatest width of a sentence. Ours are shorter, but they may quote what another program has sent.
+const SENTENCE_MAX: usize = 2_000;
 
 thread_local! {
     /// Width in columns of the screen that the current page is for.
@@ -33,12 +35,20 @@ pub struct Cell {
     pub plain: String,
     painted: String,
     is_right_aligned: bool,
+    is_sentence: bool,
 }
 
 /// A left-aligned cell. Its text is cleaned, and cut to [`CELL_MAX`].
 pub fn left(text: impl AsRef<str>) -> Cell {
     let plain = crate::shorten(text.as_ref(), CELL_MAX);
-    Cell { painted: plain.clone(), plain, is_right_aligned: false }
+    Cell { painted: plain.clone(), plain, is_right_aligned: false, is_sentence: false }
+}
+
+/// The last cell of a row, for a text whose end matters. It is cleaned, and never cut to fit the screen. Whoever prints the page
+/// folds a line that is too wide.
+pub fn sentence(text: impl AsRef<str>) -> Cell {
+    let plain = crate::shorten(text.as_ref(), SENTENCE_MAX);
+    Cell { painted: plain.clone(), plain, is_right_aligned: false, is_sentence: true }
 }
 
 /// A right-aligned cell, for numbers.
@@ -49,13 +59,13 @@ pub fn right(text: impl AsRef<str>) -> Cell {
 impl Cell {
     /// The cell cut to `width`, or `None` if it is not wider.
     fn cut_to(&self, width: usize) -> Option<Self> {
-        if self.plain.width() <= width {
+        if self.is_sentence || self.plain.width() <= width {
             return None;
         }
         let plain = crate::shorten(&self.plain, width);
         // Only texts wider than `SHRUNK_MIN` are cut, so the text is too long to be found inside a colour's escape sequence.
         let painted = self.painted.replacen(&self.plain, &plain, 1);
-        Some(Cell { painted, plain, is_right_aligned: self.is_right_aligned })
+        Some(Cell { painted, plain, ..*self })
     }
 
     /// Colours the cell. `paint` must keep the text in one piece and only put colours around it, because `cut_to` looks for
@@ -83,7 +93,8 @@ fn column_widths(indent: &str, rows: &[Vec<Cell>]) -> Vec<usize> {
     let column_count = rows.iter().map(Vec::len).max().unwrap_or(0);
     let cells_of_column = |i: usize| rows.iter().filter_map(move |row| row.get(i));
     let mut widths: Vec<usize> = (0..column_count)
-        .map(|i| cells_of_column(i).map(|cell| cell.plain.width()).max().unwrap_or(0))
+        .map(|i| cells_of_column(i).filter(|cell| !cell.is_sentence))
+        .map(|cells| cells.map(|cell| cell.plain.width()).max().unwrap_or(0))
         .collect();
     if let Some(screen_width) = SCREEN_WIDTH.get() {
         // Columns of numbers are right-aligned, and are never cut.
