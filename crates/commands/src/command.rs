@@ -3,12 +3,15 @@
 //! prompt sends it the request over a local socket, and prints the reply.
 
 use std::future::Future;
+use std::path::PathBuf;
 
 use messages::{Code, Failure};
 
+use crate::arguments::slots::Signature;
 use crate::extension::{AddedKeys, FlagReceiver};
 use crate::printing::page::Page;
 use crate::registry::{Reply, Request};
+use crate::reveals::Reveals;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
 use node::ProgressSender;
@@ -80,14 +83,34 @@ pub(crate) trait TypedDefaults {
 
     /// Whether the command may ask for a password. A script then never sends the next line as chat, even if the command is mistyped.
     const MAY_ASK_FOR_PASSWORD: bool = false;
+
+    /// What the arguments are; `arguments_are!` writes this. By default a refused line is left alone. That is right for free text,
+    /// and for secrets such as a password that was typed in the wrong place.
+    const ARGUMENTS: Option<Signature> = None;
 }
 
 impl<T: clap::Args> TypedDefaults for T {}
+
+/// A new entry or file whose name was typed. The reply warns if its file extension is misleading (`registry/typed_extension.rs`).
+pub enum TypedFile {
+    Entry { album: Option<String>, name: String },
+    Path(PathBuf),
+}
+
+impl TypedFile {
+    /// `None` if no name was typed.
+    pub(crate) fn entry(album: &Option<String>, name: Option<&String>) -> Option<Self> {
+        Some(TypedFile::Entry { album: album.clone(), name: name?.clone() })
+    }
+}
 
 /// A request to the node. The struct travels as a whole over the control socket, and the node calls its method `run`.
 pub trait Command: Into<Request> + Send + Sized {
     /// The least trusted who may send it. It has no default, so that a new command has to choose.
     const ACCESS: Access;
+
+    /// What it can show to people who have not seen that so far. It has no default either.
+    const REVEALS: Reveals<Self>;
 
     /// As `ACCESS`, for commands where that depends on their arguments. `ACCESS` is then the strictest case.
     fn access(&self) -> Access {
@@ -114,12 +137,25 @@ pub trait Command: Into<Request> + Send + Sized {
         None
     }
 
-    /// The names of images in this request whose file extension may be left out. By default full names are required, and a
-    /// command that deletes images or files must keep that default. `completes_names_in!` writes this method.
+    /// The names of images in this request. `completes_names_in!` writes this method, or `deletes_by_names_in!` for a command that
+    /// deletes images or files.
     #[doc(hidden)]
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         None
     }
+
+    /// The entry or file that the request makes under a name which the user has chosen.
+    #[doc(hidden)]
+    fn typed_file(&self) -> Option<TypedFile> {
+        None
+    }
+
+    /// Whether the album that `album` returns may have been typed as an argument, as in `/deleteAlbum old`. The commands that the
+    /// reply offers then have to name it.
+    const TAKES_ALBUM_AS_ARGUMENT: bool = false;
+
+    /// Whether a watched folder or a phone sends it, with no person there. It may then come before the node has heard from any member.
+    const IS_UNATTENDED: bool = false;
 
     /// Whether Ctrl-C waits for the reply, which tells what was done by then. Other commands are dropped at once.
     const IS_AWAITED_AFTER_STOP: bool = false;
@@ -193,7 +229,7 @@ pub(crate) use needs_one_album;
 /// the album, unless a second argument says `Trash` or `AlbumAndTrash`.
 macro_rules! completes_names_in {
     ($($field:ident).+ $(, $among:ident)?) => {
-        fn names_to_complete(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
+        fn typed_names(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
             use $crate::selection::short_names::{NameField, TypedNames};
 
             let names = NameField::names(&mut self.$($field).+);
@@ -202,6 +238,18 @@ macro_rules! completes_names_in {
     };
 }
 pub(crate) use completes_names_in;
+
+/// As `completes_names_in!`, for a command that deletes images or files. It takes only whole names.
+macro_rules! deletes_by_names_in {
+    ($($field:ident).+) => {
+        fn typed_names(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
+            use $crate::selection::short_names::{NameField, TypedNames};
+
+            Some(TypedNames::new(&self.album, NameField::names(&mut self.$($field).+)).for_deletion())
+        }
+    };
+}
+pub(crate) use deletes_by_names_in;
 
 /// Says in an `impl Command` which field has the flags that select images. `--place` needs to know.
 macro_rules! selects_by {

@@ -19,7 +19,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `command`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `extension` |
+//! | bottom: the core | `prelude`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `extension` |
 //! | bottom: on the core | `control`, `common`, `outsiders`, `entrances` |
 //! | features: an album's content | `albums`, `notes`, `dates`, `images`, `copying`, `editing`, `find`, `viewing` |
 //! | features: copies and members | `vaults`, `keep`, `account`, `people` |
@@ -79,6 +79,7 @@ mod quitting;
 mod registry;
 #[doc(hidden)]
 pub mod resolver;
+mod reveals;
 pub mod rights;
 mod selection;
 pub mod service;

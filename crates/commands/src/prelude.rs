@@ -16,15 +16,18 @@ pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc
 pub use node::view::{ImageEntry, Rating, image_named};
 pub use node::{ProgressSender, central};
 pub use serde::{Deserialize, Serialize};
-pub use terminal::table::{lay_out_rows, left, right};
+pub use terminal::table::{lay_out_rows, left, right, sentence};
 pub use terminal::{Paint, as_argument, clean, human, quote_if_needed, shorten};
 
 pub(crate) use crate::arguments::check;
 pub use crate::arguments::check::did_you_mean;
 pub use crate::arguments::context::Context;
 pub use crate::arguments::paths;
+pub(crate) use crate::arguments::slots::{Thing, arguments_are};
 pub use crate::command::{Access, Command, Result, Show};
-pub(crate) use crate::command::{AlbumInHints, completes_names_in, needs_one_album, selects_by};
+pub(crate) use crate::command::{
+    AlbumInHints, TypedFile, completes_names_in, deletes_by_names_in, needs_one_album, selects_by,
+};
 pub use crate::edits::{CommandId, Edit, album_here, edit_failure, stored_command, wait_until_stored};
 pub(crate) use crate::edits::{edit_by, plan_edit, write_edit_by};
 pub use crate::extension::{AddedKeys, ParsedLine, ReplyKeys};
@@ -33,6 +36,7 @@ pub use crate::printing::done::reply_done;
 pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;
 pub use crate::registry::{DoorTask, PasswordCommand, Reply, Request};
+pub(crate) use crate::reveals::{Reveals, SharedAlbum, UncoveredPhoto};
 pub use crate::rights;
 pub(crate) use crate::selection::short_names::TypedNames;
 

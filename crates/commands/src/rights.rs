@@ -110,9 +110,10 @@ fn refuse_if_archive(node: &Snapshot, album: &Album) -> Result<()> {
     Err(Failure::new(Code::Denied, format!("{old} goes on as {new}, and can only be read"), hint))
 }
 
-/// The user's role as lists show it: none after a removal that a member has proved, even if the album here lacks that change.
+/// The user's role as lists show it: none once they are said to be removed, even if the album here lacks that change.
 pub(crate) fn shown_role(node: &Snapshot, album: &Album) -> Role {
-    if node.was_told_of_removal(album.id()) { Role::None } else { node.my_role(album) }
+    let is_said_to_be_out = node.was_told_of_removal(album.id()) || node.uninvited(album).is_some();
+    if is_said_to_be_out { Role::None } else { node.my_role(album) }
 }
 
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say

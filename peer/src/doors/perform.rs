@@ -17,7 +17,9 @@ use super::recipe_names::{is_list_without_hashes, with_image_names};
 use super::{compare, cut_off, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::wording::PASSWORD_FILE;
-use commands::api::{Code, Failure, Index, IndexFaces, Purge, QuitAlbum, Reply, Request, Result, ShownImage};
+use commands::api::{
+    Code, Failure, Index, IndexFaces, News, Purge, QuitAlbum, Reply, Request, Result, ShownImage,
+};
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
 use commands::ui::{Meter, Paint, Ui, picture, render_reply};
@@ -199,7 +201,9 @@ async fn run_door_task(
         DoorTask::Watch => {
             let mut notices = LastingNews::new(control.watch().await?);
             while let Some(notice) = notices.next().await? {
-                ui.print_notice(&with_image_names(notice, control).await)?;
+                if !matches!(notice.news, News::BytesReady { .. }) {
+                    ui.print_notice(&with_image_names(notice, control).await)?;
+                }
             }
         }
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,

@@ -255,3 +255,15 @@ fn each_command_is_in_one_group_and_no_group_is_named_like_a_command() {
     assert!(page(Spelling::Slash, &["sharing"]).contains("/invite "));
     assert!(page(Spelling::Slash, &["people"]).contains("Usage: /people"));
 }
+
+#[test]
+fn the_first_page_has_every_command_of_the_readmes_sessions() {
+    let page = World::new().home("alice").run(&[], "/help\n").out;
+    let typed_lines = include_str!("../../../README.md").lines().filter_map(|line| line.split_once(" > /"));
+    let commands: BTreeSet<&str> = typed_lines.filter_map(|(_, line)| line.split(' ').next()).collect();
+
+    assert!(commands.len() > 10);
+    for command in commands {
+        assert!(page.contains(&format!("/{command}")), "the first page lacks /{command}");
+    }
+}

@@ -19,6 +19,7 @@ mod names;
 mod notices;
 mod one_album;
 mod open_pipe;
+mod prompt_news;
 mod service;
 mod slips;
 mod sockets;

@@ -209,7 +209,8 @@ fn who_comes_back_is_told_what_happened_and_reads_a_page_at_a_time() {
     assert_eq!(alice.run(&[], "/chat -n 1\n").out.matches("since you left").count(), 0);
 
     let mut person = Person::sit(&world, "alice");
-    person.above("since you left: 48 images by bob, 2 ratings, 1 chat line");
+    person.above("bob added 48 images, rated 2 images and sent 1 chat line");
+    person.above("bob: where are you?");
     person.line("");
     person.types("/getImages --sort name\r");
     person.above("images 1 to 36 of 50; --offset 36 shows the next ones");
@@ -237,7 +238,7 @@ fn who_comes_back_is_told_what_happened_and_reads_a_page_at_a_time() {
     // Over a restart of her node as well.
     assert_eq!(peers.remove(0).end(), 0);
     let mut person = Person::sit(&world, "alice");
-    person.above("since you left: 1 chat line");
+    person.above("bob sent 1 chat line");
     person.line("");
     person.types("\x04");
     assert_eq!(person.ends(), 0);

@@ -75,6 +75,7 @@ pub struct ApprovedDevice {
 
 impl Command for ApproveDevice {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| make_code(node, password)).await
@@ -155,6 +156,7 @@ impl Drop for EndCodeOnDrop {
 
 impl Command for Approval {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let handle = node.clone();

@@ -102,6 +102,7 @@ pub struct ChangedPassword {
 
 impl Command for ChangePassword {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     // The reply tells which password counts from now on.
     const IS_AWAITED_AFTER_STOP: bool = true;
 

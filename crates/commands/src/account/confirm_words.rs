@@ -52,6 +52,7 @@ pub struct ConfirmWords {
 
 impl Command for ConfirmWords {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let account = own_account(node).await?;

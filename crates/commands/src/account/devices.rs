@@ -48,6 +48,7 @@ impl Devices {
 
 impl Command for Devices {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -123,6 +124,9 @@ impl Show for DeviceList {
         };
         let notes = match self.complete {
             true => "",
+            false if self.devices.iter().any(|device| device.here && device.revoked) => {
+                "this computer is revoked, so the central server does not tell it of your other devices\n"
+            }
             false => "the central server cannot be reached: devices that this one never met are not listed\n",
         };
         Page {

@@ -75,6 +75,7 @@ pub struct EscrowState {
 
 impl Command for EscrowOn {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| turn_on(node, password, progress_sender)).await
@@ -105,6 +106,7 @@ pub(crate) async fn put_in_escrow(
 
 impl Command for Escrow {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let account = own_account(node).await?;

@@ -66,6 +66,7 @@ fn offer_to_register(user: &str, failure: Failure) -> Failure {
 
 impl Command for Login {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

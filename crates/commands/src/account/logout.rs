@@ -22,6 +22,7 @@ impl Logout {
 
 impl Command for Logout {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let SignedOut { net, sessions, name } = node.with(sign_out).await?;

@@ -92,6 +92,7 @@ pub struct Recover {
 
 impl Command for Recover {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
     const MAY_MAKE_HOME: bool = true;
 

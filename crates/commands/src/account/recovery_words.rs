@@ -43,6 +43,7 @@ pub struct AccountWords {
 
 impl Command for RecoveryWords {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password, |password| read_words(node, password)).await

@@ -137,6 +137,7 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
 
 impl Command for Register {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     // The server may have the account already, and the reply has its recovery words.
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;

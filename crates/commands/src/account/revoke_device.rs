@@ -84,6 +84,7 @@ impl ReplyKeys for RevocationKeys {}
 
 impl Command for RevokeDevice {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -48,6 +48,7 @@ pub struct ChosenName {
 
 impl Command for SetName {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = self.name.as_deref().map(checked).transpose()?;

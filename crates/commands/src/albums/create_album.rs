@@ -47,6 +47,7 @@ pub(crate) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
 
 impl Command for CreateAlbum {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn changes(&self) -> bool {
         true

@@ -20,6 +20,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Album)].deleting());
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
@@ -34,6 +35,8 @@ pub struct DeleteAlbum {
 
 impl Command for DeleteAlbum {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let plan = |node: &Node, album: &Album| {

@@ -38,6 +38,7 @@ pub struct DescribeAlbum {
 
 impl Command for DescribeAlbum {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -40,6 +40,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Album)]);
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
@@ -72,6 +73,7 @@ impl EnterAlbum {
 
 impl Command for EnterAlbum {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     takes_flags!();
 
     // It writes nothing, but a node that runs for this command alone has to stay until images have come.

@@ -154,6 +154,9 @@ pub async fn open_album(
         wait_until_readmitted(node, id, Instant::now() + READMISSION_WAIT).await?;
     }
 
+    // The news of what has arrived is reported once that is stored. A prompt can leave it out only if it comes before the reply.
+    let _ = node.with(|node| node.queued_writes()).await?.await;
+
     let make_current = move |node: &mut Node| {
         node.enter_album(id);
         EnteredAlbum::read(node, node.followed(id))

@@ -18,6 +18,7 @@ impl LeaveAlbum {
 
 impl Command for LeaveAlbum {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let current = node.with(|node| node.current_album).await?;

@@ -33,6 +33,7 @@ pub struct RenameAlbum {
 
 impl Command for RenameAlbum {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = check::album_name(&self.name)?;

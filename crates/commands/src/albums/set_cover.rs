@@ -22,6 +22,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Ok(DoorTask::Ask(SetCover { album: context.album(), name: self.name }.into()))
     }
@@ -36,6 +38,7 @@ pub struct SetCover {
 
 impl Command for SetCover {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
     completes_names_in!(name);
 

@@ -9,5 +9,6 @@ pub(crate) mod offered_line;
 pub mod paths;
 pub(crate) mod period;
 pub(crate) mod recipe_words;
+pub(crate) mod slots;
 pub(crate) mod spaced_names;
 pub(crate) mod when;

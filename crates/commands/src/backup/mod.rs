@@ -37,6 +37,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Target)]);
+
     pub fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let home = &context.settings.home.value;
         // A mistyped --home must not become a home.
@@ -82,8 +84,13 @@ impl ReplyKeys for BackupKeys {}
 
 impl Command for Backup {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     takes_flags!();
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { dir, settings, verify } = self;

@@ -27,6 +27,8 @@ pub struct RestoreBackup {
 }
 
 impl RestoreBackup {
+    arguments_are!([One(Path)]);
+
     /// `progress` is told the bytes that are done and those in all, and returns false to stop.
     pub fn restore(
         dir: &Path,

@@ -153,9 +153,10 @@ impl<'a> HistoryReader<'a> {
 
     /// Turns what the album says about a command into an effect with names.
     fn effect(&mut self, deed: Deed) -> Effect {
+        let album = self.album;
         let image_names = |images: Vec<Entry>, count| ImageNames {
             count: count as u64,
-            images: images.into_iter().map(named_image).collect(),
+            images: images.into_iter().map(|entry| named_image(album, entry)).collect(),
         };
         let purged_names = |files: Vec<BlobHash>, count| {
             let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.hex() };
@@ -242,10 +243,10 @@ impl<'a> HistoryReader<'a> {
     }
 }
 
-fn named_image(entry: Entry) -> NamedImage {
+fn named_image(album: &Album, entry: Entry) -> NamedImage {
     let (version_of, recipe) = entry.version.unzip();
     NamedImage {
-        name: entry.name,
+        name: album.shown_name(&entry.id).unwrap_or(entry.name),
         hash: entry.hash.hex(),
         dot: dot_of_fact(&entry.id),
         version_of: version_of.map(|source| source.hex()),

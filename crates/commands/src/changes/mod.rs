@@ -1,5 +1,6 @@
 //! Reads what the commands in an album's history did, and puts it into words.
 
+pub(crate) mod activity;
 pub(crate) mod arrivals;
 pub(crate) mod carried;
 pub(crate) mod effects;

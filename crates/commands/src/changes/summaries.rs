@@ -75,7 +75,7 @@ pub(super) fn read_effects(node: &Snapshot, album: &Album, command: &Command) ->
         };
         for image in &mut names.images {
             let (actor, seq, header) = ids.next()?;
-            image.name = album.entry_now(&FactId { actor, seq, header })?.name;
+            image.name = album.shown_name(&FactId { actor, seq, header })?;
         }
     }
     Some(summary.effects)

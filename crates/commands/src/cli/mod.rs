@@ -25,6 +25,7 @@ pub(crate) mod wire;
 
 use clap::{Args, Parser, Subcommand};
 
+use self::properties::{TypedProperties, properties_of};
 use crate::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 use crate::editing::apply;
 use crate::registry::CommonCommand;
@@ -92,6 +93,22 @@ pub enum ShellCommand {
     Completions(completions::Completions),
     Help(Help),
 }
+
+/// What the files of the shell's own commands declare.
+const SHELL_COMMANDS: &[TypedProperties] = &[
+    properties_of!(Up, up::Up),
+    properties_of!(Service, service::Service),
+    properties_of!(Household, crate::api::HouseholdArguments),
+    properties_of!(Central, central::Central),
+    properties_of!(Demo, demo::Demo),
+    properties_of!(Apply, apply::Apply),
+    properties_of!(Gallery, gallery::Gallery),
+    properties_of!(Fsck, fsck::Fsck),
+    properties_of!(Backup, backup::Arguments),
+    properties_of!(RestoreBackup, backup::RestoreBackup),
+    properties_of!(Man, man::Man),
+    properties_of!(Completions, completions::Completions),
+];
 
 /// List the everyday commands, or explain a command or a group of them
 ///

@@ -1,6 +1,7 @@
 //! Looks up the properties of a typed command by its name. Each command declares them in its own file (`command::TypedDefaults`).
 
 use super::names::to_kebab_case;
+use crate::arguments::slots::Signature;
 use crate::command::AlbumInHints;
 use crate::registry::TYPED_COMMANDS;
 
@@ -9,7 +10,24 @@ pub(crate) struct TypedProperties {
     pub variant: &'static str,
     pub album_in_hints: AlbumInHints,
     pub may_ask_for_password: bool,
+    pub arguments: Option<Signature>,
 }
+
+/// Collects what the struct that clap fills declares, for the variant of this name.
+macro_rules! properties_of {
+    ($variant:ident, $arguments:ty) => {{
+        #[allow(unused_imports, reason = "a command may declare every property itself")]
+        use $crate::command::TypedDefaults as _;
+
+        $crate::cli::properties::TypedProperties {
+            variant: stringify!($variant),
+            album_in_hints: <$arguments>::ALBUM_IN_HINTS,
+            may_ask_for_password: <$arguments>::MAY_ASK_FOR_PASSWORD,
+            arguments: <$arguments>::ARGUMENTS,
+        }
+    }};
+}
+pub(crate) use properties_of;
 
 impl TypedProperties {
     /// The name that clap derives from the variant, such as `add-image`.
@@ -27,6 +45,16 @@ pub(crate) fn album_in_hints(name: &str) -> AlbumInHints {
 
     let command = TYPED_COMMANDS.iter().find(|command| command.name() == name);
     command.map_or(AlbumInHints::Flag, |command| command.album_in_hints)
+}
+
+/// What a command declares about its arguments. `name` is in kebab-case, and may have a subcommand, as in `stage open`.
+pub(crate) fn signature(name: &str) -> Option<Signature> {
+    let mut words = name.split(' ');
+    let name = words.next()?;
+
+    let command =
+        TYPED_COMMANDS.iter().chain(super::SHELL_COMMANDS).find(|command| command.name() == name)?;
+    command.arguments.filter(|signature| signature.subcommand == words.next())
 }
 
 /// The names of the commands that may ask for a password, in kebab-case.

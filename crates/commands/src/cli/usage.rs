@@ -6,7 +6,9 @@ use super::plain_words::plain_words;
 use super::suggest::Suggester;
 use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
+pub use super::suggest::sole_guess::sole_guess;
 use crate::api::{Code, Failure};
+use crate::arguments::spaced_names::file_extension;
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
 
@@ -38,6 +40,11 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
                 failure.hint =
                     suggestion_hint(&with_arguments(suggester.for_word(first), &arguments), spelling);
             }
+        }
+        // `calotype -c LINE`, as shells have it.
+        (ErrorKind::UnknownArgument, _) if words.first().is_some_and(|word| word == "-c") => {
+            "a command needs no -c, as in `calotype list`; `echo /list | calotype` runs a line of the prompt"
+                .clone_into(&mut failure.hint);
         }
         // `ls -l`
         (ErrorKind::UnknownArgument, ["ls", ..]) if is_long_listing(error) => {
@@ -139,6 +146,8 @@ pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
 
     let hint = if spelling == Spelling::Slash && is_shell_command {
         format!("it is a command of the shell: calotype {name} --help explains it")
+    } else if let Some(hint) = hint_for_no_command(typed).filter(|_| spelling == Spelling::Shell) {
+        hint
     } else {
         suggestion_hint(&Suggester::new(parser_for(spelling)).for_word(typed), spelling)
     };
@@ -148,6 +157,27 @@ pub fn unknown_command(typed: &str, spelling: Spelling) -> Failure {
         Spelling::Shell => typed.to_owned(),
     };
     Failure::new(Code::Usage, format!("unknown command {}", as_typed.escape_debug()), hint)
+}
+
+/// For a word that other programs take as their only argument: a port, an address or a file.
+fn hint_for_no_command(typed: &str) -> Option<String> {
+    let is_port = |text: &str| text.parse::<u16>().is_ok();
+    let quoted = terminal::as_argument(typed);
+
+    if is_port(typed) {
+        let hint = format!("a peer needs no port, but `calotype --listen 0.0.0.0:{typed}` chooses one");
+        return Some(hint + "; `calotype --home DIR` starts a further peer");
+    }
+    if typed.rsplit_once(':').is_some_and(|(_, port)| is_port(port)) {
+        return Some(format!("`calotype --central {quoted}` uses the central server at that address"));
+    }
+
+    match file_extension(typed)?.to_ascii_lowercase().as_str() {
+        extension if node::import::IMAGE_ENDINGS.contains(&extension) => {
+            Some(format!("`calotype add-image {quoted}` adds it to the album"))
+        }
+        _ => Some(format!("`calotype demo {quoted}` plays a story, and `calotype < {quoted}` runs a script")),
+    }
 }
 
 fn suggestion_hint(commands: &[String], spelling: Spelling) -> String {

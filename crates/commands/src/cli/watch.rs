@@ -75,6 +75,7 @@ pub struct Watch {}
 
 impl Command for Watch {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))

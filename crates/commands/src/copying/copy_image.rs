@@ -19,6 +19,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)].with_destination(Thing::Album));
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to) = self.images.into_parts("/copyImage sunset.jpg --to best")?;
         Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to }.into()))
@@ -34,6 +36,9 @@ pub struct CopyImage {
 
 impl Command for CopyImage {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        super::uncovered_by_copy(node, node.album(request.album.as_deref())?, &request.which)
+    });
     selects_by!(which.select);
     completes_names_in!(which.names);
 

@@ -377,6 +377,25 @@ struct CopyKeys {
 
 impl ReplyKeys for CopyKeys {}
 
+/// The other album shows a photo that comes without its edit, and a file that comes without its photo, as they are.
+fn uncovered_by_copy(node: &Snapshot, album: &Album, which: &ImageChoice) -> Result<Vec<UncoveredPhoto>> {
+    let views = which.find_stacked(node, album, Reach::Beneath)?;
+    let copied: BTreeSet<BlobHash> = views.iter().map(|view| view.image.hash).collect();
+    let stacks = node::stacks::current(node, album);
+    let edits = Edits::of(album);
+
+    let is_seen_itself = |file: &&BlobHash| match stacks.top_above(file) {
+        Some(photo) => !copied.contains(&photo),
+        None => stacks.shown(album, file).is_some_and(|edit| !copied.contains(&edit.image.hash)),
+    };
+    let pictures = copied.iter().filter(is_seen_itself);
+    let mut uncovered: Vec<_> = pictures.filter_map(|file| edits.uncovered_by_file(&stacks, *file)).collect();
+
+    uncovered.sort_by(|one, other| one.photo.cmp(&other.photo));
+    uncovered.dedup();
+    Ok(uncovered)
+}
+
 impl Show for CopiedImages {
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()

@@ -1,6 +1,7 @@
 //! `move-image`: copies images to another album, and then removes them from this one.
 
 use super::ImagesAndAlbum;
+use crate::images::remove_image::uncovered_by_removal;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -18,6 +19,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)].deleting().with_destination(Thing::Album));
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to) = self.images.into_parts("/moveImage sunset.jpg --to family")?;
         Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to }.into()))
@@ -33,6 +36,13 @@ pub struct MoveImage {
 
 impl Command for MoveImage {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        let album = node.album(request.album.as_deref())?;
+        let mut uncovered = super::uncovered_by_copy(node, album, &request.which)?;
+        uncovered.extend(uncovered_by_removal(node, album, &request.which)?);
+        Ok(uncovered)
+    });
+    deletes_by_names_in!(which.names);
     const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(which.select);
 

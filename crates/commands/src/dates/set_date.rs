@@ -44,6 +44,10 @@ pub struct SetDate {
     pub stacks: NoStacksFlag,
 }
 
+impl SetDate {
+    arguments_are!([Many(Image)]);
+}
+
 fn parse_shift(text: &str) -> Result<Span, String> {
     text.trim()
         .parse()
@@ -56,6 +60,7 @@ fn check_shift(text: &str) -> Result<String, String> {
 
 impl Command for SetDate {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);

@@ -57,6 +57,7 @@ pub struct YearCount {
 
 impl Command for Timeline {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 

@@ -54,6 +54,10 @@ pub struct Apply {
     pub strip_gps: bool,
 }
 
+impl Apply {
+    arguments_are!([One(Path), One(Target), One(Recipe)]);
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ApplyReport {
     pub path: String,

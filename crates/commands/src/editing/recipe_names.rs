@@ -22,6 +22,7 @@ pub struct NamedRecipes {
 
 impl Command for NameRecipes {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
     needs_one_album!(ReadsFacts);

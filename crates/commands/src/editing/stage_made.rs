@@ -68,6 +68,7 @@ impl StageStrip {
 
 impl Command for StageRows {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn only_looks(&self) -> bool {
         true

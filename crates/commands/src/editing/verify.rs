@@ -28,6 +28,10 @@ pub struct Verify {
     pub name: String,
 }
 
+impl Verify {
+    arguments_are!([One(Image)]);
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct VersionVerdict {
     pub album: String,
@@ -48,6 +52,7 @@ pub struct VersionVerdict {
 
 impl Command for Verify {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

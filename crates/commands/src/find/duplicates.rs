@@ -43,6 +43,8 @@ pub struct Duplicates {
 const LINES_PER_GROUP: usize = 3;
 
 impl Duplicates {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = self.all.label(context);
         let groups_per_page = context.lines_per_page().map(|lines| lines.div_ceil(LINES_PER_GROUP));
@@ -74,6 +76,7 @@ pub struct DuplicateGroups {
 
 impl Command for Duplicates {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     completes_names_in!(names);
 

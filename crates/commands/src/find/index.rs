@@ -110,6 +110,7 @@ pub struct IndexedAlbum {
 
 impl Command for Index {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
 

@@ -64,6 +64,7 @@ impl Search {
 
 impl Command for Search {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     selects_by!(select);

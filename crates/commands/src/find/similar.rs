@@ -33,6 +33,8 @@ pub struct Similar {
 }
 
 impl Similar {
+    arguments_are!([One(Image)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select = self.select.for_list(self.stacks, context);
@@ -42,6 +44,7 @@ impl Similar {
 
 impl Command for Similar {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     completes_names_in!(image);
 

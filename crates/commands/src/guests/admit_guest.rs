@@ -32,6 +32,7 @@ impl AdmitGuest {
 
 impl Command for AdmitByGrant {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -41,6 +42,7 @@ impl Command for AdmitByGrant {
 
 impl Command for AdmitGuest {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

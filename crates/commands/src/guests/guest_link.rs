@@ -174,6 +174,7 @@ impl GuestLinkEntry {
 
 impl Command for MakeGuestLink {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;

@@ -43,6 +43,7 @@ impl GuestLinks {
 
 impl Command for GuestLinks {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     fn only_looks(&self) -> bool {

@@ -60,6 +60,7 @@ impl GuestProxy {
 
 impl Command for GuestProxy {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
     fn only_looks(&self) -> bool {

@@ -54,6 +54,7 @@ pub struct GuestLine {
 
 impl Command for GuestTalk {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let talk = move |node: &mut Node| {

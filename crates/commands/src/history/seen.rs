@@ -6,6 +6,7 @@
 //! not change it. If a prompt is killed, the number is that of the last typed line; so something may be reported twice,
 //! but nothing is left out.
 
+use crate::changes::activity::Activity;
 use crate::prelude::*;
 
 /// Notes that a person at a prompt has seen the album as it is now, and asks what others did since the last time.
@@ -35,6 +36,7 @@ pub struct MissedChanges {
 
 impl Command for Seen {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let mark_seen = move |node: &Snapshot| {
@@ -46,28 +48,36 @@ impl Command for Seen {
             node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
             Ok::<_, Failure>((id, changes))
         };
-        let (id, changes) = node.read_snapshot(mark_seen).await??;
+        let (id, (changes, mut keys)) = node.read_snapshot(mark_seen).await??;
 
-        let not_shown = Box::pin(node::overruled::for_next_prompt(node, id)).await?;
-        Ok(Reply::Away(changes).with_keys(&MissedKeys { not_shown: Vec::from_iter(not_shown) }))
+        keys.not_shown.extend(Box::pin(node::overruled::for_next_prompt(node, id)).await?);
+        Ok(Reply::Away(changes).with_keys(&keys))
     }
 }
 
 /// Counts what others did in the ops after the first `seen_op_count`, as far as it still has an effect.
-fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> MissedChanges {
+fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (MissedChanges, MissedKeys) {
+    let mut keys = MissedKeys::default();
     let mut changes = MissedChanges { album: album.name().to_owned(), ..MissedChanges::default() };
     changes.deleted_by = node::albums::deleted_by(node, album).filter(|_| album.owner() != node.user());
     if seen_op_count >= album.received() {
-        return changes;
+        return (changes, keys);
     }
     let me = node.user();
     let (mut adders, mut guests, mut removers) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut changed_entries = BTreeSet::new();
     for (user, element) in album.live_after(seen_op_count) {
         let guest = album.guest_of(&element.fact, user);
+        if Some(user) == me && guest.is_none() {
+            continue;
+        }
+
+        let author = guest.map_or_else(|| node.name_of(&user), crdt::note::Guest::signature);
+        count_fact(&mut keys.activity, &author, &element.fact);
         match element.fact {
-            _ if Some(user) == me && guest.is_none() => {}
             Fact::Image(_) => {
                 changes.images += 1;
+                changed_entries.insert(element.id);
                 match guest {
                     Some(guest) => guests.insert(guest.signature()),
                     None => adders.insert(user),
@@ -88,7 +98,9 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
     let removed_images = album
         .images_removed_after(seen_op_count)
         .filter(|(_, id)| !album.entry_now(id).is_some_and(still_shows));
-    for (user, _) in removed_images.filter(|(user, _)| Some(*user) != me) {
+    for (user, id) in removed_images.filter(|(user, _)| Some(*user) != me) {
+        keys.activity.counts_of(&node.name_of(&user)).removed += 1;
+        changed_entries.insert(id);
         changes.removed += 1;
         removers.insert(user);
     }
@@ -101,7 +113,24 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
     changes.removed_by = sorted_names(removers);
     changes.members.sort();
     changes.members.dedup();
-    changes
+
+    keys.changed_names = node::news::changed_names_text(node, album, &changed_entries);
+    (changes, keys)
+}
+
+fn count_fact(activity: &mut Activity, author: &str, fact: &Fact) {
+    use crdt::note::Field;
+
+    match fact {
+        Fact::Image(_) => activity.counts_of(author).added += 1,
+        Fact::Rating { .. } => activity.counts_of(author).rated += 1,
+        Fact::Chat { text, .. } => activity.add_chat_line(author, text),
+        Fact::Note(note) if note.field == Field::Comment => activity.counts_of(author).comments += 1,
+        // A source is written beside an image, and is no change of its own.
+        Fact::Note(note) if note.field != Field::Source => activity.counts_of(author).other += 1,
+        Fact::Role { .. } => activity.counts_of(author).other += 1,
+        _ => {}
+    }
 }
 
 /// The added keys of what a prompt says when it opens.
@@ -111,6 +140,11 @@ struct MissedKeys {
     /// How many of this user's changes lost a conflict, by album.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_shown: Vec<node::overruled::NotShown>,
+    #[serde(skip_serializing_if = "Activity::is_empty")]
+    activity: Activity,
+    /// Says that photos of this user are shown under other names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed_names: Option<String>,
 }
 
 impl ReplyKeys for MissedKeys {}
@@ -120,11 +154,21 @@ impl Show for MissedChanges {
         let keys: MissedKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
+        if !keys.activity.is_empty() {
+            let mut lines = keys.activity.lines();
+            lines.extend(self.joined_text());
+            lines.push(keys.activity.way_to_the_rest().to_owned());
+
+            let indented_lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
+            page.out = format!("since you left:\n{indented_lines}{}", self.deletion_line());
+        }
+        page.out.extend(keys.changed_names.map(|text| format!("{}\n", clean(&text))));
         page.out.extend(keys.not_shown.iter().map(|work| work.text("/") + "\n"));
         Ok(page)
     }
 
-    /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`; empty if nothing happened.
+    /// `since you left: 12 images by bob, 3 ratings, 2 chat lines`, for an older node, which does not say who did what. Empty if
+    /// nothing happened.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let authors_text = |names: &[String]| match names {
             [] => String::new(),
@@ -139,15 +183,25 @@ impl Show for MissedChanges {
             count_text(self.ratings, "rating", "ratings"),
             count_text(self.comments, "comment", "comments"),
             count_text(self.chat, "chat line", "chat lines"),
-            match self.members.len() {
-                0 => None,
-                1..=3 => Some(format!("{} joined", human::list_names(&self.members, 3))),
-                n => Some(format!("{n} joined")),
-            },
+            self.joined_text(),
         ];
         let parts: Vec<String> = parts.into_iter().flatten().collect();
-        let missed = (!parts.is_empty()).then(|| format!("since you left: {}", parts.join(", ")));
+        let missed = (!parts.is_empty()).then(|| format!("since you left: {}\n", parts.join(", ")));
+        (missed.unwrap_or_default() + &self.deletion_line()).into()
+    }
+}
+
+impl MissedChanges {
+    fn joined_text(&self) -> Option<String> {
+        match self.members.len() {
+            0 => None,
+            1..=3 => Some(format!("{} joined", human::list_names(&self.members, 3))),
+            n => Some(format!("{n} joined")),
+        }
+    }
+
+    fn deletion_line(&self) -> String {
         let deletion = self.deleted_by.as_ref().map(|owner| crate::albums::deletion_text(owner, &self.album));
-        missed.into_iter().chain(deletion).map(|line| line + "\n").collect::<String>().into()
+        deletion.map(|text| text + "\n").unwrap_or_default()
     }
 }

@@ -9,6 +9,7 @@ use crdt::note::Field;
 use crdt::purge::Purge;
 use crdt::undo::{Left, Removals, UndoError};
 use crdt::{FactId, Revision};
+use node::stacks::{self, Stacks};
 
 use crate::changes::effects::{Effect, LogEntry, effects_text};
 use crate::changes::history_reader::HistoryReader;
@@ -17,6 +18,7 @@ use crate::changes::without_copy::{WithoutCopy, ask_members};
 use crate::common::holders::WITHOUT_ORIGINAL_HINT;
 use crate::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
 use crate::history::last_change::first_by_person;
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::purge::call_back::require_right_and_time;
 use crate::selection::image_choice::view_of_removed;
@@ -46,6 +48,9 @@ pub struct Undo {
 }
 
 impl Undo {
+    // Its argument is digits, so any name is in the wrong place.
+    arguments_are!([]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let is_id = |digits: &&String| {
             (DIGITS_MIN..=ID_DIGITS).contains(&digits.len())
@@ -88,8 +93,54 @@ pub struct LeftEntry {
     pub why: String,
 }
 
+/// An undo may take back an edit, or the choice of the picture that is shown.
+pub(crate) fn uncovered_by_undo(undo: &Undo, node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+    let (album, plan) = undo.plan(node)?;
+    let revision = plan.revision;
+
+    let facts = revision.removes.iter().chain(&revision.again).filter_map(|id| album.fact(id));
+    let touched_files: BTreeSet<BlobHash> = facts
+        .filter_map(|element| match element.fact {
+            Fact::Note(note) if note.field == Field::Top => note.image,
+            Fact::Image(image) if image.version.is_some() => Some(image.hash),
+            _ => None,
+        })
+        .collect();
+    if touched_files.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let stacks = stacks::current(node, album);
+    let edits = Edits::of(album);
+    let mut photos: BTreeSet<BlobHash> =
+        touched_files.into_iter().map(|file| stacks.top_above(&file).unwrap_or(file)).collect();
+    photos.retain(|photo| edits.uncovered_by_file(&stacks, *photo).is_some());
+    if photos.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    // Which earlier choice counts again is for the album to say, so the undo is tried on a copy that is then dropped.
+    let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
+    let mut after = album.clone();
+    after.author_revision(&me.author, &revision).map_err(|error| edit_failure(EditError::Author(error)))?;
+    let stacks_after = Stacks::of(&after);
+
+    let uncovered_in = |photo: BlobHash| {
+        let shown_before = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
+        let shown = stacks_after.shown(&after, &photo).map_or(photo, |edit| edit.image.hash);
+        let is_unchanged =
+            shown == shown_before && Edits::of(&after).choices(&photo) == edits.choices(&photo);
+        if is_unchanged || after.images_of_blob(&photo).is_empty() {
+            return None;
+        }
+        edits.uncovered_by(&stacks, photo, edits.lineage(shown).as_ref())
+    };
+    Ok(photos.into_iter().filter_map(uncovered_in).collect())
+}
+
 impl Command for Undo {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(uncovered_by_undo);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let report = crate::history::undo_move::undo_with_other_half(node, self).await?;

@@ -119,6 +119,8 @@ impl ExportLayout {
 }
 
 impl Arguments {
+    arguments_are!([One(Target)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(dir) = &self.web {
             // A page shows a stack as one image, whoever reads the report.
@@ -193,10 +195,15 @@ pub struct ExportReport {
 
 impl Command for Export {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     needs_one_album!(ReadsFiles);
     takes_flags!();
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let dir = self.dir.clone();
@@ -240,9 +247,14 @@ impl TakesFlags for Export {
 
 impl Command for ExportZip {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     takes_flags!();
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.zip.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let zip = self.zip.clone();

@@ -49,6 +49,7 @@ pub struct AwaitChange {
 
 impl Command for ExportRound {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut crate::selection::select::SelectFlags)> {
         self.export.selection()
@@ -159,6 +160,7 @@ fn with_standing(
 
 impl Command for AwaitChange {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 

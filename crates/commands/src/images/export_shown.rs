@@ -35,6 +35,7 @@ struct Listing {
 
 impl Command for ExportShown {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 

@@ -128,6 +128,7 @@ impl ReplyKeys for ImagesKeys {}
 
 impl Command for GetImages {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 

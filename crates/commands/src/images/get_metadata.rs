@@ -72,6 +72,7 @@ pub struct MemberEntry {
 
 impl Command for GetMetadata {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFiles);
 

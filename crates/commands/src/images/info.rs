@@ -36,6 +36,10 @@ pub struct Info {
     pub name: String,
 }
 
+impl Info {
+    arguments_are!([One(Image)]);
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ImageInfo {
     #[serde(flatten)]
@@ -87,6 +91,7 @@ impl ReplyKeys for InfoKeys {}
 
 impl Command for Info {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const GIVES_KEYS_TO_GALLERY: bool = true;
     needs_one_album!(ReadsFiles);

@@ -30,6 +30,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image), One(Stars)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let stars = match self.clear {
             true => Stars(None),
@@ -123,6 +125,7 @@ pub struct RatedEntry {
 
 impl Command for RateImage {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
     completes_names_in!(name);
 
@@ -145,6 +148,7 @@ impl Command for RateImage {
 
 impl Command for RateImages {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);

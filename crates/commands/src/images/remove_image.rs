@@ -7,6 +7,7 @@ use messages::wording::Elsewhere;
 use node::stacks::{self, Reach, Stacks};
 
 use crate::changes::effects::RemovedEntry;
+use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, means_one_image, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
@@ -37,6 +38,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)].deleting());
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
         let (stacks, which) =
@@ -95,6 +98,12 @@ pub struct RemovedImages {
 
 impl Command for RemoveImage {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        let select = SelectFlags { stacks: request.stacks, twins: request.twins, ..SelectFlags::default() };
+        let which = ImageChoice { names: vec![request.name.clone()], select };
+        uncovered_by_removal(node, node.album(request.album.as_deref())?, &which)
+    });
+    deletes_by_names_in!(name);
     needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -139,6 +148,10 @@ impl RemoveImage {
 
 impl Command for RemoveImages {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        uncovered_by_removal(node, node.album(request.album.as_deref())?, &request.which)
+    });
+    deletes_by_names_in!(which.names);
     selects_by!(which.select);
     needs_one_album!(Edits);
 
@@ -209,6 +222,37 @@ impl Removal {
         }
         Ok(Self { views, left })
     }
+}
+
+/// Members see the original of a photo whose edit has left the album.
+pub(crate) fn uncovered_by_removal(
+    node: &Snapshot,
+    album: &Album,
+    which: &ImageChoice,
+) -> Result<Vec<UncoveredPhoto>> {
+    let chosen = which.find_chosen(node, album)?;
+    if chosen.iter().all(|view| view.image.version.is_none()) {
+        return Ok(Vec::new());
+    }
+
+    // A file stays as long as one of its entries does.
+    let removed = Removal::plan(node, album, &which.select, chosen)?.views;
+    let ids: BTreeSet<_> = removed.iter().map(|view| view.id).collect();
+    let is_leaving = |file: &BlobHash| album.images_of_blob(file).iter().all(|view| ids.contains(&view.id));
+    let mut leaving: BTreeSet<BlobHash> = removed.iter().map(|view| view.image.hash).collect();
+    leaving.retain(is_leaving);
+
+    let stacks = stacks::current(node, album);
+    let mut photos: BTreeSet<BlobHash> = leaving.iter().filter_map(|file| stacks.top_above(file)).collect();
+    photos.retain(|photo| !leaving.contains(photo));
+
+    // An edit also leaves its stack together with a version that it was made of.
+    let beneath = stacks.others(leaving.iter().copied(), Reach::Beneath);
+    leaving.extend(beneath);
+    photos.retain(|photo| stacks.shown(album, photo).is_some_and(|edit| leaving.contains(&edit.image.hash)));
+
+    let edits = Edits::of(album);
+    Ok(photos.into_iter().filter_map(|photo| edits.uncovered_by_file(&stacks, photo)).collect())
 }
 
 /// What lies beneath the chosen images, if stacks count. A file that stays in the album under another name keeps its stack.

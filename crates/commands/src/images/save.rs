@@ -44,6 +44,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image), One(Target)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, force, stacks) = (context.album(), self.force, self.stacks.in_action(context));
         let typed_path = self.words.pop().unwrap_or_default();
@@ -115,8 +117,13 @@ pub struct SavedFile {
 
 impl Command for Save {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.path.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
@@ -186,10 +193,15 @@ impl Save {
 
 impl Command for SaveImages {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
     needs_one_album!(ReadsFiles);
     completes_names_in!(which.names);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let (album_label, which) = (self.album, self.which);

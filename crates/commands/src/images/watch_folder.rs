@@ -39,6 +39,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Path)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let dir = paths::resolve_path(&self.dir, context)?;
         if !dir.is_dir() {
@@ -69,6 +71,8 @@ pub struct Appeared {
 
 impl Command for Appeared {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_UNATTENDED: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // A service or a setting may name an album that has been continued since.

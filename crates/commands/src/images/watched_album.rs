@@ -38,6 +38,7 @@ impl ReplyKeys for WatchedAlbum {}
 
 impl Command for FindWatchedAlbum {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let album = match self.album {

@@ -15,6 +15,7 @@ pub struct Borrow {
 
 impl Command for Borrow {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");

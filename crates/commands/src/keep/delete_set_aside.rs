@@ -155,6 +155,7 @@ impl DeleteSetAside {
 
 impl Command for DeleteSetAside {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // What an album shows must not go with the rest.

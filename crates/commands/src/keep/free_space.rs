@@ -47,6 +47,8 @@ pub struct FreedSpace {
 }
 
 impl FreeSpace {
+    arguments_are!([Many(Image)].deleting());
+
     /// The names and files of the images that are meant.
     fn chosen_images(&self, shelf: &Shelf<'_>) -> Result<Vec<(String, BlobHash)>> {
         let find_named = |names: &[String]| {
@@ -97,6 +99,8 @@ fn albums_without_copy(node: &Snapshot, files: &BTreeSet<BlobHash>) -> (Vec<Stri
 
 impl Command for FreeSpace {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    deletes_by_names_in!(names);
     selects_by!(select);
     takes_flags!();
 

@@ -31,6 +31,8 @@ pub struct Holders {
 }
 
 impl Holders {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         self.select.limit = self.select.limit.or(context.lines_per_page());
@@ -134,6 +136,7 @@ impl ReplyKeys for HoldersKeys {}
 
 impl Command for Holders {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const GIVES_KEYS_TO_GALLERY: bool = true;
     completes_names_in!(names);

@@ -166,6 +166,7 @@ impl CutOff {
 
 impl Command for LastCopies {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }

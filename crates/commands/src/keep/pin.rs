@@ -21,6 +21,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/pin sunset.jpg")?;
@@ -47,6 +49,7 @@ pub struct PinnedImages {
 
 impl Command for Pin {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     completes_names_in!(which.names);
 

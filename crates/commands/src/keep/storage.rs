@@ -216,6 +216,7 @@ impl ReplyKeys for StorageKeys {}
 
 impl Command for Storage {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
     takes_flags!();
 

@@ -21,6 +21,8 @@ pub struct Unpin {
 }
 
 impl Unpin {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("/unpin sunset.jpg")?;

@@ -33,12 +33,17 @@ pub struct Caption {
     pub stacks: NoStacksFlag,
 }
 
+impl Caption {
+    arguments_are!([One(Image), One(Text)]);
+}
+
 impl Command for Caption {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.clear {
             Some(TypedNames::new(&self.album, &mut self.words))
         } else {

@@ -24,12 +24,17 @@ pub struct Comment {
     pub select: SelectFlags,
 }
 
+impl Comment {
+    arguments_are!([One(Image), One(Text)]);
+}
+
 impl Command for Comment {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::before_text(&self.album, &mut self.words))
     }
 

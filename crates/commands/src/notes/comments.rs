@@ -40,9 +40,10 @@ pub struct CommentList {
 
 impl Command for Comments {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFacts);
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.remove.is_some() {
             return None;
         }
@@ -74,6 +75,8 @@ impl Command for Comments {
 }
 
 impl Comments {
+    arguments_are!([One(Image)]);
+
     fn list_and_remove(
         self,
         node: &mut Node,

@@ -32,6 +32,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image), One(NewName)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let new_name = self.words.pop().unwrap_or_default();
         if self.words.is_empty() && !self.select.narrows() {
@@ -52,9 +54,14 @@ pub struct RenameImage {
 
 impl Command for RenameImage {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, Some(&self.new_name))
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, which, new_name } = self;

@@ -41,8 +41,13 @@ pub struct SetPlace {
     pub stacks: NoStacksFlag,
 }
 
+impl SetPlace {
+    arguments_are!([Many(Image)]);
+}
+
 impl Command for SetPlace {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);

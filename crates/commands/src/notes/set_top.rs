@@ -72,6 +72,19 @@ impl SetTopKeys {
 
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+        // Flags alone skip each photo that would lose a cut.
+        if request.names.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let album = node.album(request.album.as_deref())?;
+        let stacks = stacks::current(node, album);
+        let edits = Edits::of(album);
+
+        let pictures = request.picked_pictures(node, album)?.into_iter();
+        Ok(pictures.filter_map(|file| edits.uncovered_by_file(&stacks, file)).collect())
+    });
     const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(select);
     completes_names_in!(names);
@@ -138,6 +151,8 @@ impl Command for SetTop {
 }
 
 impl SetTop {
+    arguments_are!([Many(Image)]);
+
     /// The pictures that will be shown even if they undo a cut.
     pub(crate) fn picked_pictures(&self, node: &Snapshot, album: &Album) -> Result<BTreeSet<BlobHash>> {
         let which = ImageChoice { names: self.names.clone(), select: self.select.clone() };

@@ -32,8 +32,13 @@ pub struct Tag {
     pub stacks: NoStacksFlag,
 }
 
+impl Tag {
+    arguments_are!([One(NewTag), Many(Image)]);
+}
+
 impl Command for Tag {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);

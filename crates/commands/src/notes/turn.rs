@@ -31,6 +31,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image), One(Degrees)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let typed = self.words.pop().unwrap_or_default();
         let Some(quarters) = quarter_turns(&typed) else {
@@ -66,6 +68,7 @@ pub struct Turn {
 
 impl Command for Turn {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     needs_one_album!(Edits);
     completes_names_in!(which.names);

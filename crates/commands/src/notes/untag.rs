@@ -32,8 +32,13 @@ pub struct Untag {
     pub stacks: NoStacksFlag,
 }
 
+impl Untag {
+    arguments_are!([One(Tag), Many(Image)]);
+}
+
 impl Command for Untag {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     needs_one_album!(Edits);
     completes_names_in!(names);

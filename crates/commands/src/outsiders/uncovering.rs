@@ -1,7 +1,7 @@
 //! The one rule for whatever takes the place of the picture that an album shows: may it show what a cut has left out?
 //!
 //! A command that works on many photos, or adds steps to an edit, never uncovers anything (`Edits::undone_by`). Somebody who picks
-//! one picture may mean to, and is asked first. `system/uncovers.rs` lists the requests that can do that.
+//! one picture may mean to, and is asked first. Each request that can do that says so (`Command::REVEALS`).
 
 use crdt::ImageView;
 use crdt::fact::Image;
@@ -13,16 +13,6 @@ use crate::prelude::*;
 
 /// Most photos that a question or a warning names.
 const NAMED_MAX: usize = 5;
-
-/// A photo of which more would be seen than its edit shows.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct UncoveredPhoto {
-    pub photo: String,
-    /// The name of the edit; `null` if it has left the album.
-    pub edit: Option<String>,
-    /// Whether a box of `hide` is lost, and not only a crop or a background.
-    pub hides: bool,
-}
 
 /// The added key of each command that can uncover something.
 #[derive(Default, Serialize, Deserialize)]

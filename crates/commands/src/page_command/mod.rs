@@ -660,6 +660,7 @@ fn act(album: Option<String>, deed: GalleryChange) -> GalleryAct {
 
 impl Command for PageCommand {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
     fn access(&self) -> Access {
         if self.is_local { Self::ACCESS } else { Access::Paired }
@@ -673,6 +674,7 @@ impl Command for PageCommand {
 
 impl Command for VisitorCommand {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let home = node.with(|node| node.home.path().to_owned()).await?;

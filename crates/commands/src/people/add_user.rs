@@ -26,6 +26,8 @@ pub struct AddUser {
 }
 
 impl AddUser {
+    arguments_are!([One(NewMember)]);
+
     /// As contributor of the current album.
     pub fn new(user: impl Into<String>) -> Self {
         Self { album: None, user: user.into(), role: None }
@@ -40,6 +42,7 @@ impl AddUser {
 
 impl Command for AddUser {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let new_role = self.role.map_or(Role::Contributor, Role::from);

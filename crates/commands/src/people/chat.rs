@@ -77,6 +77,7 @@ pub struct ChatLine {
 
 impl Command for Chat {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 

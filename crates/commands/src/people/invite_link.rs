@@ -36,6 +36,8 @@ pub struct MadeLink {
 
 impl Command for InviteLink {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album, role, uses } = self;

@@ -47,6 +47,7 @@ impl OwnLines {
 
 impl Command for RemoveChat {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (done, edit) = node.with(move |node| self.remove(node)).await??;

@@ -21,6 +21,8 @@ pub struct RemoveUser {
 }
 
 impl RemoveUser {
+    arguments_are!([One(Member)].deleting());
+
     /// Removes a member from the current album.
     pub fn new(user: impl Into<String>) -> Self {
         Self { album: None, user: user.into() }
@@ -38,6 +40,7 @@ impl RemoveUser {
 
 impl Command for RemoveUser {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

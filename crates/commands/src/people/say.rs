@@ -41,6 +41,7 @@ impl Say {
 
 impl Command for Say {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

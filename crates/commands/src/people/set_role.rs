@@ -38,6 +38,10 @@ pub struct SetRole {
     pub role: GivenRole,
 }
 
+impl SetRole {
+    arguments_are!([One(Member), One(Role)]);
+}
+
 impl Args for SetRole {
     fn augment_args(parser: clap::Command) -> clap::Command {
         Arguments::augment_args(parser)
@@ -92,6 +96,7 @@ fn roles_with_owner() -> PossibleValuesParser {
 
 impl Command for SetRole {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         change_role(node, self.album, self.user, self.role.into()).await

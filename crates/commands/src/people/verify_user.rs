@@ -36,6 +36,7 @@ pub struct VerifyUser {
 }
 
 impl VerifyUser {
+    arguments_are!([One(Member)]);
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
@@ -72,6 +73,7 @@ impl SafetyWords {
 
 impl Command for VerifyUser {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let user_at_central = match central::wait_for_client(node, LOOKUP_WAIT).await {

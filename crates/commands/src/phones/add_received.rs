@@ -171,6 +171,8 @@ impl AddReceived {
 
 impl Command for AddReceived {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_UNATTENDED: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let strip_gps = self.strip_gps;

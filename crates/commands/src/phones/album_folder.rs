@@ -69,6 +69,7 @@ fn entries_in(node: &Snapshot, album: &Album, folder: &[String], is_deep: bool) 
 
 impl Command for AlbumFolder {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -205,6 +205,7 @@ async fn private_album(
 
 impl Command for Connect {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Connect { kind, album, label, see, by_address, no_lan, renew, strip_gps } = self;

@@ -238,6 +238,7 @@ impl ConnectionEntry {
 
 impl Command for Connections {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     fn only_looks(&self) -> bool {

@@ -1,10 +1,10 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
-//! connections. [`Feeders::before`] is the list of these requests; the page has the same in `core/feeders.js`.
+//! connections. Such a request says so itself (`Command::REVEALS`). The page has its own list in `core/feeders.js`.
 
 use super::connections::{ConnectionList, entries};
 use crate::entrances::{ConnectionKind, Record, folder_of};
 use crate::prelude::*;
-use crate::selection::select::SelectFlags;
+use crate::reveals::Revealed;
 
 /// Most connections that the warning names.
 const NAMED_MAX: usize = 5;
@@ -21,22 +21,11 @@ pub struct Feeders {
 impl Feeders {
     /// What has to be asked before this request, if it lets others see an album.
     pub fn before(request: &Request) -> Option<Feeders> {
-        let album = match request {
-            Request::AddUser(request) => &request.album,
-            Request::Invite(request) => &request.album,
-            Request::InviteLink(request) => &request.album,
-            Request::MakeGuestLink(request) => &request.album,
-            Request::Publish(request) => &request.album,
-            Request::PublishForAnswers(request) => &request.link.album,
-            Request::AdmitTv(request) => &request.album,
-            Request::ChangeLink(request) => {
-                let chooses_anew = request.all_photos || request.select != SelectFlags::default();
-                let feeders = Feeders { album: None, link: Some(request.id.clone()) };
-                return (chooses_anew && !request.dry_run).then_some(feeders);
-            }
-            _ => return None,
-        };
-        Some(Feeders { album: album.clone(), link: None })
+        match request.revealed() {
+            Revealed::Album(SharedAlbum::Named(album)) => Some(Feeders { album, link: None }),
+            Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
+            Revealed::Nothing | Revealed::CutParts(_) => None,
+        }
     }
 
     /// What a person has to know before they share the album; `None` if nothing feeds it.
@@ -59,6 +48,7 @@ impl Feeders {
 
 impl Command for Feeders {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

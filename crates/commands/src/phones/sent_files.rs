@@ -38,6 +38,7 @@ pub struct FindMoved {
 
 impl Command for ReviewKept {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -104,6 +105,7 @@ async fn album_that_has_or_had(node: &Handle, maker: String, file: BlobHash) -> 
 
 impl Command for FindMoved {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -34,8 +34,14 @@ impl Layout {
         }
     }
 
+    /// A sentence, on as many lines as the screen needs. Only a word that is wider than the screen is cut.
+    pub fn sentence(self, text: &str) -> String {
+        let Some(columns) = self.columns else { return self.line(text) };
+        terminal::fold::fold(&clean(text), columns).lines().map(|line| self.line(line)).collect()
+    }
+
     pub fn heading(self, text: &str) -> String {
-        format!("\n{}", self.paint.bold(self.line(text).trim_end()) + "\n")
+        format!("\n{}", self.paint.bold(self.sentence(text).trim_end()) + "\n")
     }
 
     /// A label and its values, on as many lines as needed. On a wide screen the label stands before the first line, on a

@@ -192,6 +192,10 @@ pub enum Widening {
 
 impl Command for ChangeLink {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| {
+        let chooses_photos_again = request.all_photos || request.select != SelectFlags::default();
+        (chooses_photos_again && !request.dry_run).then(|| SharedAlbum::OfLink(request.id.clone()))
+    });
 
     fn changes(&self) -> bool {
         !self.dry_run

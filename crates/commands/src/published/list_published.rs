@@ -158,6 +158,7 @@ pub enum LinkState {
 
 impl Command for Publications {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 

@@ -136,6 +136,7 @@ pub struct Publish {
 
 impl Command for Publish {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 

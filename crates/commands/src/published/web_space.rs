@@ -113,6 +113,7 @@ pub struct WebSpaceReport {
 
 impl Command for ManageWebSpace {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn only_looks(&self) -> bool {

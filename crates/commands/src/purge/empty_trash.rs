@@ -14,6 +14,8 @@ use crate::prelude::*;
 pub struct EmptyTrash {}
 
 impl EmptyTrash {
+    arguments_are!([].deleting());
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         Purge::task(None, context)
     }

@@ -28,6 +28,7 @@ impl ExpireTrash {
 
 impl Command for ExpireTrash {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let write = move |node: &mut Node| {

@@ -18,9 +18,11 @@ use crate::albums::succession_notes::of_purges_out_of_reach;
 use crate::albums::succession_texts::{SuccessionKind, SuccessionNote};
 use crate::arguments::period;
 use crate::changes::overruled::OverruledWork;
+use crate::images::remove_image::uncovered_by_removal;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
 use crate::selection::select::{SelectFlags, StackFlags};
+use crate::selection::short_names::Among;
 use crate::vaults::continued::FormerVault;
 
 /// How long the reply waits for the members' devices to confirm.
@@ -53,6 +55,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(ImageOrRemoved)].deleting());
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // A file that was not named is deleted for good only if somebody has seen it listed, or has asked for it.
         let stacks = self.stacks.or(!context.flags.yes);
@@ -223,10 +227,19 @@ impl ReplyKeys for PurgeKeys {}
 
 impl Command for Purge {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| match &request.which {
+        Some(which) => uncovered_by_removal(node, node.album(request.album.as_deref())?, which),
+        None => Ok(Vec::new()),
+    });
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
         Some((self.album.as_deref(), &mut self.which.as_mut()?.select))
+    }
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        let names = TypedNames::new(&self.album, &mut self.which.as_mut()?.names);
+        Some(names.among(Among::AlbumAndTrash).for_deletion())
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

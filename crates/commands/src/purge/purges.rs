@@ -109,6 +109,7 @@ impl DeviceState {
 
 impl Command for Purges {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
@@ -146,6 +147,7 @@ impl Command for Purges {
 
 impl Command for CallBack {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let plan = move |node: &Snapshot| {

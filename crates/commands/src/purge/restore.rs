@@ -39,6 +39,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Removed)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (album, which) = (context.album(), ImageChoice { names: self.names, select: self.select });
         let ImageChoice { names, select } = which.refuse_if_empty("/restore sunset.jpg")?;
@@ -74,6 +76,7 @@ pub struct RestoredImages {
 
 impl Command for Restore {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(names, Trash);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -88,6 +91,7 @@ impl Command for Restore {
 
 impl Command for RestoreImages {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
     completes_names_in!(which.names, Trash);
 

@@ -98,6 +98,7 @@ impl ReplyKeys for TrashKeys {}
 
 impl Command for Trash {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     fn next_page(&self, reply: &Reply) -> Option<Self> {

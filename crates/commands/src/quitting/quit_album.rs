@@ -31,6 +31,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Album)].deleting());
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
@@ -117,6 +118,12 @@ impl QuitAlbum {
 
 impl Command for QuitAlbum {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+
+    fn album(&self) -> Option<&str> {
+        self.album.as_deref()
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // The heir may have taken the album on while this computer was off.

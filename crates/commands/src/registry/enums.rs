@@ -77,28 +77,11 @@ macro_rules! commands {
         }
 
         /// What the file of each typed command declares about it.
-        pub(crate) const TYPED_COMMANDS: &[crate::cli::properties::TypedProperties] = {
-            use crate::cli::properties::TypedProperties;
-            use crate::command::TypedDefaults as _;
-
-            &[$(
-                $(TypedProperties {
-                    variant: stringify!($Typed),
-                    album_in_hints: $file::$Arguments::ALBUM_IN_HINTS,
-                    may_ask_for_password: $file::$Arguments::MAY_ASK_FOR_PASSWORD,
-                },)?
-                $(TypedProperties {
-                    variant: stringify!($Plain),
-                    album_in_hints: $file::$Plain::ALBUM_IN_HINTS,
-                    may_ask_for_password: $file::$Plain::MAY_ASK_FOR_PASSWORD,
-                },)?
-                $(TypedProperties {
-                    variant: stringify!($InAlbum),
-                    album_in_hints: $file::$InAlbum::ALBUM_IN_HINTS,
-                    may_ask_for_password: $file::$InAlbum::MAY_ASK_FOR_PASSWORD,
-                },)?
-            )*]
-        };
+        pub(crate) const TYPED_COMMANDS: &[crate::cli::properties::TypedProperties] = &[$(
+            $(properties_of!($Typed, $file::$Arguments),)?
+            $(properties_of!($Plain, $file::$Plain),)?
+            $(properties_of!($InAlbum, $file::$InAlbum),)?
+        )*];
 
         // 2. What the node is asked.
 
@@ -161,7 +144,7 @@ macro_rules! commands {
             }
 
             /// The album that is enough for the command, whatever its flags select. `only_album` also looks at those.
-            fn one_album(&self) -> Option<node::loading::OneAlbum> {
+            pub(crate) fn one_album(&self) -> Option<node::loading::OneAlbum> {
                 match self {$(
                     $(Self::$Ask(request) => request.one_album(),)*
                     $(Self::$Change(request) => request.one_album(),)*
@@ -169,11 +152,43 @@ macro_rules! commands {
                 )*}
             }
 
-            /// The names of images in the request whose file extension may be left out.
-            pub(crate) fn names_to_complete(&mut self) -> Option<crate::selection::short_names::TypedNames<'_>> {
+            pub(crate) fn revealed(&self) -> crate::reveals::Revealed<'_> {
                 match self {$(
-                    $(Self::$Ask(request) => request.names_to_complete(),)*
-                    $(Self::$Change(request) => request.names_to_complete(),)*
+                    $(Self::$Ask(request) => $file::$Ask::REVEALS.by(request),)*
+                    $(Self::$Change(request) => $file::$Change::REVEALS.by(request),)*
+                    $(Self::$Say => $file::$Say::REVEALS.by(&$file::$Say {}),)*
+                )*}
+            }
+
+            fn typed_file(&self) -> Option<crate::command::TypedFile> {
+                match self {$(
+                    $(Self::$Ask(request) => request.typed_file(),)*
+                    $(Self::$Change(request) => request.typed_file(),)*
+                    $(Self::$Say => None,)*
+                )*}
+            }
+
+            pub(crate) fn takes_album_as_argument(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(_) => $file::$Ask::TAKES_ALBUM_AS_ARGUMENT,)*
+                    $(Self::$Change(_) => $file::$Change::TAKES_ALBUM_AS_ARGUMENT,)*
+                    $(Self::$Say => false,)*
+                )*}
+            }
+
+            pub(crate) fn is_unattended(&self) -> bool {
+                match self {$(
+                    $(Self::$Ask(_) => $file::$Ask::IS_UNATTENDED,)*
+                    $(Self::$Change(_) => $file::$Change::IS_UNATTENDED,)*
+                    $(Self::$Say => $file::$Say::IS_UNATTENDED,)*
+                )*}
+            }
+
+            /// The names of images in the request.
+            pub(crate) fn typed_names(&mut self) -> Option<crate::selection::short_names::TypedNames<'_>> {
+                match self {$(
+                    $(Self::$Ask(request) => request.typed_names(),)*
+                    $(Self::$Change(request) => request.typed_names(),)*
                     $(Self::$Say => None,)*
                 )*}
             }

@@ -2,8 +2,8 @@
 //! explains the envelope.
 //!
 //! Three things in it belong to no single command. Every request that selects images takes `--rating`, the reply to any edit may
-//! warn of an uncovered photo, of published links and of an heir, and any reply may warn of a misleading file extension. All else is
-//! passed to the command.
+//! warn of a shared name, an uncovered photo, published links and an heir, and any reply may warn of a misleading file extension. All
+//! else is passed to the command.
 
 pub use crate::extension::{ExtendedReply, ExtendedRequest as Extended};
 
@@ -14,6 +14,7 @@ use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
 use crate::published::still_shown::StillShownKeys;
 use crate::selection::select::RatingFlag;
+use crate::selection::shared_names::SharedNameKeys;
 
 impl Request {
     /// The flags of a typed line that concern this request. One command may send several requests, as `browse` does for its list
@@ -58,6 +59,7 @@ impl Extended {
 
 impl Command for Extended {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Extended { flags, mut request } = self;
@@ -80,6 +82,9 @@ impl Command for Extended {
 impl ExtendedReply {
     fn whole_page(&self, paint: Paint, columns: Option<usize>) -> Result<Page> {
         let mut page = self.reply.as_show().page_with_keys(&self.keys, paint, columns)?;
+
+        let shared_names: SharedNameKeys = self.keys.read()?;
+        page.notes += &shared_names.notes();
 
         let uncovered: UncoveredKeys = self.keys.read()?;
         page.notes += &uncovered.lines("shows");

@@ -10,13 +10,13 @@ use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 
-use super::typed_extension::TypedFile;
 use super::{Reply, Request};
 use crate::account::new_device::RecoveryKeys;
 use crate::albums::heir_warning::WarningsBefore;
 use crate::api::{Code, Failure, Result};
 use crate::extension::AddedFlags;
 use crate::published::still_shown::ShownBefore;
+use crate::selection::shared_names::SharedNames;
 use crate::selection::short_names;
 use crate::system::uncovers::Uncovers;
 
@@ -77,7 +77,11 @@ impl Request {
         }
 
         short_names::complete_names(&mut self, &node).await?;
-        let typed_file = TypedFile::of(&self);
+        let shared_names = match SharedNames::before(&mut self) {
+            Some(names) => Some(Box::pin(names.find(&node)).await?),
+            None => None,
+        };
+        let typed_file = self.typed_file();
         let shown_before =
             if self.changes() { Box::pin(ShownBefore::read(&node, &progress_sender)).await } else { None };
         let warnings_before = if self.changes() { Some(WarningsBefore::read(&node).await?) } else { None };
@@ -93,6 +97,9 @@ impl Request {
             None => self.run(&node, &progress_sender).await,
         };
         let mut reply = result.map_err(|failure| with_offline_hint(with_privacy_hint(failure), &node))?;
+        if let Some(shared_names) = shared_names {
+            reply = reply.with_keys(&shared_names);
+        }
         if let Some(uncovered) = uncovered {
             reply = reply.with_keys(&uncovered);
         }

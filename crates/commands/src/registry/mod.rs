@@ -68,6 +68,7 @@ use crate::albums::{
 use crate::api::*;
 use crate::arguments::context::Context;
 use crate::cli::names::Spelling;
+use crate::cli::properties::properties_of;
 use crate::cli::watch;
 use crate::command::{Command as _, Show};
 use crate::copying::{copy_image, move_image};
@@ -97,7 +98,7 @@ use crate::published::answering::{list_answers, publish_for_answers};
 use crate::published::{change_link, list_published, publish, view_link, web_space};
 use crate::purge::{empty_trash, expiry, purge_images, purges, restore, trash};
 use crate::quitting::quit_album;
-use crate::selection::at_place;
+use crate::selection::{at_place, shared_names};
 use crate::succession::{continue_album, follow_albums, hand_over, successions};
 use crate::system::{
     at_prompt, block, central, complete, config, doctor, fsck, health, household, net, notices, offline,
@@ -302,6 +303,7 @@ commands! {
     sent_files: asks ReviewKept asks FindMoved;
     feeders: asks Feeders;
     uncovers: asks Uncovers;
+    shared_names: asks SharedNames;
     album_folder: asks AlbumFolder answers AlbumFolder(FolderEntries);
     borrow: asks Borrow;
     stored_files: asks FindFiles asks ReadRange answers StoredFiles(StoredFiles) answers CheckedRange(CheckedRange);

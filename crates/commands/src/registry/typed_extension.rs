@@ -11,7 +11,6 @@ use codec::Media;
 use crdt::ShownNames;
 use node::import::IMAGE_ENDINGS;
 
-use crate::api::StageAct;
 use crate::arguments::offered_line::{flag_with_value, offered_line};
 use crate::arguments::spaced_names::file_extension;
 use crate::prelude::*;
@@ -57,40 +56,7 @@ impl ExtensionKeys {
 
 const FOLDER: &str = "folder";
 
-/// What a request gives a name to.
-pub(super) enum TypedFile {
-    Entry { album: Option<String>, name: String },
-    Path(PathBuf),
-}
-
 impl TypedFile {
-    pub(super) fn of(request: &Request) -> Option<Self> {
-        let entry = |album: &Option<String>, name: Option<&String>| {
-            Some(TypedFile::Entry { album: album.clone(), name: name?.clone() })
-        };
-        let path = |path: &PathBuf| Some(TypedFile::Path(path.clone()));
-
-        match request {
-            Request::AddImage(add) => entry(&add.album, add.name.as_ref()),
-            Request::Filter(filter) => entry(&filter.album, filter.new_name.as_ref()),
-            Request::FilterAtLab(filter) => entry(&filter.album, filter.new_name.as_ref()),
-            Request::RenameImage(rename) => entry(&rename.album, Some(&rename.new_name)),
-            Request::Stage(stage) => match &stage.act {
-                StageAct::Keep { new_name } | StageAct::KeepAtLab { new_name, .. } => {
-                    entry(&stage.album, new_name.as_ref())
-                }
-                _ => None,
-            },
-            Request::Save(save) => path(&save.path),
-            Request::SaveImages(save) => path(&save.dir),
-            Request::Export(export) => path(&export.dir),
-            Request::ExportZip(export) => path(&export.zip),
-            Request::ExportWeb(export) => path(&export.dir),
-            Request::Backup(backup) => path(&backup.dir),
-            _ => None,
-        }
-    }
-
     /// The reply of the request, with a warning if the name is misleading.
     pub(super) async fn add_to(self, reply: Reply, node: &Handle) -> Reply {
         let wrong_extension = match (self, reply.clone().without_keys()) {

@@ -29,6 +29,7 @@ impl AtPlace {
 
 impl Command for AtPlace {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
     async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         if let Some((album, select)) = self.request.selection() {

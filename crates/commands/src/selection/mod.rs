@@ -8,6 +8,7 @@ pub(crate) mod image_choice;
 pub(crate) mod page_image;
 pub(crate) mod person;
 pub(crate) mod select;
+pub(crate) mod shared_names;
 pub(crate) mod short_names;
 pub(crate) mod twins;
 pub(crate) mod typed_dates;

@@ -1,7 +1,7 @@
 //! Lets people leave out the ending of an image's name: `/show sunset` for `sunset.jpg`.
 //!
-//! Commands themselves know only whole names. Before a request runs, [`complete_names`] puts them in, but only if the command
-//! asks for that with `Command::names_to_complete`. Commands that delete images or files do not.
+//! Commands themselves know only whole names. Before a request runs, [`complete_names`] puts them in, if the command
+//! has declared its names (`Command::typed_names`). That is never done for commands that delete images or files.
 
 use crdt::{Found, ImageView, ShownNames};
 use node::view::ambiguous_name_failure;
@@ -15,7 +15,8 @@ use crate::selection::image_choice::{looks_like_pattern, removed_image_named};
 use crate::selection::select::SelectFlags;
 
 /// Where a command looks for the images that it is given.
-#[derive(Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) enum Among {
     Album,
     Trash,
@@ -24,16 +25,19 @@ pub(crate) enum Among {
 
 /// The names of images in a request.
 pub struct TypedNames<'a> {
-    album: &'a Option<String>,
-    names: Vec<&'a mut String>,
-    among: Among,
+    pub(super) album: &'a Option<String>,
+    pub(super) names: Vec<&'a mut String>,
+    pub(super) among: Among,
+    /// If so, they are never completed.
+    pub(super) are_for_deletion: bool,
     /// For `NAME TEXT…`: the first words of the whole line. The names after the first may then also be the beginning of the text.
     words_with_text: Option<Vec<String>>,
 }
 
 impl<'a> TypedNames<'a> {
     pub(crate) fn new(album: &'a Option<String>, names: impl IntoIterator<Item = &'a mut String>) -> Self {
-        Self { album, names: names.into_iter().collect(), among: Among::Album, words_with_text: None }
+        let names = names.into_iter().collect();
+        Self { album, names, among: Among::Album, are_for_deletion: false, words_with_text: None }
     }
 
     /// Of `NAME TEXT…` only the first word is sure to be a name, and a single word is the text. If the last word was quoted, the
@@ -52,6 +56,10 @@ impl<'a> TypedNames<'a> {
 
     pub(crate) fn among(self, among: Among) -> Self {
         Self { among, ..self }
+    }
+
+    pub(crate) fn for_deletion(self) -> Self {
+        Self { are_for_deletion: true, ..self }
     }
 }
 
@@ -81,10 +89,11 @@ impl NameField for Vec<String> {
 /// Adds the endings to the names in a request. A name that fits no image stays, and the command says so.
 /// Errors: `ambiguous` if a name fits several images; `not_found` if a word may be only a part of a name.
 pub(crate) async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> {
-    let Some(TypedNames { album, names, among, words_with_text }) = request.names_to_complete() else {
+    let Some(TypedNames { album, names, among, are_for_deletion, words_with_text }) = request.typed_names()
+    else {
         return Ok(());
     };
-    if names.is_empty() {
+    if names.is_empty() || are_for_deletion {
         return Ok(());
     }
 

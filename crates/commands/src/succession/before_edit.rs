@@ -20,7 +20,7 @@ pub(crate) async fn follow_hand_overs(node: &Handle, request: &Request) -> Resul
     }
 
     // A watched folder or a phone has files ready as soon as the node starts, which is before any member could tell of a hand-over.
-    let is_unattended = matches!(request, Request::Appeared(_) | Request::AddReceived(_));
+    let is_unattended = request.is_unattended();
     let find = move |node: &mut Node| -> Vec<AlbumId> {
         let has_not_heard = is_unattended && node::keep::is_starting(node);
         let may_be_due =

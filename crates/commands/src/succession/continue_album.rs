@@ -74,6 +74,7 @@ pub struct ContinuedAlbum {
 
 impl Command for ContinueAlbum {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         // A hand-over, a removal or the last photos may be waiting at a member or in a vault.

@@ -116,6 +116,7 @@ impl FollowConsent {
 
 impl Command for FollowAlbums {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn changes(&self) -> bool {
         true

@@ -117,6 +117,7 @@ impl HandOver {
 
 impl Command for HandOver {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         with_password(self.password.clone(), |password| self.clone().sign(node, password)).await

@@ -23,6 +23,7 @@ pub struct SuccessionNotes {
 
 impl Command for Successions {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 

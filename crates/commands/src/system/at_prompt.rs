@@ -41,6 +41,7 @@ impl AtPrompt {
 
 impl Command for AtPrompt {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     fn only_looks(&self) -> bool {

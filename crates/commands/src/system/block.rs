@@ -21,6 +21,7 @@ impl Block {
 
 impl Command for Block {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let peer = self.peer;
@@ -42,6 +43,7 @@ pub struct BlockAccount {
 
 impl Command for BlockAccount {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let no_id = || Failure::new(Code::Usage, format!("{:?} is not the id of a user", self.user), "");

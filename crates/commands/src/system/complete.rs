@@ -39,6 +39,7 @@ pub struct NameList {
 
 impl Command for Names {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
     takes_flags!();
 

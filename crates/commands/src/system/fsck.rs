@@ -33,6 +33,7 @@ pub struct CheckHome {}
 
 impl Command for CheckHome {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let missing = node::missing::in_running_home(node).await;

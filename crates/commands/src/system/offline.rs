@@ -34,6 +34,7 @@ impl Offline {
 
 impl Command for Offline {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         if !node.with(|node| node.signed_in).await? {

@@ -29,6 +29,7 @@ pub struct PromptFacts {
 
 impl Command for Prompt {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -56,7 +57,8 @@ impl Prompt {
                 peers: node.engine.linked().filter(|(_, user)| is_member(user)).count() as u64,
                 fetching,
                 making: stage_result_percent.filter(|percent| *percent < 100),
-                central: node.central.state_name(node.signed_in).into(),
+                // The prompt would call the central away, although it only refuses a revoked computer.
+                central: node.central.state_name(node.signed_in && !node.is_revoked()).into(),
                 central_name: Some(node.config.central.name().to_owned()),
             }
         };

@@ -13,6 +13,7 @@ pub struct SendToVaults {}
 
 impl Command for SendToVaults {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let albums: BTreeSet<AlbumId> = node.vaults.all().iter().map(|vault| vault.album()).collect();

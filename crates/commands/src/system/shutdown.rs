@@ -9,6 +9,7 @@ pub struct Shutdown {}
 
 impl Command for Shutdown {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // Replies that are under way, such as this one, are still sent before the node's process ends.

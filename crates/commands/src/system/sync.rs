@@ -128,6 +128,7 @@ impl MemberBehind {
 
 impl Command for Sync {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn one_album(&self) -> Option<OneAlbum> {
         // A quiet `sync` is the wait after an edit. A typed one reports on all albums.

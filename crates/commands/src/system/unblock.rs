@@ -19,6 +19,7 @@ impl Unblock {
 
 impl Command for Unblock {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         blocked::unblock(node, &self.peer).await?;

@@ -1,22 +1,21 @@
 //! Finds out, before a request is carried out, whether it would show what a crop or a `hide` leaves out.
 //!
-//! [`Uncovers::before`] is the list of the requests that can; the page has the same in `core/uncovering.js`. Each says here which
-//! picture would be seen afterwards, and `outsiders/uncovering.rs` judges that. A door with a person asks them. Any other door
-//! goes on, because these requests uncover only what was named, and the reply then says what was uncovered.
+//! Each request that can do so says which picture would be seen afterwards (`Command::REVEALS`), and `outsiders/uncovering.rs` judges
+//! that. This file has the same for the requests of the gallery's page. A door with a person asks them. Any other door goes on,
+//! because these requests uncover only what was named, and the reply then says what was uncovered.
 
-use crdt::ImageView;
-use crdt::note::Field;
 use node::loading::{AlbumUse, OneAlbum};
-use node::stacks::{self, Reach, Stacks};
+use node::stacks;
 
 use crate::editing::filter::EditKind;
 use crate::editing::versions::read_open_recipe;
 use crate::editing::versions::sizing::recipe_for;
-use crate::history::undo::Undo;
-use crate::images::remove_image::Removal;
+use crate::history::undo::{Undo, uncovered_by_undo};
+use crate::images::remove_image::uncovered_by_removal;
 use crate::outsiders::cuts::Edits;
-use crate::outsiders::uncovering::{UncoveredKeys, UncoveredPhoto};
+use crate::outsiders::uncovering::UncoveredKeys;
 use crate::prelude::*;
+use crate::reveals::Revealed;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::page_image::PageImage;
 use crate::selection::select::SelectFlags;
@@ -32,17 +31,7 @@ pub struct Uncovers {
 impl Uncovers {
     /// What has to be asked before this typed request, if it can uncover something.
     pub fn before(request: &Request) -> Option<Uncovers> {
-        let can_uncover = match request {
-            // Flags alone skip each photo that would lose a cut.
-            Request::SetTop(request) => !request.names.is_empty(),
-            Request::Purge(request) => request.which.is_some(),
-            Request::Undo(_)
-            | Request::RemoveImage(_)
-            | Request::RemoveImages(_)
-            | Request::CopyImage(_)
-            | Request::MoveImage(_) => true,
-            _ => false,
-        };
+        let can_uncover = matches!(request.revealed(), Revealed::CutParts(_));
         can_uncover.then(|| Uncovers { request: Box::new(request.clone()) })
     }
 
@@ -73,21 +62,18 @@ impl Uncovers {
 
 impl Command for Uncovers {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn one_album(&self) -> Option<OneAlbum> {
         // A single command has loaded only this album. The other requests load all albums themselves.
-        let label = match &*self.request {
-            Request::RemoveImage(request) => request.album.clone(),
-            Request::RemoveImages(request) => request.album.clone(),
-            _ => return None,
-        };
-        Some(OneAlbum { label, usage: AlbumUse::ReadsFacts })
+        let album = self.request.one_album()?;
+        Some(OneAlbum { usage: AlbumUse::ReadsFacts, ..album })
     }
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
-        self.request.names_to_complete()
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        self.request.typed_names()
     }
 
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
@@ -101,36 +87,9 @@ impl Command for Uncovers {
 }
 
 fn by_request(node: &Snapshot, request: &Request) -> Result<Vec<UncoveredPhoto>> {
-    let album_of = |label: &Option<String>| node.album(label.as_deref());
-
-    match request {
-        Request::SetTop(request) => {
-            let album = album_of(&request.album)?;
-            let stacks = stacks::current(node, album);
-            let edits = Edits::of(album);
-
-            let pictures = request.picked_pictures(node, album)?.into_iter();
-            Ok(pictures.filter_map(|file| edits.uncovered_by_file(&stacks, file)).collect())
-        }
-        Request::Undo(undo) => by_undo(node, undo),
-        Request::RemoveImage(request) => {
-            let select = SelectFlags { stacks: request.stacks, twins: request.twins, ..Default::default() };
-            let which = ImageChoice { names: vec![request.name.clone()], select };
-            by_removal(node, album_of(&request.album)?, &which)
-        }
-        Request::RemoveImages(request) => by_removal(node, album_of(&request.album)?, &request.which),
-        Request::Purge(request) => match &request.which {
-            Some(which) => by_removal(node, album_of(&request.album)?, which),
-            None => Ok(Vec::new()),
-        },
-        Request::CopyImage(request) => by_copy(node, album_of(&request.album)?, &request.which),
-        Request::MoveImage(request) => {
-            let album = album_of(&request.album)?;
-            let mut uncovered = by_copy(node, album, &request.which)?;
-            uncovered.extend(by_removal(node, album, &request.which)?);
-            Ok(uncovered)
-        }
-        Request::GalleryAct(act) => by_gallery(node, act),
+    match (request, request.revealed()) {
+        (Request::GalleryAct(act), _) => by_gallery(node, act),
+        (_, Revealed::CutParts(find_photos)) => find_photos(node),
         _ => Ok(Vec::new()),
     }
 }
@@ -141,7 +100,7 @@ fn by_gallery(node: &Snapshot, act: &GalleryAct) -> Result<Vec<UncoveredPhoto>> 
             let album = node.album(act.album.as_deref())?;
             let (views, _) = entries_with_hashes(images.clone(), |file| album.images_of_blob(file));
             let which = ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) };
-            by_removal(node, album, &which.with_stacks(*stacks))
+            uncovered_by_removal(node, album, &which.with_stacks(*stacks))
         }
         GalleryChange::Undo { commands, .. } => {
             let mut uncovered = Vec::new();
@@ -149,7 +108,7 @@ fn by_gallery(node: &Snapshot, act: &GalleryAct) -> Result<Vec<UncoveredPhoto>> 
                 let album = node.engine.albums().find(|album| !album.ops_named(command).is_empty());
                 let undo =
                     Undo { album: album.map(|album| album.id().hex()), command: Some(command.clone()) };
-                uncovered.extend(by_undo(node, &undo).unwrap_or_default());
+                uncovered.extend(uncovered_by_undo(&undo, node).unwrap_or_default());
             }
             Ok(uncovered)
         }
@@ -190,97 +149,4 @@ async fn by_editor(
         edits.uncovered_by(&stacks, stacks.top_above(&source).unwrap_or(source), picture.as_ref())
     };
     Ok(Vec::from_iter(node.read_snapshot(judge).await?))
-}
-
-/// Members see the original of a photo whose edit has left the album.
-fn by_removal(node: &Snapshot, album: &Album, which: &ImageChoice) -> Result<Vec<UncoveredPhoto>> {
-    let chosen = which.find_chosen(node, album)?;
-    if chosen.iter().all(|view| view.image.version.is_none()) {
-        return Ok(Vec::new());
-    }
-
-    // A file stays as long as one of its entries does.
-    let removed = Removal::plan(node, album, &which.select, chosen)?.views;
-    let ids: BTreeSet<_> = removed.iter().map(|view| view.id).collect();
-    let is_leaving = |file: &BlobHash| album.images_of_blob(file).iter().all(|view| ids.contains(&view.id));
-    let mut leaving = files_of(&removed);
-    leaving.retain(is_leaving);
-
-    let stacks = stacks::current(node, album);
-    let mut photos: BTreeSet<BlobHash> = leaving.iter().filter_map(|file| stacks.top_above(file)).collect();
-    photos.retain(|photo| !leaving.contains(photo));
-
-    // An edit also leaves its stack together with a version that it was made of.
-    let beneath = stacks.others(leaving.iter().copied(), Reach::Beneath);
-    leaving.extend(beneath);
-    photos.retain(|photo| stacks.shown(album, photo).is_some_and(|edit| leaving.contains(&edit.image.hash)));
-
-    let edits = Edits::of(album);
-    Ok(photos.into_iter().filter_map(|photo| edits.uncovered_by_file(&stacks, photo)).collect())
-}
-
-/// The other album shows a photo that comes without its edit, and a file that comes without its photo, as they are.
-fn by_copy(node: &Snapshot, album: &Album, which: &ImageChoice) -> Result<Vec<UncoveredPhoto>> {
-    let copied = files_of(&which.find_stacked(node, album, Reach::Beneath)?);
-    let stacks = stacks::current(node, album);
-    let edits = Edits::of(album);
-
-    let is_seen_itself = |file: &&BlobHash| match stacks.top_above(file) {
-        Some(photo) => !copied.contains(&photo),
-        None => stacks.shown(album, file).is_some_and(|edit| !copied.contains(&edit.image.hash)),
-    };
-    let pictures = copied.iter().filter(is_seen_itself);
-    let mut uncovered: Vec<_> = pictures.filter_map(|file| edits.uncovered_by_file(&stacks, *file)).collect();
-
-    uncovered.sort_by(|one, other| one.photo.cmp(&other.photo));
-    uncovered.dedup();
-    Ok(uncovered)
-}
-
-fn by_undo(node: &Snapshot, undo: &Undo) -> Result<Vec<UncoveredPhoto>> {
-    let (album, plan) = undo.plan(node)?;
-    let revision = plan.revision;
-
-    let facts = revision.removes.iter().chain(&revision.again).filter_map(|id| album.fact(id));
-    let touched_files: BTreeSet<BlobHash> = facts
-        .filter_map(|element| match element.fact {
-            Fact::Note(note) if note.field == Field::Top => note.image,
-            Fact::Image(image) if image.version.is_some() => Some(image.hash),
-            _ => None,
-        })
-        .collect();
-    if touched_files.is_empty() {
-        return Ok(Vec::new());
-    }
-
-    let stacks = stacks::current(node, album);
-    let edits = Edits::of(album);
-    let mut photos: BTreeSet<BlobHash> =
-        touched_files.into_iter().map(|file| stacks.top_above(&file).unwrap_or(file)).collect();
-    photos.retain(|photo| edits.uncovered_by_file(&stacks, *photo).is_some());
-    if photos.is_empty() {
-        return Ok(Vec::new());
-    }
-
-    // Which earlier choice counts again is for the album to say, so the undo is tried on a copy that is then dropped.
-    let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
-    let mut after = album.clone();
-    after.author_revision(&me.author, &revision).map_err(|error| edit_failure(EditError::Author(error)))?;
-    let stacks_after = Stacks::of(&after);
-
-    let uncovered_in = |photo: BlobHash| {
-        let shown_before = stacks.shown(album, &photo).map_or(photo, |edit| edit.image.hash);
-        let shown = stacks_after.shown(&after, &photo).map_or(photo, |edit| edit.image.hash);
-        let is_unchanged =
-            shown == shown_before && Edits::of(&after).choices(&photo) == edits.choices(&photo);
-        if is_unchanged || after.images_of_blob(&photo).is_empty() {
-            return None;
-        }
-        edits.uncovered_by(&stacks, photo, edits.lineage(shown).as_ref())
-    };
-    Ok(photos.into_iter().filter_map(uncovered_in).collect())
-}
-
-fn files_of(views: &[ImageView]) -> BTreeSet<BlobHash> {
-    views.iter().map(|view| view.image.hash).collect()
 }

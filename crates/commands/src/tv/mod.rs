@@ -83,6 +83,7 @@ pub struct TvAddress {
 
 impl Command for InviteTv {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let InviteTv { album, no_lan, is_album_named } = self;
@@ -192,6 +193,7 @@ impl TvEntry {
 
 impl Command for AdmitTv {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let AdmitTv { album, digits, seconds, label } = self;
@@ -349,6 +351,7 @@ pub struct TvAlbum {
 
 impl Command for CheckTvAlbum {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 

@@ -129,15 +129,11 @@ fn news_of_a_moment_become_few_lines() {
     let mut many: Vec<Notice> = (0..12).map(|i| added(&format!("{i}.jpg"), "bob")).collect();
     many.push(added("c.jpg", "carol"));
     many.push(added("d.jpg", "carol"));
-    let expect = [
-        "bob added 12 images to trip: 0.jpg, 1.jpg, 2.jpg and 9 more",
-        "carol added c.jpg to trip",
-        "carol added d.jpg to trip",
-    ];
+    let expect = ["bob added 12 images", "carol added 2 images", "/log shows each change"];
     assert_eq!(notice::summary(&many), expect);
     assert_eq!(notice::summary(&[]), Vec::<String>::new());
     let told_twice = |news: Notice| notice::summary(&[news.clone(), news]);
-    assert_eq!(told_twice(added("a.jpg", "bob")), ["bob added a.jpg to trip"]);
+    assert_eq!(told_twice(added("a.jpg", "bob")), ["bob added a.jpg"]);
     let chat = News::Chat { user: "bob".into(), text: "ha".into() };
     assert_eq!(told_twice(Notice { news: chat, ..added("", "") }), ["bob: ha", "bob: ha"]);
 }

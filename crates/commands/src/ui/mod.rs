@@ -17,6 +17,7 @@ mod folding;
 pub mod help;
 pub mod json;
 mod local;
+mod news_summary;
 pub mod notice;
 #[doc(hidden)]
 pub mod offers;
@@ -124,7 +125,7 @@ impl Ui {
         }
         let time = terminal::time::time_of_day(&notice.at);
         let scope = offers::Scope { album: notice.album.clone(), ..self.scope() };
-        let text = notice::text_in(notice, &scope, self.spelling);
+        let text = news_summary::line_in(notice, &scope, self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 

@@ -1,9 +1,10 @@
 //! News as lines of text for people. The node sends a [`Notice`] when something happens: a member adds an image, comes
-//! online, votes on the stage (`/stage`). The prompt and `watch` show them. [`text`] has the sentence for each kind;
-//! [`summary`] joins a burst of them into few lines.
+//! online, votes on the stage (`/stage`). The prompt and `watch` show them. [`text`] has the sentence for each kind.
+//! News about photos begins with who did it, and leaves the album out. `news_summary.rs` puts another album before it.
 
 use terminal::as_argument;
 
+pub use super::news_summary::{is_in_history, summary, summary_at_prompt};
 use super::offers::Scope;
 use super::{clean, human, shorten, verbatim};
 use crate::api::{NamedNote, News, Notes, Notice};
@@ -12,9 +13,7 @@ use crate::outsiders::WAITING_TAG;
 use crate::printing::widths::{DEVICE_NAME_COLUMNS, REASON_COLUMNS};
 
 /// Width to which names and recipes are cut, in columns.
-const NAME_COLUMNS: usize = 60;
-/// From this number on, pieces of news of the same kind become one line.
-const GROUP_NOTICES_MIN: usize = 3;
+pub(super) const NAME_COLUMNS: usize = 60;
 
 /// One piece of news, without control characters and without a line end. Long texts are cut, except in the chat.
 /// Commands are spelt as at the prompt; [`respell`] changes them for a shell.
@@ -24,10 +23,10 @@ pub fn text(notice: &Notice) -> String {
     match &notice.news {
         News::ImageAdded { name: image, author, recipe, .. } => {
             let recipe = recipe.as_deref().map(|recipe| format!(" ({})", short(recipe))).unwrap_or_default();
-            format!("{} added {}{recipe} to {album}", short(author), short(image))
+            format!("{} added {}{recipe}", short(author), short(image))
         }
         News::ImageRemoved { name: image, by, .. } => {
-            format!("{} removed {} from {album}", short(by), short(image))
+            format!("{} removed {}", short(by), short(image))
         }
         News::BytesReady { name: image, size, rebuilt, .. } => {
             let state = if *rebuilt { "was made here again by its recipe" } else { "is here and verified" };
@@ -76,7 +75,7 @@ pub fn text(notice: &Notice) -> String {
                 Ok(field) => Notes { field, count: *count, notes: vec![first] }.text(),
                 Err(_) => "changed something".to_owned(),
             };
-            format!("{} in {album}: {did}", short(by))
+            format!("{} {did}", short(by))
         }
         News::MemberAdded { user, role, by } => {
             format!("{} let {} into {album} as {}", short(by), short(user), short(role))
@@ -203,109 +202,6 @@ pub(super) fn text_in(notice: &Notice, scope: &Scope, spelling: Spelling) -> Str
 
     let line = scope.apply(&text(masked.as_ref().unwrap_or(notice)));
     verbatim::unmask(&respell(&line, spelling))
-}
-
-/// News that came at the same moment, in few lines: many images of one member become one line.
-pub fn summary(notices: &[Notice]) -> Vec<String> {
-    summarise(notices, &text)
-}
-
-/// As [`summary`], for a prompt in the album of this name. News of another album names that one, and so do its commands.
-#[doc(hidden)]
-pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<String> {
-    summarise(notices, &|notice| {
-        let album = notice.album.clone().filter(|album| Some(album.as_str()) != own_album);
-        let line = text_in(notice, &Scope { album: album.clone(), home: None }, Spelling::Slash);
-
-        match album.filter(|_| leaves_album_unsaid(notice)) {
-            Some(album) => format!("in {}: {line}", shorten(&album, NAME_COLUMNS)),
-            None => line,
-        }
-    })
-}
-
-/// Whether news is about one album, and yet would read the same for any other.
-fn leaves_album_unsaid(notice: &Notice) -> bool {
-    let holds_for_all_albums = matches!(
-        notice.news,
-        News::BytesReady { .. } | News::MemberNamed { .. } | News::PeerJoined { .. } | News::PeerLeft { .. }
-    );
-    !holds_for_all_albums && text(notice) == text(&Notice { album: None, ..notice.clone() })
-}
-
-fn summarise(notices: &[Notice], text: &dyn Fn(&Notice) -> String) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    let mut remaining = notices;
-    while let Some(first) = remaining.first() {
-        let group = NewsGroup::of(first);
-        let is_in_group = |notice: &&Notice| group.is_some() && NewsGroup::of(notice) == group;
-        let length = remaining.iter().take_while(is_in_group).count().max(1);
-        let (grouped_notices, after) = remaining.split_at(length);
-        remaining = after;
-        let new_lines: Vec<String> = if length < GROUP_NOTICES_MIN {
-            grouped_notices.iter().map(text).collect()
-        } else {
-            vec![group_text(grouped_notices)]
-        };
-        // In the chat people may repeat themselves. Other news is told once, such as an image that came for two albums.
-        let is_chat = matches!(first.news, News::Chat { .. });
-        for line in new_lines {
-            if is_chat || lines.last() != Some(&line) {
-                lines.push(line);
-            }
-        }
-    }
-    lines
-}
-
-/// What news must have in common to become one line.
-#[derive(PartialEq)]
-struct NewsGroup<'a> {
-    kind: &'static str,
-    album: Option<&'a str>,
-    /// Who did it; empty if that does not matter.
-    user: &'a str,
-}
-
-impl<'a> NewsGroup<'a> {
-    /// `None` for news that always has a line of its own.
-    fn of(notice: &'a Notice) -> Option<Self> {
-        let (kind, user) = match &notice.news {
-            News::ImageAdded { author, .. } => ("added", author.as_str()),
-            News::ImageRemoved { by, .. } => ("removed", by.as_str()),
-            News::BytesReady { .. } => ("ready", ""),
-            _ => return None,
-        };
-        Some(Self { kind, album: notice.album.as_deref(), user })
-    }
-}
-
-/// One line for all news of a group.
-fn group_text(notices: &[Notice]) -> String {
-    let mut names = Vec::new();
-    let mut bytes = 0;
-    for notice in notices {
-        match &notice.news {
-            News::ImageAdded { name, .. } | News::ImageRemoved { name, .. } => names.push(name.clone()),
-            News::BytesReady { name, size, .. } => {
-                names.push(name.clone());
-                bytes += size;
-            }
-            _ => {}
-        }
-    }
-    let first = notices.first();
-    let album = clean(first.and_then(|notice| notice.album.as_deref()).unwrap_or("the album"));
-    let (count, list) = (names.len(), human::list_names(&names, 3));
-    match first.map(|notice| &notice.news) {
-        Some(News::ImageAdded { author, .. }) => {
-            format!("{} added {count} images to {album}: {list}", shorten(author, NAME_COLUMNS))
-        }
-        Some(News::ImageRemoved { by, .. }) => {
-            format!("{} removed {count} images from {album}: {list}", shorten(by, NAME_COLUMNS))
-        }
-        _ => format!("{count} images are here and verified ({}): {list}", human::bytes(bytes)),
-    }
 }
 
 /// ` (laptop)` if a person has several devices, else empty.

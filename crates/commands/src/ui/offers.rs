@@ -11,7 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use messages::wording::Elsewhere;
 use terminal::as_argument;
 
-use crate::api::{Reply, Request};
+use crate::api::Reply;
 use crate::arguments::offered_line::flag_with_value;
 use crate::cli::names::{CommandName, commands_in};
 use crate::cli::properties::album_in_hints;
@@ -44,16 +44,9 @@ pub fn set_album(label: Option<String>) {
 /// Notes an album that is named by an argument, as in `/deleteAlbum old`. `usual` is the one that a line gets if it names none.
 pub fn note_album_argument(task: &DoorTask, usual: Option<&str>) {
     let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return };
-    let label = match request {
-        Request::DeleteAlbum(delete) => &delete.album,
-        Request::QuitAlbum(quit) => &quit.album,
-        Request::Invite(invite) => &invite.album,
-        Request::InviteLink(invite) => &invite.album,
-        _ => return,
-    };
 
-    if label.as_deref() != usual {
-        set_album(label.clone());
+    if request.takes_album_as_argument() && request.album() != usual {
+        set_album(request.album().map(str::to_owned));
     }
 }
 

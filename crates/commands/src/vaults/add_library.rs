@@ -51,6 +51,7 @@ pub struct AddedLibrary {
 
 impl Command for AddLibrary {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if self.password.is_some() { Self::ACCESS } else { Access::Paired }

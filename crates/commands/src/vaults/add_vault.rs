@@ -51,6 +51,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Target)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let place = self.flags.place(&self.place, true, context)?;
         let Self { name, previews_only, with_originals, share, .. } = self;
@@ -176,6 +178,7 @@ fn folder_in_library(node: &Handle, album: AlbumId, place: Place, share: bool) -
 
 impl Command for AddVault {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if self.password.is_some() { Self::ACCESS } else { Access::Paired }

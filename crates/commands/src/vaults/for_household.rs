@@ -22,6 +22,7 @@ pub struct PassOnVaults {
 
 impl Command for PassOnVaults {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let person = PersonsHome { name: self.name, path: self.home };

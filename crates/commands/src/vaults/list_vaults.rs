@@ -52,6 +52,7 @@ type Counts = (Option<u64>, Option<u64>);
 
 impl Command for Vaults {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }

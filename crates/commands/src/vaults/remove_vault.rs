@@ -94,6 +94,7 @@ struct Removal {
 
 impl Command for RemoveVault {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -13,6 +13,7 @@ pub struct TrustVault {
 
 impl Command for TrustVault {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     takes_flags!();
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -44,6 +44,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if !has_full_terminal(context) {
             let why = "browse needs a person at a terminal that can move its cursor, and prints no JSON";
@@ -100,6 +102,7 @@ pub struct SheetPage {
 
 impl Command for ContactSheet {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     completes_names_in!(which.names);
 

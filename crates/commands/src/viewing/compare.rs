@@ -46,6 +46,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
         let picture = Picture {

@@ -27,6 +27,8 @@ pub struct Locate {
 }
 
 impl Locate {
+    arguments_are!([One(Image)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.album = context.album();
         Ok(DoorTask::Open(self.into()))
@@ -35,6 +37,7 @@ impl Locate {
 
 impl Command for Locate {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 

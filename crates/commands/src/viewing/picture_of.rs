@@ -23,6 +23,7 @@ pub struct PictureOf {
 
 impl Command for PictureOf {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let recipe = match &self.recipe {

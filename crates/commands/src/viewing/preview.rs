@@ -41,6 +41,8 @@ pub struct Preview {
 }
 
 impl Preview {
+    arguments_are!([One(Image), One(Recipe)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         // Checked here too, so that a wrong recipe is refused at once.
         let parsed_recipe = vocabulary::outline(&open_form(&self.recipe)?);

@@ -37,6 +37,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Image)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let Some(name) = self.name else {
             if !browse_album::has_full_terminal(context) {
@@ -110,9 +112,10 @@ pub struct PictureFile {
 
 impl Command for Picture {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::new(&self.album, std::iter::once(&mut self.name).chain(&mut self.beside)))
     }
 

@@ -38,6 +38,7 @@ pub struct AddedUploads {
 
 impl Command for AddUploads {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let AddUploads { album, paths, strip_gps, from_folder, folders, guest_link } = self;

@@ -170,6 +170,7 @@ impl Show for GalleryPage {
 
 impl Command for Details {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if self.guest.is_some() { Access::Guest } else { Access::Visitor }

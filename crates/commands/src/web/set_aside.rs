@@ -69,6 +69,7 @@ async fn visible_folders(node: &Handle, with_other_people: bool) -> Vec<AsideFol
 
 impl Command for ListSetAside {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     fn access(&self) -> Access {
@@ -110,6 +111,7 @@ impl Command for ListSetAside {
 
 impl Command for RestoreSetAside {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         access_for(self.with_other_people)

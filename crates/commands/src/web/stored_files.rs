@@ -61,6 +61,7 @@ pub struct StoredFile {
 
 impl Command for FindFiles {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let find = move |node: &Snapshot| {
@@ -147,6 +148,7 @@ pub struct CheckedRange {
 
 impl Command for ReadRange {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let ReadRange { album, hash, offset, len } = self;

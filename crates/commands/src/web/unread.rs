@@ -68,6 +68,7 @@ pub struct UnreadComment {
 
 impl Command for ListUnread {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 

@@ -14,8 +14,8 @@ use messages::News;
 use super::causes::causes_of;
 use super::held::report_held;
 use super::notes::news_of_notes;
-use super::report;
 use super::roles::{OwnMembership, RoleChange, ToldMembership};
+use super::{changed_names_text, report};
 use crate::code::answer;
 use crate::common::name_to_show;
 use crate::run::Node;
@@ -118,6 +118,15 @@ pub fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me: b
     for news in news_of_notes(node, album, changes, &causes) {
         report(node, Some(album_name.clone()), news);
     }
+    if !by_me && allowance > 0 {
+        let changed = changes.iter().filter_map(|change| match change {
+            Change::Live { id } | Change::Dead { id } => Some(*id),
+            _ => None,
+        });
+        if let Some(text) = changed_names_text(node, album, &changed.collect()) {
+            report(node, Some(album_name.clone()), News::Warning { text });
+        }
+    }
     if unreported_count > 0 {
         let by = names_of(node, &unreported_causes);
         report(node, Some(album_name), News::MoreChanges { count: unreported_count, by });
@@ -147,13 +156,8 @@ fn news_of_fact(node: &Node, album: &Album, id: &FactId) -> Option<News> {
         Fact::Image(image) => {
             let view = album.image(id)?;
             let guest = album.guest_behind(&image.hash, image.at, view.user);
-
-            // People see one file under one name as one image, which is called as its first entry is.
-            let same_file =
-                if view.name == view.image.name { Vec::new() } else { album.images_of_blob(&image.hash) };
-            let first = same_file.into_iter().find(|other| other.image.name == view.image.name);
             Some(News::ImageAdded {
-                name: first.unwrap_or(view).name,
+                name: album.shown_name(id)?,
                 hash: image.hash.hex(),
                 author: guest.map_or(by, crdt::note::Guest::signature),
                 version_of: image.version.as_ref().map(|version| version.source.hex()),
@@ -204,7 +208,7 @@ fn news_of_removed_fact(node: &Node, album: &Album, id: &FactId, by: String) -> 
     }
 
     let author = node.name_of(&album.added_by(id)?);
-    Some(News::ImageRemoved { name: image.name.clone(), hash: image.hash.hex(), author, by })
+    Some(News::ImageRemoved { name: album.shown_name(id)?, hash: image.hash.hex(), author, by })
 }
 
 /// `alice, carol`

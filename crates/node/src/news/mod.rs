@@ -9,6 +9,7 @@ pub(crate) mod copied_home;
 mod held;
 mod notes;
 mod roles;
+mod shared_names;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use crdt::keys::Certificate;
@@ -21,6 +22,7 @@ pub(crate) use album_changes::Flood;
 pub use album_changes::report_changes;
 pub use held::why_held;
 pub use roles::ToldMembership;
+pub use shared_names::changed_names_text;
 
 /// Shows news about an album, or about no certain one, to everybody who watches.
 pub fn report(node: &Node, album: Option<String>, news: News) {

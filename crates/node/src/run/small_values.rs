@@ -38,7 +38,8 @@ impl Node {
     }
 
     /// Completes when the database has stored or refused what is queued now.
-    pub(crate) fn queued_writes(&self) -> tokio::sync::oneshot::Receiver<()> {
+    #[doc(hidden)]
+    pub fn queued_writes(&self) -> tokio::sync::oneshot::Receiver<()> {
         let (sender, finished) = tokio::sync::oneshot::channel();
         let tell_of_end = move |_outcome: Result<(), CommitError>| {
             let _ = sender.send(());

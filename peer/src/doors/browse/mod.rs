@@ -385,11 +385,7 @@ impl Session {
             }
         }
 
-        // That a file has arrived is told by its picture.
-        notices.retain(|notice| {
-            let is_shown_anyway = matches!(notice.news, News::BytesReady { .. });
-            !is_shown_anyway && !is_left_out(notice) && !is_own_action(notice, self.user.as_deref())
-        });
+        notices.retain(|notice| !is_left_out(notice) && !is_own_action(notice, self.user.as_deref()));
         for line in notice::summary(&notices) {
             self.browser.show_news(&line);
         }

@@ -7,7 +7,7 @@ use commands::command_line::{self, TypedLine};
 use commands::extension::ParsedLine;
 use commands::names::Spelling;
 use commands::ui::help::{self, HelpPages};
-use commands::ui::{Ui, offers};
+use commands::ui::{Ui, clean, offers, quote_if_needed};
 use commands::{Context, DoorTask, PromptCommand};
 
 /// What a typed line asks for.
@@ -39,6 +39,26 @@ impl Prompt<'_> {
             TypedLine::Command(words) => words,
         };
         self.read_command(&words)
+    }
+
+    /// The one thing that a refused line can mean, if that only reads. The person is shown its real command.
+    pub(super) fn guess_meaning(&self, line: &str) -> Option<LineMeaning> {
+        let Ok(TypedLine::Command(words)) = command_line::read(line) else { return None };
+        let guess = commands::usage::sole_guess(&words)?;
+
+        let meaning = self.read_command(&guess).ok()?;
+        let only_reads = match &meaning {
+            LineMeaning::Task(DoorTask::Ask(request), ..) => request.only_looks(),
+            LineMeaning::Task(DoorTask::Local(_), ..) | LineMeaning::Help(_) => true,
+            _ => false,
+        };
+        if !only_reads {
+            return None;
+        }
+
+        let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
+        self.ui.print_remark(&format!("taken as /{}", clean(&quoted.join(" "))));
+        Some(meaning)
     }
 
     pub(super) fn read_command(&self, words: &[String]) -> Result<LineMeaning> {

@@ -25,13 +25,14 @@ use self::recent_changes::RecentChanges;
 use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
-use commands::api::{Code, Failure, PromptFacts, Reply, Request, Result, Seen};
+use commands::api::{Code, Failure, Notice, PromptFacts, Reply, Request, Result, Seen};
 use commands::control::suspended_failure;
 use commands::extension::ParsedLine;
 use commands::host::Host;
 use commands::names::Spelling;
-use commands::ui::{Ui, render_reply, screen_columns};
+use commands::ui::{Ui, notice, render_reply, screen_columns};
 
+mod burst;
 mod candidates;
 mod complete;
 pub(super) mod completion_source;
@@ -256,12 +257,23 @@ impl<'a> Prompt<'a> {
         let user_and_album = facts.user.clone().zip(album);
         if user_and_album != self.user_and_album {
             self.user_and_album = user_and_album;
-            if let Some(missed_changes) = self.mark_seen().await.filter(|_| !self.ui.json) {
-                let missed_changes =
-                    super::recipe_names::with_image_names(missed_changes, &self.host.control).await;
-                let columns = None;
-                self.ui.print_message(&render_reply(&missed_changes, self.ui.err, columns).out);
+            self.print_missed_changes().await;
+
+            // What has come since that look is in the second one.
+            let is_told = |notice: &Notice| notice.album == facts.album && notice::is_in_history(notice);
+            if !self.ui.json && self.news.feed.drop_held(is_told).await {
+                self.print_missed_changes().await;
             }
+        }
+        self.news.feed.release();
+    }
+
+    async fn print_missed_changes(&self) {
+        if let Some(missed_changes) = self.mark_seen().await.filter(|_| !self.ui.json) {
+            let missed_changes =
+                super::recipe_names::with_image_names(missed_changes, &self.host.control).await;
+            let columns = None;
+            self.ui.print_message(&render_reply(&missed_changes, self.ui.err, columns).out);
         }
     }
 

@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::task::JoinHandle;
 
 use super::live_prompt;
-use super::news_feed::NewsFeed;
+use super::news_feed::{NewsFeed, PendingNews};
 use super::reader::Printer;
 use commands::control::Control;
 use commands::ui::{self, Ui};
@@ -68,7 +68,7 @@ impl Terminal {
 /// Prints the news of a node when the terminal is free for it.
 pub struct NewsDisplay {
     terminal: Arc<Terminal>,
-    feed: NewsFeed,
+    pub feed: NewsFeed,
     /// Runs the feed.
     news_task: JoinHandle<()>,
 }
@@ -88,6 +88,8 @@ impl NewsDisplay {
             own_user: Arc::default(),
             own_album: Arc::default(),
             news_arrived: Arc::default(),
+            pending: Arc::new(Mutex::new(PendingNews::held())),
+            released: Arc::default(),
             ui,
         };
         let news_task = platform::tasks::spawn(feed.clone().run(control.clone()));

@@ -1,14 +1,19 @@
 //! Gets news for the prompt from the node (the running peer), and decides which lines the person sees. `news.rs` prints them.
 //!
-//! News is collected for a moment, so that an import of many images by another member becomes one line. What the user did
+//! News is collected in a [`Burst`], so that an import of many images by another member becomes one line. What the user did
 //! themselves is left out. When a vote ends on an album's stage, where members vote on filters for a picture, the winner is drawn
 //! too.
+//!
+//! Some commands bring a part of the past here and report on it themselves, such as `/enterAlbum`. The feed is *held* while they run,
+//! and then drops the news of that part.
 
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::time::{Instant, sleep_until};
 
+use super::burst::{Burst, SHORT_PAUSE};
 use super::news::Output;
 use super::result;
 use crate::doors::lasting_news::LastingNews;
@@ -17,8 +22,21 @@ use commands::api::{self, Notice};
 use commands::control::Control;
 use commands::ui::{Ui, notice};
 
-/// How long news is collected before it is shown.
-const COLLECT_TIME: Duration = Duration::from_millis(100);
+/// The longest that the prompt waits for the rest of the news which it is going to drop.
+const DRAIN_TIME_MAX: Duration = Duration::from_secs(3);
+
+/// The news that is not shown yet.
+pub struct PendingNews {
+    burst: Burst,
+    is_held: bool,
+}
+
+impl PendingNews {
+    /// A prompt begins by telling what the person has missed.
+    pub fn held() -> Self {
+        PendingNews { burst: Burst::default(), is_held: true }
+    }
+}
 
 #[derive(Clone)]
 pub struct NewsFeed {
@@ -30,6 +48,9 @@ pub struct NewsFeed {
     pub own_album: Arc<Mutex<Option<String>>>,
     /// Wakes the prompt, which then checks whether its text is still right.
     pub news_arrived: Arc<Notify>,
+    pub pending: Arc<Mutex<PendingNews>>,
+    /// Wakes the feed when it is no longer held.
+    pub released: Arc<Notify>,
     pub ui: Ui,
 }
 
@@ -39,9 +60,9 @@ impl NewsFeed {
         // If the node cannot be reached, the prompt finds that out when it next checks the state, as it does regularly.
         let Ok(stream) = control.watch().await else { return };
         let mut news = LastingNews::new(stream).waking(self.news_arrived.clone());
-        while let Some(mut notices) = collect_notices(&mut news).await {
+        while let Some(mut notices) = self.next_burst(&mut news).await {
             let user = self.own_user.lock().unwrap_or_else(PoisonError::into_inner).clone();
-            notices.retain(|notice| !is_own_action(notice, user.as_deref()) && !is_left_out(notice));
+            notices.retain(|notice| !is_own_action(notice, user.as_deref()));
             let album = self.own_album.lock().unwrap_or_else(PoisonError::into_inner).clone();
             let readable = with_image_names(notices.clone(), &control).await;
             for line in notice::summary_at_prompt(&readable, album.as_deref()) {
@@ -54,6 +75,66 @@ impl NewsFeed {
         }
         // The node has ended. Wake up the prompt, so that it notices.
         self.news_arrived.notify_one();
+    }
+
+    fn pending(&self) -> MutexGuard<'_, PendingNews> {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// `None` when the node has ended.
+    async fn next_burst(&self, news: &mut LastingNews) -> Option<Vec<Notice>> {
+        loop {
+            let due = {
+                let mut pending = self.pending();
+                let due = pending.burst.due().filter(|_| !pending.is_held);
+                if due.is_some_and(|due| due <= Instant::now()) {
+                    return Some(std::mem::take(&mut pending.burst).notices);
+                }
+                due
+            };
+
+            tokio::select! {
+                notice = news.next() => match notice {
+                    // The prompt's own text may show what is left out here.
+                    Ok(Some(notice)) if is_left_out(&notice) => self.news_arrived.notify_one(),
+                    Ok(Some(notice)) => self.pending().burst.push(notice),
+                    Ok(None) | Err(_) => {
+                        let rest = std::mem::take(&mut self.pending().burst).notices;
+                        return (!rest.is_empty()).then_some(rest);
+                    }
+                },
+                () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
+                () = self.released.notified() => {}
+            }
+        }
+    }
+
+    pub fn hold(&self) {
+        self.pending().is_held = true;
+    }
+
+    pub fn release(&self) {
+        self.pending().is_held = false;
+        self.released.notify_one();
+    }
+
+    /// Drops the held news that the person has been told in another way. Returns whether there was any.
+    pub async fn drop_held(&self, is_told: impl Fn(&Notice) -> bool) -> bool {
+        // News comes by another connection than the reply of a command, so some of it may still be on its way.
+        let deadline = Instant::now() + DRAIN_TIME_MAX;
+        loop {
+            let end_of_pause =
+                self.pending().burst.last_arrival().map(|last| (last + SHORT_PAUSE).min(deadline));
+            match end_of_pause {
+                Some(end) if end > Instant::now() => sleep_until(end).await,
+                _ => break,
+            }
+        }
+
+        let notices = &mut self.pending().burst.notices;
+        let count_before = notices.len();
+        notices.retain(|notice| !is_told(notice));
+        notices.len() < count_before
     }
 
     /// If the notices tell of votes that have a winner, starts a task that draws the last one.
@@ -75,21 +156,29 @@ impl NewsFeed {
     }
 }
 
-/// The next notice, with those that follow within a moment. `None` when the node has ended.
+/// The next notice that people are told, with those that follow without a pause. `None` when the node has ended.
 pub async fn collect_notices(news: &mut LastingNews) -> Option<Vec<Notice>> {
-    let mut notices = vec![news.next().await.ok()??];
+    let mut burst = Burst::default();
+    loop {
+        let notice = match burst.due() {
+            Some(due) => tokio::time::timeout_at(due, news.next()).await.unwrap_or(Ok(None)),
+            None => news.next().await,
+        };
 
-    let deadline = tokio::time::Instant::now() + COLLECT_TIME;
-    while let Ok(Ok(Some(notice))) = tokio::time::timeout_at(deadline, news.next()).await {
-        notices.push(notice);
+        match notice {
+            Ok(Some(notice)) if is_left_out(&notice) => {}
+            Ok(Some(notice)) => burst.push(notice),
+            Ok(None) | Err(_) => return (!burst.notices.is_empty()).then_some(burst.notices),
+        }
     }
-    Some(notices)
 }
 
-/// Whether people at a prompt are not told this: how much of the stage's result is made, as the prompt shows that, and which device
-/// coordinates the stage.
+/// Whether people are not told this: that the file of an image has followed its entry, how much of the stage's result is made, as the
+/// prompt shows that, and which device coordinates the stage.
 pub fn is_left_out(notice: &Notice) -> bool {
-    matches!(notice.news, api::News::StageMade { percent: ..100, .. } | api::News::StageCoordinator { .. })
+    use api::News::{BytesReady, StageCoordinator, StageMade};
+
+    matches!(notice.news, BytesReady { .. } | StageMade { percent: ..100, .. } | StageCoordinator { .. })
 }
 
 /// Whether this is about something that the user did themselves. The answer to their command has told them. Names are enough
@@ -97,7 +186,7 @@ pub fn is_left_out(notice: &Notice) -> bool {
 pub fn is_own_action(notice: &Notice, own_user: Option<&str>) -> bool {
     let Some(own_user) = own_user else { return false };
     match &notice.news {
-        api::News::ImageAdded { author, .. } | api::News::BytesReady { author, .. } => author == own_user,
+        api::News::ImageAdded { author, .. } => author == own_user,
         api::News::ImageRemoved { by, .. } | api::News::Rated { by, .. } => by == own_user,
         api::News::MemberAdded { by, .. }
         | api::News::Noted { by, .. }

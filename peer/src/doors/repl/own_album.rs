@@ -104,3 +104,8 @@ pub fn changes_current_album(task: &DoorTask) -> bool {
         DoorTask::Join(_) | DoorTask::Ask(Request::Join(_) | Request::Link(_) | Request::Recover(_))
     )
 }
+
+/// Whether a task may download an album that the prompt then goes to.
+pub fn enters_album(task: &DoorTask) -> bool {
+    changes_current_album(task) || matches!(task, DoorTask::Ask(Request::EnterAlbum(_)))
+}

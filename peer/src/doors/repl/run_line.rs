@@ -13,11 +13,11 @@ use crate::doors::report_failure;
 use crate::doors::second_reading::{Place, next_try, parse_again};
 use crate::doors::service::offer;
 use commands::DoorTask;
-use commands::api::{Code, Failure, Reply, Request, Say};
+use commands::api::{Code, Failure, News, Notice, Reply, Request, Say, SharedNames};
 use commands::command_line::{self, TypedLine};
-use commands::control::was_ending;
+use commands::control::{Control, was_ending};
 use commands::extension::ParsedLine;
-use commands::ui::{Screen, Ui, offers};
+use commands::ui::{Screen, Ui, notice, offers};
 use tokio_util::sync::CancellationToken;
 
 impl Prompt<'_> {
@@ -30,7 +30,8 @@ impl Prompt<'_> {
     ) -> AfterLine {
         offers::set_album(None);
         let parsed = parse_again(self.place(), line, self.parse_line(line), |words| self.read_command(words));
-        let meaning = match Box::pin(parsed).await {
+        let meaning = match Box::pin(parsed).await.or_else(|failure| self.guess_meaning(line).ok_or(failure))
+        {
             Ok(meaning) => meaning,
             Err(failure) => return report_and_stop(&self.ui, &failure),
         };
@@ -132,6 +133,12 @@ impl Prompt<'_> {
             () = interrupt.pressed() => return None,
         };
         let own_task = self.album.apply_to(task.clone(), &self.host.control).await;
+
+        // `show_missed_changes` lets the news go on.
+        let goes_online = matches!(task, DoorTask::Ask(Request::Online(_)));
+        if goes_online || own_album::enters_album(&task) {
+            self.news.feed.hold();
+        }
         let mut result = self.run_task(own_task, ui, is_chat, interrupt).await;
 
         loop {
@@ -154,6 +161,13 @@ impl Prompt<'_> {
                     () = interrupt.pressed() => {}
                 }
             }
+        }
+
+        if goes_online && matches!(result, Some(Ok(()))) {
+            // The reply has listed the changes, but has only counted the chat lines.
+            let is_told =
+                |notice: &Notice| notice::is_in_history(notice) && !matches!(notice.news, News::Chat { .. });
+            self.news.feed.drop_held(is_told).await;
         }
 
         if matches!(result, Some(Ok(()))) {
@@ -224,13 +238,20 @@ impl Prompt<'_> {
     /// prompt's own.
     async fn run_task(
         &mut self,
-        task: DoorTask,
+        mut task: DoorTask,
         ui: &Ui,
         is_chat: bool,
         interrupt: &mut Interrupt,
     ) -> Option<Result<(), CommandError>> {
         // `control` is the connection to the node. `ask_at_once` asks it without showing progress.
         let control = &self.host.control.with_flags(&self.parsed_line);
+        tokio::select! {
+            result = refuse_shared_names(&mut task, &self.host.control) => if let Err(failure) = result {
+                return Some(Err(failure.into()));
+            },
+            () = interrupt.pressed() => return None,
+        }
+
         match task {
             DoorTask::Ask(say) if is_chat && !ui.json => tokio::select! {
                 reply = control.ask_at_once(say) => Some(reply.map(drop).map_err(CommandError::from)),
@@ -286,6 +307,18 @@ impl Prompt<'_> {
             ui.print_remark("Next: /more");
         }
         Ok(())
+    }
+}
+
+/// Fails if the task would change an image by a name that several have.
+async fn refuse_shared_names(task: &mut DoorTask, control: &Control) -> Result<(), Failure> {
+    let (DoorTask::Ask(request) | DoorTask::Confirm { request, .. }) = task else { return Ok(()) };
+    let Some(names) = SharedNames::before(request) else { return Ok(()) };
+
+    // An older node does not know this question, and the command itself reports whatever else is wrong.
+    match control.ask_at_once(names.into()).await {
+        Err(failure) if failure.code == Code::Ambiguous => Err(failure),
+        _ => Ok(()),
     }
 }
 

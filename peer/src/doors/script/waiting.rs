@@ -9,7 +9,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::Script;
 use crate::doors::lasting_news::LastingNews;
 use crate::doors::recipe_names::with_image_names;
-use crate::doors::repl::news_feed::{collect_notices, is_left_out, is_own_action};
+use crate::doors::repl::news_feed::{collect_notices, is_own_action};
 use crate::doors::{CANCELLED, report_failure};
 use commands::api::{PromptFacts, Request, Result};
 use commands::control::Control;
@@ -95,7 +95,7 @@ async fn print_news(control: Control, ui: Ui) {
 
     while let Some(mut notices) = collect_notices(&mut news).await {
         let facts: PromptFacts = control.get(Request::Prompt).await.unwrap_or_default();
-        notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()) && !is_left_out(notice));
+        notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
 
         let notices = with_image_names(notices, &control).await;
         for line in notice::summary_at_prompt(&notices, facts.album.as_deref()) {

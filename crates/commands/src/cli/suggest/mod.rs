@@ -17,6 +17,7 @@
 
 pub(super) mod arguments;
 pub(super) mod opposites;
+pub(super) mod sole_guess;
 mod spelling;
 mod vocabulary;
 

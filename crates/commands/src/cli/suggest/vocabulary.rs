@@ -41,11 +41,13 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("undelete unremove", &["restore"]),
     ("bin deleted", &["trash"]),
     ("revert", &["undo"]),
-    ("history redo activity", &["log"]),
+    ("redo", &["undo ID"]),
+    ("history activity", &["log"]),
     // The CRDT.
     ("clock clocks vectorclock vectorclocks vclock vector versionvector lamport", &["get-or-set"]),
     ("crdt orset dot dots tombstones", &["get-or-set", "why NAME"]),
-    ("partition netsplit disconnect isolate unplug pause gooffline", &["offline"]),
+    ("disconnect unplug pause gooffline", &["offline"]),
+    ("partition netsplit isolate", &["offline", "block"]),
     ("reconnect heal resume unpause goonline", &["online"]),
     // Albums.
     ("albums album", &["list", "create-album", "enter-album"]),

@@ -120,6 +120,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image), One(Recipe)]);
+
     pub(crate) fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         let recipe = self.words.pop().unwrap_or_default();
         self.check_recipe(&recipe)?;
@@ -228,8 +230,13 @@ pub struct FilterMany {
 
 impl Command for Filter {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
     takes_flags!();
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, self.new_name.as_ref())
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.run_as(Wording::Typed, node, progress_sender).await
@@ -274,7 +281,12 @@ impl Filter {
 
 impl Command for FilterAtLab {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, self.new_name.as_ref())
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         self.run_as(Wording::Typed, node, progress_sender).await
@@ -381,6 +393,7 @@ pub(crate) async fn add_version(
 
 impl Command for FilterMany {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     takes_flags!();

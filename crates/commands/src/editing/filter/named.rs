@@ -18,10 +18,11 @@ pub struct FilterNamed {
 
 impl Command for FilterNamed {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     takes_flags!();
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         Some(TypedNames::new(&self.filter.album, &mut self.names))
     }
 

@@ -105,6 +105,8 @@ pub enum StageSubcommand {
 }
 
 impl Arguments {
+    arguments_are!([One(Image)].after_word("open"));
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let act = match self.subcommand {
             None => StageAct::Look,
@@ -154,8 +156,9 @@ pub enum StageAct {
 
 impl Command for Stage {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
-    fn names_to_complete(&mut self) -> Option<TypedNames<'_>> {
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         let StageAct::Open { name } = &mut self.act else { return None };
         Some(TypedNames::new(&self.album, [name]))
     }
@@ -189,6 +192,15 @@ impl Command for Stage {
 
     fn album(&self) -> Option<&str> {
         self.album.as_deref()
+    }
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        match &self.act {
+            StageAct::Keep { new_name } | StageAct::KeepAtLab { new_name, .. } => {
+                TypedFile::entry(&self.album, new_name.as_ref())
+            }
+            _ => None,
+        }
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

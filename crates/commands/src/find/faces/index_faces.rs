@@ -31,6 +31,7 @@ pub struct IndexedFaces {
 
 impl Command for IndexFaces {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
 

@@ -103,6 +103,7 @@ pub struct FaceEntry {
 
 impl Command for Faces {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     fn only_looks(&self) -> bool {

@@ -48,6 +48,7 @@ enum Choice {
 
 impl Command for NameFaces {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let (id, _) = find_album(node, self.album.clone()).await?;

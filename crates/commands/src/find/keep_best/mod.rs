@@ -55,6 +55,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Image)].deleting());
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let mut which = ImageChoice { names: self.names, select: self.select };
         if !self.all && which.names.is_empty() && !which.select.narrows() {
@@ -122,7 +124,12 @@ pub struct KeptGroup {
 
 impl Command for KeepBest {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select);
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&self.album, self.which.names.iter_mut().chain(&mut self.keep)).for_deletion())
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { album: label, which, keep } = self;
@@ -163,6 +170,7 @@ impl Command for KeepBest {
 
 impl Command for KeepCopies {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

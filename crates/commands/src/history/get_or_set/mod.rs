@@ -175,6 +175,7 @@ pub struct Cost {
 
 impl Command for GetOrSet {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
     takes_flags!();
@@ -213,6 +214,8 @@ impl TakesFlags for GetOrSet {
 }
 
 impl GetOrSet {
+    arguments_are!([One(ImageOrRemoved)]);
+
     /// With `file`, only the facts about that file are listed.
     fn read_or_set(
         &self,

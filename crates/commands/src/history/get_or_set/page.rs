@@ -54,7 +54,7 @@ impl OrSet {
     fn summary(&self, image: Option<&str>, layout: Layout, writers: &WriterNames<'_>) -> String {
         let elements = human::count(self.total, "element", "elements");
         let scope = image.map(|name| format!(" of {name}")).unwrap_or_default();
-        let mut out = layout.line(&format!("{}: OR-set, add wins, {elements}{scope}", self.album));
+        let mut out = layout.sentence(&format!("{}: OR-set, add wins, {elements}{scope}", self.album));
         let if_wide = |text: &'static str| if layout.is_wide() { text } else { "" };
         let name = match &self.replica {
             Some(actor) => writers.name(actor),

@@ -99,6 +99,7 @@ impl ReplyKeys for LogKeys {}
 
 impl Command for Log {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const GIVES_KEYS_TO_GALLERY: bool = true;
     needs_one_album!(ReadsFacts);

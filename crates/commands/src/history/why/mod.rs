@@ -124,6 +124,7 @@ impl ReplyKeys for StoryKeys {}
 
 impl Command for Why {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(name, AlbumAndTrash);
@@ -145,6 +146,8 @@ impl Command for Why {
 }
 
 impl Why {
+    arguments_are!([One(ImageOrRemoved)]);
+
     async fn read(self, node: &Handle) -> Result<(AlbumId, Story, CarriedBy)> {
         let (album_id, mut story, carried) = node.read_snapshot(move |node| self.read_story(node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());

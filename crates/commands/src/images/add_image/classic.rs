@@ -153,6 +153,7 @@ impl AddClassic {
 
 impl Command for AddClassic {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(Edits);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -180,6 +181,7 @@ impl AddedImages {
 
 impl Command for AddClassics {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let id = require_right_to_add(node, self.album).await?;

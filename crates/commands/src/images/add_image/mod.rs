@@ -74,6 +74,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([Many(Path)]);
+
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(classic) = AddClassic::of_words(&self.paths, context.album())? {
             return Ok(DoorTask::Ask(classic.into()));
@@ -117,8 +119,13 @@ pub struct AddImage {
 
 impl Command for AddImage {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     needs_one_album!(Edits);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        TypedFile::entry(&self.album, self.name.as_ref())
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let has_name = self.name.is_some();

@@ -55,8 +55,13 @@ pub struct WebPage {
 
 impl Command for ExportWeb {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+
+    fn typed_file(&self) -> Option<TypedFile> {
+        Some(TypedFile::Path(self.dir.clone()))
+    }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         Box::pin(export(self, node, progress_sender)).await

@@ -23,6 +23,7 @@ pub struct ForbidFaces {
 
 impl Command for ForbidFaces {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {

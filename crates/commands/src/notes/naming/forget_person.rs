@@ -22,8 +22,13 @@ pub struct ForgetPerson {
     pub person: String,
 }
 
+impl ForgetPerson {
+    arguments_are!([One(Person)].deleting());
+}
+
 impl Command for ForgetPerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         write_notes(node, self.album, Field::Listed, move |_, album, plan| {

@@ -24,8 +24,13 @@ pub struct HidePerson {
     pub off: bool,
 }
 
+impl HidePerson {
+    arguments_are!([One(Person)]);
+}
+
 impl Command for HidePerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         write_notes(node, self.album, Field::Listed, move |_, album, plan| {

@@ -70,6 +70,7 @@ pub struct Portrait {
 
 impl Command for People {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
     completes_names_in!(image);
@@ -80,6 +81,8 @@ impl Command for People {
 }
 
 impl People {
+    arguments_are!([One(Image)]);
+
     fn list(&self, node: &Snapshot) -> Result<PeopleList> {
         let album = node.album(self.album.as_deref())?;
         let people = PhotoPeople::of(node, album);

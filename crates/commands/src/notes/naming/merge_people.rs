@@ -21,8 +21,13 @@ pub struct MergePeople {
     pub people: Vec<String>,
 }
 
+impl MergePeople {
+    arguments_are!([Many(Person)]);
+}
+
 impl Command for MergePeople {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         write_notes(node, self.album, Field::Same, move |_, album, plan| {

@@ -34,6 +34,10 @@ pub struct NamePerson {
     pub select: SelectFlags,
 }
 
+impl NamePerson {
+    arguments_are!([One(NewPerson), Many(Image)]);
+}
+
 fn parse_area(text: &str) -> Result<Area, &'static str> {
     let numbers: Option<Vec<f64>> = text.split(',').map(|it| it.trim().parse().ok()).collect();
     let parts = numbers.and_then(|it| <[f64; 4]>::try_from(it).ok());
@@ -47,6 +51,7 @@ fn parse_area(text: &str) -> Result<Area, &'static str> {
 
 impl Command for NamePerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
 

@@ -26,8 +26,13 @@ pub struct RenamePerson {
     pub new_name: String,
 }
 
+impl RenamePerson {
+    arguments_are!([One(Person), One(NewName)]);
+}
+
 impl Command for RenamePerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = checked_name(&self.new_name)?;

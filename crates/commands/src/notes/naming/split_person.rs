@@ -37,10 +37,15 @@ pub struct SplitPerson {
     pub select: SelectFlags,
 }
 
+impl SplitPerson {
+    arguments_are!([One(Person), Any(Image)].with_destination(Thing::Person));
+}
+
 const EXAMPLE: &str = "/splitPerson Anna sunset.jpg --to Hanna";
 
 impl Command for SplitPerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
 

@@ -31,8 +31,13 @@ pub struct UnnamePerson {
     pub select: SelectFlags,
 }
 
+impl UnnamePerson {
+    arguments_are!([One(Person), Many(Image)]);
+}
+
 impl Command for UnnamePerson {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select);
     completes_names_in!(names);
 

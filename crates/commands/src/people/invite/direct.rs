@@ -50,6 +50,7 @@ pub(super) async fn invite_without_central(
 
 impl Command for InviteBack {
     const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let name = self.user.clone();

@@ -71,6 +71,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    arguments_are!([One(Album)]);
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
     pub(crate) fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
@@ -137,6 +138,12 @@ pub struct InviteCode {
 
 impl Command for Invite {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const TAKES_ALBUM_AS_ARGUMENT: bool = true;
+
+    fn album(&self) -> Option<&str> {
+        self.album.as_deref()
+    }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let role = Role::try_from(self.role)
@@ -312,6 +319,7 @@ fn devices_that_may_answer(
 
 impl Command for CancelInvite {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // The newest one: an older code may have the same number at another central.

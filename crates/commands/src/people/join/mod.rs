@@ -70,6 +70,8 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    // Its argument is a code, so any name is in the wrong place.
+    arguments_are!([]);
     pub(crate) const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
     pub(crate) const MAY_ASK_FOR_PASSWORD: bool = true;
 
@@ -162,6 +164,7 @@ pub struct NewAccount {
 
 impl Command for Begin {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -185,6 +188,7 @@ impl Command for Begin {
 
 impl Command for Join {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
     fn changes(&self) -> bool {

@@ -79,6 +79,7 @@ struct Sent {
 
 impl Command for Answers {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn only_looks(&self) -> bool {

@@ -26,6 +26,8 @@ impl PublishForAnswers {
 
 impl Command for PublishForAnswers {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> =
+        Reveals::Album(|request| Some(SharedAlbum::Named(request.link.album.clone())));
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     fn changes(&self) -> bool {

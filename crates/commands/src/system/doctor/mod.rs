@@ -57,6 +57,7 @@ impl Doctor {
 
 impl Command for Doctor {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let report_step = |doing: &str, steps_done| {
@@ -222,7 +223,7 @@ impl Show for Diagnosis {
             vec![
                 left("ok").paint(|t| paint.good(t)),
                 left(&passed.check).paint(|t| paint.dim(t)),
-                left(shorten(&passed.what, REASON_COLUMNS)),
+                sentence(&passed.what),
             ]
         });
         let mut out = lay_out_rows("", &passed_checks.collect::<Vec<_>>());

@@ -65,6 +65,7 @@ impl ReplyKeys for HealthKeys {}
 
 impl Command for Health {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
     const GIVES_KEYS_TO_GALLERY: bool = true;
@@ -137,7 +138,7 @@ impl Show for LibraryHealth {
 impl LibraryHealth {
     fn render(&self, keys: &HealthKeys) -> Page {
         let rows = Self::rows(&self.safety, &self.jobs, keys);
-        let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), left(text)]).collect();
+        let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), sentence(text)]).collect();
         lay_out_rows("", &rows).into()
     }
 }
@@ -162,6 +163,7 @@ pub enum JobNews {
 
 impl Command for ReportJob {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

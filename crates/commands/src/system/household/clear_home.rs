@@ -47,6 +47,7 @@ impl HomeContents {
 
 impl Command for ClearHome {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         if node.with(|node| Household::person_of(node.home.path()).is_none()).await? {

@@ -17,6 +17,7 @@ pub struct TakenOver {
 
 impl Command for TakeOverHome {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let files = Box::pin(node::keep::housemates::take_over(node, self.home)).await?;

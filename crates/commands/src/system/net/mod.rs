@@ -81,6 +81,7 @@ impl Net {
 
 impl Command for Net {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn only_looks(&self) -> bool {
         !self.reset

@@ -95,6 +95,7 @@ fn are_on(node: &Snapshot, album: AlbumId) -> bool {
 
 impl Command for Notices {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     fn access(&self) -> Access {
         if self.only_looks() { Access::Visitor } else { Self::ACCESS }
@@ -126,6 +127,7 @@ impl Command for Notices {
 
 impl Command for TestNotice {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         const TEXT: &str = "This is how you are told of new photos";

@@ -38,6 +38,7 @@ impl Online {
 
 impl Command for Online {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     /// A node that runs for this command alone then gives the files a moment too.
     fn changes(&self) -> bool {

@@ -13,6 +13,8 @@ use crate::system::offline::Marks;
 
 /// Most commands that are listed for one album and direction.
 const LISTED_MAX: usize = 5;
+/// Most of those that people are shown, so that the whole report has room on a small screen.
+const SHOWN_MAX: usize = 3;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -85,11 +87,12 @@ impl ChangeList {
     fn lines(&self, overruled: &[OverruledWork]) -> Vec<String> {
         let mut lines = Vec::new();
 
-        let unlisted = self.count.saturating_sub(self.entries.len() as u64);
+        let shown = &self.entries[self.entries.len().saturating_sub(SHOWN_MAX)..];
+        let unlisted = self.count.saturating_sub(shown.len() as u64);
         if unlisted > 0 {
             lines.push(human::count(unlisted, "earlier change", "earlier changes"));
         }
-        for entry in &self.entries {
+        for entry in shown {
             let work = overruled.iter().find(|work| work.command == entry.id);
             let mark = work.map(|work| format!(" ({})", work.mark())).unwrap_or_default();
             lines.push(entry_text(entry) + &mark);

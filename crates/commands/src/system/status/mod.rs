@@ -289,6 +289,7 @@ impl ReplyKeys for StatusKeys {}
 
 impl Command for Status {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
@@ -521,9 +522,11 @@ impl NodeState {
             text.push_str("; nothing is sent in an album from which you were removed");
         }
 
+        // For a revoked computer the central is of no use, whether it runs or not.
+        let central_state = if self.revoked { "closed to this computer" } else { &self.central };
         let central = match &self.central_address {
-            Some(address) => format!("{} {address}", self.central),
-            None => self.central.clone(),
+            Some(address) => format!("{central_state} {address}"),
+            None => central_state.to_owned(),
         };
         let central = match &self.central_machine {
             Some(machine) => format!("{central}, on {machine}"),
@@ -617,7 +620,7 @@ impl NodeState {
     fn page_of(&self, lines: Vec<(&'static str, String)>, paint: Paint) -> Page {
         let rows: Vec<_> = lines
             .iter()
-            .map(|(label, value)| vec![left(label).paint(|t| paint.dim(t)), left(value)])
+            .map(|(label, value)| vec![left(label).paint(|t| paint.dim(t)), sentence(value)])
             .collect();
         let next = match (&self.user, &self.album) {
             (None, _) => Some("/register NAME"),

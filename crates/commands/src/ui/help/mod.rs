@@ -15,6 +15,8 @@ mod groups;
 mod layout;
 mod overview;
 
+pub use overview::everyday_commands;
+
 use self::layout::Layout;
 use super::{Paint, Ui};
 use crate::api::Result;

@@ -27,6 +27,15 @@ const EVERYDAY_COMMANDS: [(&str, &str); 17] = [
     ("join", "Join an album with an invitation code"),
 ];
 
+/// The further commands that the README's sessions use. The prompt's page has room for only one line about them.
+const MERGING_COMMANDS: [&str; 6] = ["add-user", "offline", "online", "why", "log", "get-or-set"];
+
+/// The names of all commands on the first page, in kebab-case.
+#[doc(hidden)]
+pub fn everyday_commands() -> impl Iterator<Item = &'static str> {
+    EVERYDAY_COMMANDS.into_iter().map(|(name, _)| name).chain(MERGING_COMMANDS)
+}
+
 impl HelpPages {
     pub(super) fn overview(&self) -> String {
         match self.layout.spelling {
@@ -38,14 +47,16 @@ impl HelpPages {
     /// It fits on a terminal of 80 × 24, together with the line that was typed and the next prompt.
     fn prompt_overview(&self) -> String {
         let groups: Vec<&str> = groups_of(self.parser).iter().map(|(group, _)| group.name).collect();
+        let merging = MERGING_COMMANDS.map(|name| self.layout.command_name(name)).join(", ");
         let rest = format!(
-            "More in the groups {}.\n\
+            "Several peers: {merging}.\n\
+             More in the groups {}.\n\
              /help images explains a group, /help addImage a command, /help all everything.\n\
              A line without a slash is chat for all members. /quit ends calotype.",
             groups.join(", ")
         );
 
-        format!("{}\n{}", self.everyday_commands(), self.layout.paragraphs(&rest))
+        self.everyday_commands() + &self.layout.paragraphs(&rest)
     }
 
     fn shell_overview(&self) -> String {

@@ -237,6 +237,7 @@ pub struct MonthCount {
 
 impl Command for Months {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     fn access(&self) -> Access {

@@ -101,6 +101,7 @@ pub enum TileKind {
 
 impl Command for Tiles {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     fn access(&self) -> Access {

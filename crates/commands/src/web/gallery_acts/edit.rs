@@ -18,6 +18,7 @@ pub struct GalleryEdit {
 
 impl Command for GalleryEdit {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::WhatThePageAsksAbout;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

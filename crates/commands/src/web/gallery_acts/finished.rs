@@ -23,6 +23,7 @@ pub struct FinishedList {
 
 impl Command for ListFinished {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let label = self.0.album.clone();

@@ -117,6 +117,7 @@ pub struct FailedImage {
 
 impl Command for GalleryAct {
     const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::WhatThePageAsksAbout;
     const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn access(&self) -> Access {

@@ -41,6 +41,7 @@ pub struct OriginalFile {
 
 impl Command for Originals {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let list_files = move |node: &Snapshot| {

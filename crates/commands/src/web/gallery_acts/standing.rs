@@ -26,6 +26,7 @@ pub struct MyStanding {
 
 impl Command for Standing {
     const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let find_role = move |node: &mut Node| {

@@ -95,6 +95,7 @@ struct Found {
 
 impl Command for FindHits {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {

@@ -156,6 +156,7 @@ async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Ve
 
 impl Command for MapPlaces {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
@@ -181,6 +182,7 @@ impl Command for MapPlaces {
 
 impl Command for MapWindow {
     const ACCESS: Access = Access::Visitor;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {

@@ -99,6 +99,7 @@ impl EditPhotos {
 
 impl Command for EditPhotos {
     const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
     completes_names_in!(which.names);

@@ -1,0 +1,70 @@
+//! Finds the one line that a wrong line can mean. The prompt carries that out if it only reads.
+
+use super::Suggester;
+use super::arguments::with_arguments;
+use crate::cli::names::{Spelling, to_camel_case};
+use crate::cli::parse::parser_for;
+use crate::cli::{aliases, command_line};
+use crate::selection::image_choice::looks_like_pattern;
+
+/// The words that were meant by those of a refused line, without the slash. `None` if there is no guess, or more than one.
+#[doc(hidden)]
+pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let (first, arguments) = words.split_first()?;
+    if arguments.iter().any(|word| word.starts_with('-')) {
+        return None;
+    }
+
+    let parser = parser_for(Spelling::Slash);
+    let suggester = Suggester::new(parser);
+    let command = parser.find_subcommand(aliases::resolve(first)).map(clap::Command::get_name);
+    let of_two_words = arguments.first().and_then(|second| suggester.for_two_words(first, second));
+
+    let (suggestions, arguments) = match (command, of_two_words, arguments) {
+        (Some("get-images" | "list"), _, [word]) if looks_like_pattern(word) => {
+            (vec!["get-images".to_owned()], arguments)
+        }
+        (_, Some(suggestions), _) => (suggestions, &arguments[1..]),
+        (None, None, _) => (suggester.for_word(first), arguments),
+        (Some(_), None, _) => return None,
+    };
+    let [line] = &with_arguments(suggestions, arguments)[..] else { return None };
+    let mut guess = command_line::split(line).ok()?;
+
+    // A line that drops a typed word, or still has a placeholder such as NAME, is not what was asked for.
+    let is_kept = |typed: &&str| guess.iter().any(|word| word.ends_with(*typed));
+    let is_placeholder = |word: &String| {
+        word.chars().all(|letter| letter.is_ascii_uppercase()) && !arguments.contains(&word.as_str())
+    };
+    if !arguments.iter().all(is_kept) || guess.iter().any(is_placeholder) {
+        return None;
+    }
+
+    let name = guess.first_mut()?;
+    *name = to_camel_case(name);
+    Some(guess)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_guess_with_one_whole_meaning_counts() {
+        let guess = |line: &str| sole_guess(&command_line::split(line).unwrap()).map(|words| words.join(" "));
+
+        for (typed, meant) in [
+            ("whoami", "status"),
+            ("who", "members"),
+            ("clock", "getOrSet"),
+            ("ls *.jpg", "getImages --name *.jpg"),
+            ("list members", "members"),
+        ] {
+            assert_eq!(guess(typed).as_deref(), Some(meant));
+        }
+        for typed in ["photos", "xyzzy", "whoami really", "star", "redo", "ls trip", "who --json"] {
+            assert_eq!(guess(typed), None, "{typed}");
+        }
+    }
+}
