@@ -120,7 +120,8 @@ libraries() {
 documents() {
   install -D -m 644 -t "$1" docs/*.md
   install -D -m 644 -t "$1/how-to" docs/how-to/*.md
-  install -D -m 644 -t "$1/internals" docs/internals/{glossary,defences,media}.md
+  install -D -m 644 -t "$1/troubleshooting" docs/troubleshooting/*.md
+  install -D -m 644 -t "$1/internals" docs/internals/{glossary,defences,media,platforms}.md
   install -D -m 644 -t "$1/pictures" docs/pictures/*
   install -m 644 crates/painting/weights/README.md "$1/networks.md"
   install -m 644 crates/find/places/README.md "$1/places.md"

@@ -38,7 +38,7 @@ main_job() {
 # has_manual FOLDER: the users' pages are there, with their pictures and the internals that they rely on.
 has_manual() {
   local page
-  for page in README first-album reference how-to/invite internals/{glossary,defences,media} networks places map; do
+  for page in README first-album commands how-to/invite troubleshooting/lost internals/{glossary,defences,media,platforms} networks places map; do
     [ -s "$1/$page.md" ] || fail "the manual lacks $page.md"
   done
   diff -r docs/pictures "$1/pictures" || fail "the manual has other pictures than docs/pictures"

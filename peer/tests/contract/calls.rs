@@ -1,7 +1,7 @@
 //! One line a command: how it is called so that it works, and how so that it fails. The calls are made in this order in
 //! one world: the nodes of alice and bob run, carol's home has none; `a.bmp` and `b.bmp` are pictures in the current folder.
 //!
-//! A new command needs its line here, its help with an example, and its row in docs/reference.md; the tests say what is missing.
+//! A new command needs its line here, and its help with an example; the tests say what is missing.
 
 /// How a command is seen to work.
 pub enum Good {

@@ -1,6 +1,6 @@
 //! The documents and the program say the same: every command, flag, key and code is in both, and every link leads somewhere.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 #[cfg(unix)]
@@ -9,14 +9,16 @@ use crate::world::World;
 const REFERENCE: &str = include_str!("../../../docs/reference.md");
 const ERRORS: &str = include_str!("../../../docs/errors.md");
 
+const USER_FOLDERS: [&str; 3] = ["docs", "docs/how-to", "docs/troubleshooting"];
+
 /// Pages about `calotype-lab`. Its flags are its own, and a word behind a slash is a route there.
 const LAB_PAGES: [&str; 2] = ["docs/lab.md", "docs/sound.md"];
 
 /// Only `calotype demo` knows these. `doors/story_files.rs` plays the examples that have them.
 const STORY_COMMANDS: [&str; 6] = ["split", "heal", "kill", "restart", "strategy", "saveStory"];
 
-/// In an entry of the reference, this link stands for all flags of the table that it leads to.
-const WHICH_IMAGES: &str = "(#which-images)";
+/// `scripts/book/commands_page.py` writes this page from the help, and the gate checks it against the program.
+const GENERATED_PAGE: &str = "docs/commands.md";
 
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
@@ -34,8 +36,12 @@ fn pages_in(folder: &str) -> Vec<String> {
     pages.map(|name| format!("{folder}/{name}")).collect()
 }
 
+/// The pages for users that are written by hand.
 fn user_pages() -> Vec<String> {
-    [vec!["README.md".to_owned()], pages_in("docs"), pages_in("docs/how-to")].concat()
+    let mut pages = vec!["README.md".to_owned()];
+    pages.extend(USER_FOLDERS.into_iter().flat_map(pages_in));
+    pages.retain(|page| page != GENERATED_PAGE);
+    pages
 }
 
 /// What is written as code: the spans of a text, and the lines of its blocks.
@@ -83,29 +89,9 @@ fn flags() -> BTreeSet<String> {
     all
 }
 
-/// The long flags of one command: those that it hands on to all commands in it, or else its own.
-fn flags_of(command: &clap::Command, global: bool) -> BTreeSet<String> {
-    let arguments =
-        command.get_arguments().filter(|arg| (arg.is_global_set() || arg.get_id() == "help") == global);
-    arguments.filter_map(|arg| Some(format!("--{}", arg.get_long()?))).collect()
-}
-
 /// The command that words name, such as `stage` and `open`.
 fn find<'a>(parser: &'a clap::Command, words: &[impl AsRef<str>]) -> Option<&'a clap::Command> {
     words.iter().try_fold(parser, |command, word| command.find_subcommand(word.as_ref()))
-}
-
-/// Each command that can be run, such as `stage` and `stage open`, with its own flags.
-fn commands_of(parser: &clap::Command) -> BTreeMap<String, BTreeSet<String>> {
-    let mut all = BTreeMap::new();
-    for command in parser.get_subcommands() {
-        let name = command.get_name();
-        if !command.is_subcommand_required_set() {
-            all.insert(name.to_owned(), flags_of(command, false));
-        }
-        all.extend(commands_of(command).into_iter().map(|(inner, flags)| (format!("{name} {inner}"), flags)));
-    }
-    all
 }
 
 /// Words of a text that are flags.
@@ -124,102 +110,18 @@ fn table(text: &'static str, begins: &str) -> Vec<Vec<&'static str>> {
     rows.map(cells).collect()
 }
 
-/// The flags that the table with this first line names.
-fn flags_of_table(begins: &str) -> BTreeSet<String> {
-    table(REFERENCE, begins).iter().flat_map(|row| flags_in(row[0])).collect()
-}
-
-/// A row in one of the reference's tables of commands.
-struct Entry {
-    /// The heading above it, in small letters.
-    #[cfg_attr(not(unix), expect(dead_code, reason = "the test that reads it starts the program"))]
-    group: String,
-    /// Its name in the shell, such as `stage open`; empty for a command of the prompt alone.
-    shell: String,
-    /// Its name at the prompt, such as `/addImage`; empty for a command of the shell alone.
-    prompt: String,
-    flags: BTreeSet<String>,
-}
-
-fn entries() -> Vec<Entry> {
-    let (_, text) = REFERENCE.split_once("\n## Commands\n").unwrap();
-    let (text, _) = text.split_once("\n## ").unwrap();
+/// The generated page has only the commands of the shell.
+#[test]
+fn the_reference_has_the_commands_that_only_the_prompt_has() {
     let shell = commands::shell_parser();
-    let mut all = Vec::new();
-    for section in text.split("\n### ").skip(1) {
-        let group = section.lines().next().unwrap().to_lowercase();
-        for row in table(section, "| shell | prompt |") {
-            assert_eq!(row.len(), 3, "{row:?}");
-            let words: Vec<&str> = row[0].split('`').nth(1).unwrap_or_default().split(' ').collect();
-            // The second word belongs to the name if the first has commands in it, as `stage` has.
-            let has_commands = shell.find_subcommand(words[0]).is_some_and(clap::Command::has_subcommands);
-            let name = if has_commands { &words[..words.len().min(2)] } else { &words[..1] };
-            let mut flags = flags_in(&row.join(" "));
-            if row[2].contains(WHICH_IMAGES) {
-                flags.extend(flags_of_table("| flag | which images |"));
-            }
-            let prompt = row[1].trim_matches('`').to_owned();
-            all.push(Entry { group: group.clone(), shell: name.join(" "), prompt, flags });
-        }
-    }
-    all
-}
+    let prompt = commands::prompt_parser();
 
-#[test]
-fn the_reference_has_the_commands_and_flags_of_the_help() {
-    let shell = commands::shell_parser();
-    let mut shown: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for entry in entries().into_iter().filter(|entry| !entry.shell.is_empty()) {
-        shown.entry(entry.shell).or_default().extend(entry.flags);
+    for command in prompt.get_subcommands() {
+        let name = command.get_name();
+        let typed = format!("`/{}`", commands::names::to_camel_case(name));
+        let is_in_shell = shell.find_subcommand(name).is_some();
+        assert!(is_in_shell || REFERENCE.contains(&typed), "docs/reference.md lacks {typed}");
     }
-    let mine = commands_of(&shell);
-    assert_eq!(Vec::from_iter(shown.keys()), Vec::from_iter(mine.keys()), "the reference and the program");
-    let global = flags_of(&shell, true);
-    for (name, own) in &mine {
-        let missing: Vec<_> = own.difference(&shown[name]).filter(|flag| !global.contains(*flag)).collect();
-        assert!(missing.is_empty(), "the entry of {name} in docs/reference.md lacks {missing:?}");
-        let unknown: Vec<_> = shown[name].difference(own).filter(|flag| !global.contains(*flag)).collect();
-        assert!(unknown.is_empty(), "docs/reference.md gives {name} flags that it has not: {unknown:?}");
-    }
-    assert_eq!(flags_of_table("| flag of every command |"), global);
-    assert_eq!(flags_of_table("| flag before the command |"), flags_of(&shell, false));
-}
-
-#[test]
-fn the_reference_has_the_commands_of_the_prompt() {
-    let spelled = |name: &str| format!("/{}", commands::names::to_camel_case(name));
-    let mut shown = BTreeSet::new();
-    for entry in entries().into_iter().filter(|entry| !entry.prompt.is_empty()) {
-        assert!(entry.shell.is_empty() || entry.prompt == spelled(&entry.shell), "{}", entry.prompt);
-        shown.insert(entry.prompt);
-    }
-    let mine = commands_of(&commands::prompt_parser());
-    assert_eq!(shown, mine.keys().map(|name| spelled(name)).collect::<BTreeSet<_>>());
-    let missing: Vec<_> = flags().difference(&flags_in(REFERENCE)).cloned().collect();
-    assert!(missing.is_empty(), "docs/reference.md lacks {missing:?}");
-}
-
-#[test]
-#[cfg(unix)]
-fn the_reference_has_the_groups_of_the_help() {
-    let help = World::new().home("alice").ok(&["help", "all"]);
-    // The page has the name of a group, then its commands, then the next group. A line that is indented further goes on explaining.
-    let first_lines = help.lines().filter(|line| !line.starts_with("   "));
-    let listed = first_lines.filter_map(|line| line.split([' ', ':']).find(|word| !word.is_empty()));
-    let (mut groups, mut names) = (Vec::new(), Vec::new());
-    let mut shown = Vec::new();
-    for entry in entries().into_iter().filter(|entry| !entry.shell.is_empty()) {
-        let name = entry.shell.split(' ').next().unwrap().to_owned();
-        if groups.last() != Some(&entry.group) {
-            shown.push(entry.group.clone());
-            groups.push(entry.group);
-        }
-        if names.last() != Some(&name) {
-            shown.push(name.clone());
-            names.push(name);
-        }
-    }
-    assert_eq!(shown, listed.collect::<Vec<_>>());
 }
 
 #[test]
@@ -299,9 +201,8 @@ fn anchors(text: &str) -> Vec<String> {
 #[test]
 fn every_link_leads_to_a_file_and_a_heading() {
     let mut broken = Vec::new();
-    for page in
-        [".", "crates", "docs", "docs/how-to", "docs/internals", "scripts"].into_iter().flat_map(pages_in)
-    {
+    let other_folders = [".", "crates", "docs/internals", "scripts"];
+    for page in USER_FOLDERS.into_iter().chain(other_folders).flat_map(pages_in) {
         let own = repository().join(&page);
         for link in links(&read(&page)).iter().filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -322,10 +223,11 @@ fn every_link_leads_to_a_file_and_a_heading() {
 
 #[test]
 fn the_index_has_every_page() {
-    let linked = links(&read("docs/README.md"));
-    for page in [pages_in("docs"), pages_in("docs/how-to")].concat() {
+    let linked = links(&read("docs/SUMMARY.md"));
+    for page in USER_FOLDERS.into_iter().flat_map(pages_in) {
         let name = page.strip_prefix("docs/").unwrap();
-        assert!(name == "README.md" || linked.iter().any(|link| link == name), "docs/README.md lacks {name}");
+        let is_listed = linked.iter().any(|link| link == name);
+        assert!(is_listed || name == "SUMMARY.md", "docs/SUMMARY.md lacks {name}");
     }
 }
 

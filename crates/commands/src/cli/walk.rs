@@ -1,5 +1,5 @@
 //! Tests that go through all commands: each has help and an example, and can be parsed in both spellings.
-//! `peer/tests/contract/docs.rs` compares them with docs/reference.md.
+//! `scripts/book/commands_page.py` writes their help into docs/commands.md.
 
 use terminal::Paint;
 

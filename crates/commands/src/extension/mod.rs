@@ -9,7 +9,7 @@
 //! ```
 //!
 //! The envelope only carries JSON fields, and does not know what they mean. A command declares its flags as a struct in its own
-//! file (`TakesFlags`), and its keys too ([`ReplyKeys`]). CONTRIBUTING.md has the steps.
+//! file (`TakesFlags`), and its keys too ([`ReplyKeys`]). RECIPES.md has the steps.
 //!
 //! A node that does not know the envelope, or one of the flags in it, refuses the whole request. Only a request in an envelope
 //! gets a reply in one, so older doors see what they always saw. `registry/extended.rs` opens the envelope in the node.
