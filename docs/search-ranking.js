@@ -113,8 +113,8 @@
   // How much a section gains if the question has every word of its heading. For "restore a backup", it puts "Restore" above "The restore is interrupted".
   const WHOLE_HEADING_GAIN = 0.4;
 
-  // How much a page for developers counts beside a page for users.
-  const INTERNALS_WEIGHT = 0.7;
+  // How much a page for developers, and the terse help of the commands, count beside the other pages.
+  const SECONDARY_WEIGHT = 0.7;
 
   // The two parameters of BM25: how soon repeating a word stops helping, and how much the length of a text counts against it.
   const SATURATION = 2;
@@ -316,7 +316,8 @@
 
       // The common questions have no subject in common, so each of them stands for a page of its own.
       const pageScore = entry.page === "questions.html" ? sectionScores[position] : (scoreOfPage.get(entry.page) ?? 0);
-      const weight = entry.page.startsWith("internals/") ? INTERNALS_WEIGHT : 1;
+      const isSecondary = entry.page.startsWith("internals/") || entry.page === "commands.html";
+      const weight = isSecondary ? SECONDARY_WEIGHT : 1;
 
       return { ...entry, score: ownScore > 0 ? weight * (ownScore + PAGE_WEIGHT * pageScore) : 0 };
     });
