@@ -124,11 +124,11 @@ def play(program: str, folder: Path) -> list[Terminal]:
 
     alice.run("/addImage samples/tea-gardens.webp", "added")
     for member in [bob, carol]:
-        member.wait_for("tea-gardens.webp is here and verified")
+        member.wait_for("alice added tea-gardens.webp")
 
     bob.run("/filter tea-gardens.webp sepia", "made tea-gardens.sepia.webp")
     for member in [alice, carol]:
-        member.wait_for("tea-gardens.sepia.webp is here and verified")
+        member.wait_for("bob added tea-gardens.sepia.webp")
 
     carol.run("/rateImage tea-gardens.sepia.webp 5", "rated")
     for member in [alice, bob]:

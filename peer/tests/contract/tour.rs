@@ -10,10 +10,6 @@ use crate::world::{World, copy};
 
 const FIRST_ALBUM: &str = include_str!("../../../docs/first-album.md");
 
-/// News of what comes in the background, in as many pieces as it likes: these words must be seen, with other names and
-/// numbers.
-const IN_PIECES: [&str; 2] = ["here and verified", "images to trip"];
-
 /// A line of the tour.
 pub enum Step {
     /// Somebody starts the program, with these words.
@@ -125,7 +121,6 @@ impl Seat {
     }
 
     fn sees(&mut self, line: &str) {
-        let pieces = IN_PIECES.iter().find(|words| line.contains(**words));
         if line.starts_with("Password of ") || line == "The same again:" {
             self.person.until(line, |screen| screen.text(screen.row).ends_with(line));
             return self.person.types(&format!("{PASSWORD}\r"));
@@ -134,13 +129,10 @@ impl Seat {
             return;
         }
         let (from, used, wanted) = (self.from, self.used.clone(), shape(line));
-        let fits = |text: &str| match pieces {
-            Some(words) => text.contains(words),
-            None => shape(text) == wanted,
-        };
         let mut found = None;
         self.person.until(&format!("{line:?}, as {wanted:?},"), |screen| {
-            found = (from..=screen.row).find(|row| !used.contains(row) && fits(&screen.text(*row)));
+            found =
+                (from..=screen.row).find(|row| !used.contains(row) && shape(&screen.text(*row)) == wanted);
             found.is_some()
         });
         self.used.extend(found);
