@@ -1,4 +1,4 @@
-//! How a newcomer finds a command: the help, the aliases and the suggestions.
+//! How a newcomer finds and understands a command: the help, the aliases and the suggestions.
 
 use std::collections::BTreeSet;
 
@@ -266,4 +266,59 @@ fn the_first_page_has_every_command_of_the_readmes_sessions() {
     for command in commands {
         assert!(page.contains(&format!("/{command}")), "the first page lacks /{command}");
     }
+}
+
+/// Words that the manual does not use, each with what to write instead.
+const RETIRED_WORDS: [(&str, &str); 13] = [
+    ("machine", "computer"),
+    ("machines", "computers"),
+    ("film", "video"),
+    ("films", "videos"),
+    ("room", "disk space"),
+    ("stick", "USB drive"),
+    ("for good", "permanently"),
+    ("by itself", "automatically"),
+    ("by themselves", "automatically"),
+    ("anew", "again"),
+    ("overruled", "lost a conflict"),
+    ("call back", "cancel"),
+    ("let out", "approve"),
+];
+
+/// `help central` includes the flags of the crate `central` (`central/src/cli.rs`), whose help still has these words.
+const EXEMPT_IN_CENTRAL: [&str; 2] = ["machine", "by themselves"];
+
+/// The words of a text in lower case, each with one space on either side. A flag such as `--overruled` stays one word.
+fn spaced_words(text: &str) -> String {
+    let words: Vec<&str> =
+        text.split(|c: char| !c.is_alphanumeric() && c != '-').filter(|word| !word.is_empty()).collect();
+    format!(" {} ", words.join(" ").to_lowercase())
+}
+
+#[test]
+fn no_page_of_the_help_has_a_retired_word() {
+    let mut offences = Vec::new();
+
+    for (spelling, parser) in
+        [(Spelling::Shell, commands::shell_parser()), (Spelling::Slash, commands::prompt_parser())]
+    {
+        let mut topics: Vec<Vec<&str>> = vec![vec![], vec!["all"], vec!["flags"], vec!["selecting"]];
+        for command in parser.get_subcommands() {
+            topics.push(vec![command.get_name()]);
+            for inner in command.get_subcommands() {
+                topics.push(vec![command.get_name(), inner.get_name()]);
+            }
+        }
+
+        for topic in &topics {
+            let words = spaced_words(&page(spelling, topic));
+            for (retired, replacement) in RETIRED_WORDS {
+                let is_exempt = *topic == ["central"] && EXEMPT_IN_CENTRAL.contains(&retired);
+                if !is_exempt && words.contains(&format!(" {retired} ")) {
+                    offences.push(format!("help {}: write '{replacement}' for '{retired}'", topic.join(" ")));
+                }
+            }
+        }
+    }
+    assert!(offences.is_empty(), "{offences:#?}");
 }

@@ -25,9 +25,10 @@ const CODE_TTL: Duration = Duration::from_secs(10 * 60);
 
 /// Create a code that adds another computer to your account
 ///
-/// Type the code on the other machine: calotype link CODE. It works once, for ten minutes, and only while this command
-/// waits; a wrong guess uses it up. Asks for your password, which the other machine gets too. With --json one object
-/// tells the code, and a second one what became of it.
+/// On the other computer, type calotype link CODE. The code works once, for ten minutes, and only while this command is
+/// waiting. One wrong guess also uses it up. The command asks for your password, which the other computer receives too.
+///
+/// With --json, the command prints one object with the code, and later a second object with the result.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype approve-device

@@ -24,12 +24,14 @@ use crate::prelude::*;
 
 /// Change the password of your account
 ///
-/// Asks for your password, then twice for the new one. If you have forgotten it, the 24 recovery words do instead. The
-/// central server has to be reachable. Your other machines stay logged in, and /login takes the new password there; for
-/// all else they want the earlier one, until you type this command there too.
+/// Asks for your password, and then twice for the new one. If you have forgotten your password, you can use the 24 recovery
+/// words instead. The central server must be reachable.
 ///
-/// Scripts give the old password with --password-file and the new one with --new-password-file, or both as two lines
-/// with --password-stdin.
+/// Your other computers stay logged in, and /login accepts the new password there. For everything else, they still ask for
+/// the old password until you run this command there too.
+///
+/// Scripts give the old password with --password-file and the new one with --new-password-file, or both as two lines with
+/// --password-stdin.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype change-password

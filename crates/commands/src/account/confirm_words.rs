@@ -11,8 +11,8 @@ use crate::prelude::*;
 
 /// Check your copy of the 24 recovery words
 ///
-/// Type them as you wrote them down; the first four letters of each are enough. Until that is done, /status warns that
-/// nobody may be able to open your vaults. /recoveryWords shows them.
+/// Type the words as you wrote them down. The first four letters of each word are enough. Until you have done this, /status
+/// warns that nobody may be able to open your vaults. /recoveryWords shows the words.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype confirm-words --words-file words

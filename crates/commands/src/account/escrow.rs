@@ -14,10 +14,12 @@ use crate::prelude::*;
 
 /// Choose whether a password alone can log in on a new computer
 ///
-/// Off unless you turn it on. Then the central server keeps the key of your account, locked with your password, and
-/// /login NAME works on any new machine. Whoever runs the server, or steals its database, can try out as many passwords
-/// as they like, and can act as you once they find yours: choose a long one. Without it you need the 24 recovery words
-/// or another of your machines.
+/// Escrow is off unless you turn it on. While it is on, the central server keeps your account's key, encrypted with your
+/// password, and /login NAME works on any new computer. Without escrow, you need the 24 recovery words or another of your
+/// computers.
+///
+/// Choose a long password. Anybody who runs the server or steals its database can try as many passwords as they like, and
+/// can act as you once they find yours.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype escrow status
@@ -31,11 +33,11 @@ pub struct Arguments {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum EscrowChoice {
-    /// Name and password are enough
+    /// Your name and password are enough on a new computer
     On,
-    /// A new machine needs more
+    /// A new computer also needs the recovery words or a code
     Off,
-    /// Tell which of the two it is
+    /// Show whether escrow is on or off
     Status,
 }
 

@@ -33,16 +33,16 @@ const ANSWER_WAIT: Duration = Duration::from_secs(30);
 
 /// Add this computer to your account, using a code
 ///
-/// /approveDevice on a machine that has the account makes the code. This machine must have no account yet; it gets the
-/// same albums and the same password. If it does not find the central server by itself, write the address behind the
-/// code: CODE@HOST.
+/// To create the code, run /approveDevice on a computer that already has the account. This computer must not have an
+/// account yet. It gets the same albums and the same password. If it does not find the central server automatically, add
+/// the server's address to the code: CODE@HOST.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype link 7-carpet-monkey-lamp
   calotype link 7-carpet-monkey-lamp@server:7440
   /link 7 carpet monkey lamp")]
 pub struct Arguments {
-    /// The code: a number and three words; four letters of a word will do
+    /// The code: a number and three words (the first four letters of each word are enough)
     #[arg(required = true, value_name = "CODE[@HOST[:PORT]]")]
     pub code: Vec<String>,
 }

@@ -9,7 +9,7 @@ use crate::prelude::*;
 
 /// Log out of your account
 ///
-/// Your albums and keys stay on this machine; /login NAME lets you in again.
+/// Your albums and keys stay on this computer. To log in again, use /login NAME.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype logout

@@ -22,18 +22,21 @@ use crate::vaults::PlaceFlags;
 
 /// Recover your account with its 24 recovery words
 ///
-/// For a lost or broken machine: you are the same member again, with the same albums. Asks for the words, then twice
-/// for a new password, which replaces the old one. /devices shows the lost machine, /revokeDevice shuts it out. With
-/// --yes the account is made anew if the central server has lost it, or was on the lost machine. The albums then come from their
-/// members: by themselves in the local network, elsewhere by a code that any member makes with /invite --back NAME.
+/// Use this command if your computer is lost or broken. You become the same member again, with the same albums. The command
+/// asks for the words, and then twice for a new password, which replaces the old one. Afterwards, /devices lists the lost
+/// computer, and /revokeDevice revokes its access.
 ///
-/// With --vault all albums come back that have a vault in that place or in its folders. No member or central server is needed.
-/// So do the people of your household, except those who have confirmed their own words.
+/// If the central server has lost your account, or ran on the lost computer, --yes creates the account again. Your albums
+/// then come from their members. In the local network, this happens automatically. Elsewhere, you need a code, which any
+/// member can create with /invite --back NAME.
+///
+/// --vault restores all albums that have a vault in that location or in its subfolders. This needs no other member and no
+/// central server. It also restores the people of your household, except those who have confirmed their own recovery words.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype recover alice
   calotype recover alice --words-file words --password-file pw
-  calotype recover alice --vault /media/stick/photos
+  calotype recover alice --vault /media/usb/photos
   /recover alice")]
 pub struct Arguments {
     /// Account name
@@ -41,7 +44,7 @@ pub struct Arguments {
     /// Read the recovery words from FILE (without a terminal: from standard input)
     #[arg(long, value_name = "FILE")]
     pub words_file: Option<PathBuf>,
-    /// Get the albums from their vaults: a folder, s3://BUCKET/FOLDER, or the address of a share
+    /// Restore the albums from their vaults: a folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
     #[arg(long = "vault", value_name = "PLACE")]
     pub place: Option<String>,
     #[command(flatten)]

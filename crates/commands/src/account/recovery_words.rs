@@ -9,8 +9,8 @@ use crate::prelude::*;
 
 /// Show the 24 words with which you can recover your account
 ///
-/// Whoever has these words can act as you. Write them down on paper and keep them where nobody else looks. Asks for the
-/// password.
+/// Anybody who has these words can act as you. Write them down on paper, and keep them where nobody else can see them. The
+/// command asks for your password.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype recovery-words

@@ -21,11 +21,16 @@ use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
 /// Permanently revoke the access of a lost or stolen computer
 ///
-/// From then on no member's calotype connects to it or takes what it adds; what this machine has seen of it stays. What
-/// is on its disk cannot be taken back. Asks whether you are sure, and for the password. The accounts of your household on that
-/// computer are revoked too; whoever's is not is named (exit code 7). The reply says which of the members' computers have not heard
-/// yet. Images that only it has are named; on a terminal you can fetch these first.
-/// The vaults are read first, so that what it has put there stays.
+/// From then on, no member's computer connects to the revoked computer or accepts its changes. Its changes that have
+/// already reached this computer are kept. The vaults are read first, so that what it has stored there is kept too. The
+/// data that is already on its disk cannot be taken back.
+///
+/// The command asks you to confirm, and asks for your password. It lists the images that only the revoked computer has, and
+/// in a terminal you can download them first. The output also lists the members' computers that have not learned of the
+/// revocation yet.
+///
+/// The accounts of your household on that computer are revoked too. If one of them is not revoked, it is listed in the
+/// output, and the exit code is 7.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype revoke-device laptop --yes

@@ -8,8 +8,9 @@ use crate::prelude::*;
 
 /// Set your display name for the gallery; it may contain spaces
 ///
-/// It counts in all your albums, also in later ones. Logging in and commands keep to the name of your account. A name that
-/// reads like another member's is shown with the account behind it. Without NAME it tells the present one.
+/// The display name applies to all your albums, including those that you join later. You still use your account name to log
+/// in and in commands. If your display name looks like another member's name, your account name is shown after it. Without
+/// NAME, the command shows your current display name.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype set-name --clear
@@ -18,7 +19,7 @@ pub struct Arguments {
     /// What people call you
     #[arg(value_name = "NAME")]
     pub called: Vec<String>,
-    /// Be shown by the name of your account again
+    /// Show your account name again
     #[arg(long, conflicts_with = "called")]
     pub clear: bool,
 }

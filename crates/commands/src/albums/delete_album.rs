@@ -7,8 +7,9 @@ use crate::prelude::*;
 
 /// End an album that you own, for all members
 ///
-/// Nobody can change it or be let in any more. Each member is told, and decides whether to keep a copy: no file is deleted
-/// until they type /quitAlbum, and that holds for you too. Until you do, /undo takes the deletion back.
+/// Afterwards, nobody can change the album or join it. Each member is notified, and decides whether to keep a copy. No file
+/// is deleted from a member's computer until that member runs /quitAlbum, and this applies to you too. Until you quit the
+/// album, /undo reverts the deletion.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype delete-album trip

@@ -8,7 +8,7 @@ use crate::prelude::*;
 
 /// Set the album's description
 ///
-/// Only its owner can, in at most 2,000 bytes. /list and /getMetadata show the description.
+/// Only the album's owner can set the description, which can have up to 2,000 bytes. /list and /getMetadata show it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype describe-album --clear

@@ -4,8 +4,8 @@ use crate::prelude::*;
 
 /// Close the current album; you stay a member
 ///
-/// Its images stay on this machine and go on being kept up to date; /enterAlbum goes back. /quitAlbum ends your
-/// membership.
+/// The album's images stay on this computer, and are still kept up to date. To return to the album, use /enterAlbum. To end
+/// your membership, use /quitAlbum.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype leave-album

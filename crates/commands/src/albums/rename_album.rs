@@ -6,14 +6,14 @@ use crate::prelude::*;
 
 /// Rename the album for all members
 ///
-/// Only its owner can. On the machines that have the album its former names keep working, as long as no other album has
-/// them.
+/// Only the album's owner can rename it. Its former names keep working on the computers that already have the album, as
+/// long as no other album has such a name.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype rename-album rome --album trip
   /renameAlbum Summer in Rome")]
 pub struct Arguments {
-    /// Its new name
+    /// New name of the album
     #[arg(required = true, value_name = "NEW")]
     pub name: Vec<String>,
 }

@@ -7,7 +7,8 @@ use crate::prelude::*;
 
 /// Choose the album's cover image
 ///
-/// Only its owner can. /list and /getMetadata name the cover, as long as that image is in the album.
+/// Only the album's owner can choose the cover. /list and /getMetadata show which image it is, as long as that image is in
+/// the album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype set-cover --clear
@@ -16,7 +17,7 @@ pub struct Arguments {
     /// Name of the image
     #[arg(required_unless_present = "clear", value_name = "NAME")]
     pub name: Option<String>,
-    /// Have no cover
+    /// Remove the cover
     #[arg(long, conflicts_with = "name")]
     pub clear: bool,
 }

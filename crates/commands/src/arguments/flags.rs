@@ -42,16 +42,16 @@ pub struct ProcessFlags {
     pub home: Option<PathBuf>,
     /// Central server (default: your account's) [env: CALOTYPE_CENTRAL]
     ///
-    /// For a new account the default is `embedded`, which runs on this machine, in CALOTYPE_CENTRAL_DIR.
+    /// For a new account the default is `embedded`, which runs on this computer, in CALOTYPE_CENTRAL_DIR.
     #[arg(long, global = true, value_name = "HOST:PORT")]
     pub central: Option<String>,
-    /// Colours: auto means on a terminal [env: NO_COLOR, CLICOLOR_FORCE]
+    /// When to use colours; auto uses them in a terminal [env: NO_COLOR, CLICOLOR_FORCE]
     #[arg(long, global = true, value_name = "WHEN")]
     pub color: Option<Color>,
     /// Print details and a log; twice for a longer log [env: CALOTYPE_LOG=FILTER]
     #[arg(long, short, global = true, action = clap::ArgAction::Count)]
     pub verbose: u8,
-    /// What your other devices call this one (default: the host's name) [env: CALOTYPE_DEVICE_NAME]
+    /// Name under which your other devices list this one (default: the host name) [env: CALOTYPE_DEVICE_NAME]
     #[arg(long, global = true, value_name = "NAME")]
     pub device_name: Option<String>,
     /// Do not wait for other members before or after a command
@@ -65,18 +65,18 @@ pub struct NodeFlags {
     /// How changes are sent to other members (default: op)
     #[arg(long, value_name = "HOW")]
     pub replication: Option<Replication>,
-    /// Address for other machines to connect to
+    /// Address to which other computers can connect
     ///
-    /// By default none can, until you invite somebody or use a central server elsewhere.
+    /// By default, no other computer can connect until you invite somebody or use a central server on another computer.
     #[arg(long, value_name = "ADDR:PORT")]
     pub listen: Option<std::net::SocketAddr>,
-    /// Stay closed to the local network, also for people you invite
+    /// Do not accept connections from the local network, even from people you invite
     #[arg(long)]
     pub no_lan: bool,
-    /// Do not look for members in the local network, nor announce this machine there
+    /// Do not look for members in the local network, and do not announce this computer there
     #[arg(long)]
     pub no_mdns: bool,
-    /// Neither find others across the internet nor be found there
+    /// Do not look for members across the internet, and do not let them find this computer there
     #[arg(long)]
     pub no_internet: bool,
 }
@@ -85,11 +85,11 @@ pub struct NodeFlags {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Replication {
-    /// Each edit by itself
+    /// Send each edit separately
     #[default]
     Op,
-    /// The edits of a moment together
+    /// Send the edits of a short period together
     Delta,
-    /// The whole album after each edit
+    /// Send the whole album after each edit
     State,
 }

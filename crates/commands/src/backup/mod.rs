@@ -20,18 +20,20 @@ const NAMES_SHOWN: usize = 10;
 
 /// Back up your account, albums and images to a folder
 ///
-/// calotype may be running meanwhile. The folder must be new, empty, or an earlier backup of this home; then only new images
-/// are copied, and none is deleted. Images whose originals neither this machine nor the backup has are named (exit code 7).
-/// Originals and edits that this machine has lost are copied back from it.
-/// The homes of your household are in it too. The backup holds your secret keys: keep it private.
+/// You can make a backup while calotype is running. The folder must be new or empty, or contain an earlier backup of this
+/// home. In an earlier backup, only new images are copied, and no image is deleted. The backup includes the homes of your
+/// household. It contains your secret keys, so keep it private.
+///
+/// If this computer has lost originals or edits that the backup has, they are copied back from the backup. If neither this
+/// computer nor the backup has an image's original, the image is listed in the output, and the exit code is 7.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype backup /media/stick/calotype
-  calotype backup /media/stick/calotype --verify")]
+  calotype backup /media/usb/calotype
+  calotype backup /media/usb/calotype --verify")]
 pub struct Arguments {
     /// Folder of the backup
     pub dir: OsString,
-    /// Also read the images that the backup has, and replace damaged ones
+    /// Also read the images that are already in the backup, and replace damaged ones
     #[arg(long)]
     pub verify: bool,
 }

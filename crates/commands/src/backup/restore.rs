@@ -14,13 +14,15 @@ use crate::settings::{Settings, fits_any_machine};
 
 /// Restore a backup into an empty home (data directory)
 ///
-/// The home then is the device that made the backup, and gets what has happened since from the other members. So do not use
-/// the old home any more. Every file is checked; damaged ones are left out and named (exit code 7). If it is cut short, run it
-/// again.
+/// The restored home becomes the device that made the backup, so do not use the old home any more. It receives all later
+/// changes from the other members.
+///
+/// Every file is checked. Damaged files are skipped and listed in the output, and the exit code is then 7. If the command
+/// is interrupted, run it again.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype restore-backup /media/stick/calotype
-  calotype --home ~/attic restore-backup /media/stick/attic")]
+  calotype restore-backup /media/usb/calotype
+  calotype --home ~/attic restore-backup /media/usb/attic")]
 pub struct RestoreBackup {
     /// Folder of the backup
     pub dir: OsString,

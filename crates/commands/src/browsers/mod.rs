@@ -5,15 +5,15 @@ use crate::prelude::*;
 
 /// List browsers and phones paired with the gallery, or unpair one
 ///
-/// A browser is paired by the link of /gallery, and stays so until you end it or it does not come for 400 days. The gallery
-/// listens in the local network only while a phone is paired there.
+/// A browser is paired when it opens the link that /gallery prints. It stays paired until you unpair it, or until it has
+/// not opened the gallery for 400 days. The gallery listens in the local network only while a phone is paired there.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype browsers
   /browsers --end 3f2a9c1b
   /browsers --end phones")]
 pub struct Browsers {
-    /// End the pairing with this id; `phones` ends those of other machines, `all` switches the page off
+    /// Unpair the browser with this id; `phones` unpairs those on other devices, and `all` turns the gallery off
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
 }

@@ -5,16 +5,18 @@ use clap_complete::Shell;
 
 /// Print the completion script of a shell
 ///
-/// bash finds it in ~/.local/share/bash-completion/completions/calotype, fish in
-/// ~/.config/fish/completions/calotype.fish, zsh as _calotype in a folder of its fpath. For elvish and PowerShell, load it
-/// in the file that they run when they start. It completes commands, flags and files; the names of images and albums
-/// complete at calotype's own prompt.
+/// For bash, save the script as ~/.local/share/bash-completion/completions/calotype. For fish, save it as
+/// ~/.config/fish/completions/calotype.fish. For zsh, save it as _calotype in a folder of your fpath. For elvish and
+/// PowerShell, load it from the shell's startup file.
+///
+/// The script completes commands, flags and file names. The names of images and albums are completed at calotype's own
+/// prompt.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype completions bash > ~/.local/share/bash-completion/completions/calotype
   calotype completions fish > ~/.config/fish/completions/calotype.fish")]
 pub struct Completions {
-    /// Shell that reads it
+    /// Shell for which to print the script
     #[arg(value_name = "SHELL")]
     pub shell: Shell,
 }

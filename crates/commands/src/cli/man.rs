@@ -8,14 +8,14 @@ use serde::Serialize;
 
 /// Print the manual pages, or write them into a folder
 ///
-/// One page for calotype and one for each command. Pages in ~/.local/share/man/man1 are found by man as they are:
-/// man calotype, man calotype-add-image.
+/// There is one page for calotype, and one for each command. If you write them to ~/.local/share/man/man1, man finds them
+/// without further setup, as in man calotype or man calotype-add-image.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype man ~/.local/share/man/man1
   calotype man | man --local-file -")]
 pub struct Man {
-    /// Folder for the pages; made if it is not there
+    /// Folder for the pages; it is created if it does not exist
     #[arg(value_name = "DIR")]
     pub dir: Option<PathBuf>,
 }

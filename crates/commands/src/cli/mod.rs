@@ -35,8 +35,8 @@ use crate::{backup, service};
 
 /// Photo albums shared without a cloud: everyone edits, also offline, and all copies agree.
 ///
-/// Without a command calotype opens its prompt, where every command is typed with a slash (/addImage). A pipe on
-/// standard input is a script of such lines.
+/// Without a command, calotype opens its prompt, where you type every command with a slash (/addImage). If you pipe such
+/// lines to its standard input, it runs them as a script.
 #[derive(Debug, Parser)]
 #[command(name = "calotype", version, subcommand_value_name = "COMMAND", disable_help_subcommand = true)]
 #[command(before_help = "Examples:
@@ -54,7 +54,7 @@ pub struct Cli {
     /// What a node started by the prompt or a script takes.
     #[command(flatten)]
     pub node: NodeFlags,
-    /// Script: go on after an error
+    /// In a script, continue after an error
     #[arg(long)]
     pub keep_going: bool,
     /// What to do; none opens the prompt.
@@ -112,8 +112,8 @@ const SHELL_COMMANDS: &[TypedProperties] = &[
 
 /// List the everyday commands, or explain a command or a group of them
 ///
-/// Besides commands and groups there are three topics: all lists every command, flags explains the flags of every command,
-/// and selecting those that choose images.
+/// Besides commands and groups, there are three topics. The topic all lists every command, flags explains the flags that
+/// every command takes, and selecting explains the flags that select images.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype help add-image

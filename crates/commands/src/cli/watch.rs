@@ -8,9 +8,11 @@ const INTERVAL_MIN: Duration = Duration::from_millis(100);
 
 /// Show events as they happen, or repeat a command, until stopped
 ///
-/// With a time and a command, such as /watch 2s /status, it repeats that command in place until you press q or Ctrl-C;
-/// only commands that change nothing can be repeated. With --json it prints one object a line: at, kind, album and what
-/// belongs to the kind.
+/// With a time and a command, such as /watch 2s /status, it repeats that command and updates the output in place, until you
+/// press q or Ctrl-C. Only commands that change nothing can be repeated.
+///
+/// With --json, each event is printed as one object on its own line. The object has the keys at, kind and album, and
+/// further keys that depend on the kind.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch --json
@@ -20,7 +22,7 @@ pub struct Arguments {
     /// Time between two runs of the command, as in 2s or 500ms
     #[arg(value_name = "TIME", requires = "command", value_parser = crate::arguments::when::parse_duration)]
     pub every: Option<Duration>,
-    /// Command to repeat, with its words
+    /// Command to repeat, with its arguments
     #[arg(value_name = "COMMAND", trailing_var_arg = true, allow_hyphen_values = true)]
     pub command: Vec<String>,
 }

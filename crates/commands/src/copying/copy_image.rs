@@ -6,9 +6,11 @@ use crate::selection::image_choice::ImageChoice;
 
 /// Copy images to another album
 ///
-/// They keep their authors, names, captions, tags, dates and turns, and the stars of those who are members of both albums. The
-/// comments of others are quoted. The files take no further room on the disk. An original that is not on this machine is downloaded
-/// first. /undo in the other album takes the copy back.
+/// The copies keep their authors, names, captions, tags, dates and rotation. They also keep the ratings of people who are
+/// members of both albums. Other people's comments are copied as quotations.
+///
+/// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
+/// copy, use /undo in the other album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype copy-image --min-rating 4 --to best

@@ -7,8 +7,8 @@ use crate::selection::image_choice::ImageChoice;
 
 /// Move images to another album
 ///
-/// As /copyImage, and then they go into the trash of this album, so you need the right to remove them. /undo in either album
-/// takes the whole move back.
+/// The images are copied as with /copyImage, and then moved to this album's trash. You therefore need permission to remove
+/// them. /undo in either album reverts the whole move.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype move-image 'IMG_00*' --to family

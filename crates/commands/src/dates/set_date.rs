@@ -16,8 +16,10 @@ const DAY_LENGTH: usize = 10;
 
 /// Correct the date on which photos were taken
 ///
-/// --to dates a scan; with a day alone, each image keeps its time of day, and so they keep their order. --shift mends a
-/// camera's clock. The files stay as they are; export --sidecars writes the dates beside them.
+/// --to sets the date, for example of a scan. If you give a day without a time, each image keeps its time of day, so the
+/// images stay in order. --shift corrects the dates from a camera whose clock was wrong.
+///
+/// The files do not change. export --sidecars writes the dates to sidecar files.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "clear"]))]
 #[command(after_help = "Example:
@@ -32,10 +34,10 @@ pub struct SetDate {
     /// The date: 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30'
     #[arg(long, value_name = "DATE", value_parser = parse_date)]
     pub to: Option<String>,
-    /// Move the dates by this much: -7h, 30m, '1d 2h', 2mo, -1y
+    /// Shift the dates by this amount: -7h, 30m, '1d 2h', 2mo, -1y
     #[arg(long, value_name = "TIME", value_parser = check_shift, allow_hyphen_values = true)]
     pub shift: Option<String>,
-    /// Go back to the dates that the files have
+    /// Use the dates that are stored in the files again
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]

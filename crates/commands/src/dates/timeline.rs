@@ -11,7 +11,8 @@ const MONTHS: [&str; 12] =
 
 /// Count the images by year and month
 ///
-/// By the day on which they were taken. /getImages --taken 2024-07 lists those of a month.
+/// Images are counted by the date on which they were taken. To list the images of one month, use /getImages --taken
+/// 2024-07.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype timeline --tag beach

@@ -18,13 +18,14 @@ pub const THREADS_MAX: u32 = 256;
 
 /// Filter an image file or animation without an album or a network
 ///
-/// OUT's ending chooses the kind: png holds everything, webp 8 bits without loss, jpg 8 bits at quality 92 without
-/// transparency (white shows through). OUT is replaced once all went well. `calotype filters` lists the filters.
+/// The file extension of OUT chooses the format. A .png file keeps everything. A .webp file is lossless, with 8 bits. A
+/// .jpg file has 8 bits, quality 92 and no transparency, so transparent areas become white. An existing OUT is replaced
+/// only if the command succeeds. `calotype filters` lists the filters.
 ///
-/// GIFs, animated WebPs and (with ffmpeg) videos are filtered frame by frame if OUT ends in .gif (255 colours a frame),
-/// .webp (without loss) or .mp4 (with ffmpeg). A .png or .jpg gets the first frame.
+/// GIFs, animated WebPs and videos are filtered frame by frame if OUT ends in .gif (255 colours per frame), .webp
+/// (lossless) or .mp4. Reading a video and writing an .mp4 file need ffmpeg. A .png or .jpg file gets only the first frame.
 ///
-/// The pixels do not depend on --threads and --tile, only time and memory do.
+/// --threads and --tile affect only the time and the memory that are needed, and never the pixels.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype apply sunset.jpg old.jpg sepia
@@ -43,13 +44,14 @@ pub struct Apply {
     /// Filters joined by +, as in grayscale+blur:2
     #[arg(value_name = "RECIPE")]
     pub recipe: String,
-    /// Threads that filter, 1 to 256 (default: one for each processor)
+    /// Number of threads, from 1 to 256 (default: one for each processor)
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=i64::from(THREADS_MAX)))]
     pub threads: Option<u32>,
-    /// Height of the tiles, which are as wide as the picture, in rows of the result (default: what suits the caches)
+    /// Height of each tile, in rows of the result; tiles are as wide as the picture (default: chosen to suit the
+    /// processor's caches)
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=i64::from(filters::limits::SIDE_MAX)))]
     pub tile: Option<u32>,
-    /// Leave out where the photo was taken
+    /// Remove the GPS location from the result
     #[arg(long)]
     pub strip_gps: bool,
 }

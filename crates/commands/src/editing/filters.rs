@@ -8,7 +8,8 @@ use crate::registry::LocalAnswer;
 
 /// List the filters and their parameters
 ///
-/// Recipes join them with +, as in grayscale+blur:2. The names that the gallery's editor shows can be typed too.
+/// A recipe joins several filters with +, as in grayscale+blur:2. You can also type the names that the gallery's editor
+/// shows.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype filters --json

@@ -14,9 +14,9 @@ use crate::prelude::*;
 
 /// Verify a filtered version by computing it again
 ///
-/// A version says which recipe made it of which image. This makes it again and compares both, so that nobody has to
-/// believe its author. Ends with 0 if they are the same, with 1 if they differ, and with 7 if this version of calotype
-/// cannot tell.
+/// A version records its source image and its recipe. This command applies the recipe again and compares the result with
+/// the version, so that you do not have to trust its author. The exit code is 0 if the two are the same, 1 if they differ,
+/// and 7 if this version of calotype cannot tell.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype verify dusk.jpg --json

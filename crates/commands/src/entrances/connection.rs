@@ -9,9 +9,9 @@ use crate::prelude::*;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ConnectionKind {
-    /// An app that sends photos and films, with a name and a password
+    /// An app that uploads photos and videos, with a user name and a password
     Phone,
-    /// A file manager of this machine that shows the albums
+    /// A file manager on this computer, which shows the albums as folders
     Folder,
 }
 

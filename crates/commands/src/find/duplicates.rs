@@ -14,11 +14,14 @@ use crate::selection::select::{SelectFlags, stack_remark};
 
 /// List duplicate photos
 ///
-/// It finds copies that were shrunk by a messenger, encoded again, turned or mirrored, and removes nothing: /keepBest does.
-/// Each pair is confirmed by the pixels of its originals. A photo's versions, RAW and film are no duplicates.
+/// This includes copies that were shrunk by a messenger, encoded again, rotated or mirrored. Each pair is confirmed by
+/// comparing the pixels of the originals. A photo's versions, its RAW file and its Live Photo video do not count as
+/// duplicates. This command removes nothing. To remove duplicates, use /keepBest.
 ///
-/// The best copy comes first: the camera's file, else the one that shows most. Two that each have what the other lacks are
-/// only named. Names and flags choose the groups in which one copy fits; --limit and --offset count groups.
+/// The best copy is listed first. This is the camera's file, or otherwise the copy that shows the most. If each of two
+/// copies has something that the other lacks, they are only mentioned in the output, and form no group.
+///
+/// Names and flags select the groups in which at least one copy matches. --limit and --offset count groups.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype duplicates --album trip
@@ -32,7 +35,7 @@ pub struct Duplicates {
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
-    /// Only the copies of these images; names or patterns
+    /// Names of images, or patterns; only their duplicates are listed
     #[arg(id = "names", value_name = "NAME")]
     pub names: Vec<String>,
     #[command(flatten)]

@@ -15,13 +15,16 @@ use crate::progress::report_progress;
 
 /// Build the index for searching by what pictures show
 ///
-/// The first time it fetches a model (SigLIP, by Google; Apache-2.0) from Hugging Face, after saying how large it is and
-/// asking. Nothing else leaves this machine. Then it looks at the photos of all albums, or of --album, which takes about
-/// half a second each; what a member who is online has indexed is taken from there. Ctrl-C stops it, and the next time
-/// goes on. From then on new photos are indexed in spare time.
+/// The first time, the command downloads a model (SigLIP, by Google; Apache-2.0) from Hugging Face. It shows the model's
+/// size and asks you first. Nothing else leaves this computer.
 ///
-/// With --faces it fetches YuNet and SFace instead (11 MB; MIT and Apache-2.0), and groups the faces in the current album
-/// for /faces. What they measure never leaves this machine, and only members give names.
+/// It then indexes the photos of all albums, or of the album that you give with --album. This takes about half a second per
+/// photo. If a member who is online has already indexed a photo, the result is copied from that member. You can stop the
+/// command with Ctrl-C, and it continues from there the next time. From then on, new photos are indexed in the background.
+///
+/// With --faces, the command downloads the models YuNet and SFace instead (11 MB; MIT and Apache-2.0), and groups the faces
+/// in the current album for /faces. The measurements of faces never leave this computer, and only members give names to
+/// faces.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype index --yes
@@ -31,13 +34,13 @@ pub struct Arguments {
     /// Take the model's files from this folder instead of downloading them
     #[arg(long, value_name = "DIR")]
     pub models: Option<OsString>,
-    /// Delete the model from this machine; what is indexed stays, for /similar and for members
+    /// Delete the model from this computer; the index is kept, for /similar and for other members
     #[arg(long, conflicts_with = "models")]
     pub remove_model: bool,
     /// Look for faces in this album, now and from now on
     #[arg(long)]
     pub faces: bool,
-    /// Stop looking for faces in this album, and delete what was measured; names stay
+    /// Stop looking for faces in this album, and delete their measurements; names are kept
     #[arg(long, requires = "faces", conflicts_with_all = ["models", "remove_model"])]
     pub off: bool,
 }

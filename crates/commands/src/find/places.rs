@@ -9,8 +9,9 @@ use crate::selection::entries::heads;
 
 /// List the towns where photos were taken
 ///
-/// From the positions in the files, without a network. Photos that were added with --strip-gps have none. A photo with its
-/// RAW, its film and its versions counts once. Far from any town the region is named.
+/// The towns are looked up from the GPS locations in the files, without using the network. Photos that were added with
+/// --strip-gps have no location. A photo counts once, together with its RAW file, its Live Photo video and its versions.
+/// For a location that is far from any town, the region is shown.
 ///
 /// The data is from GeoNames (CC BY 4.0), Natural Earth and the OpenStreetMap contributors (ODbL).
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]

@@ -8,8 +8,8 @@ use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Find images that are similar to a given image
 ///
-/// The most similar come first. The image's own versions, RAW and film are left out. It needs /index, here or on the
-/// machine of another member. For the same photo twice there is /duplicates.
+/// The most similar images come first. The image's own versions, RAW file and Live Photo video are not listed. You or
+/// another member must have run /index first. To find copies of the same photo, use /duplicates.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype similar sunset.jpg --json
@@ -21,7 +21,7 @@ pub struct Similar {
     /// Name of the image
     #[arg(value_name = "NAME")]
     pub image: String,
-    /// Show less similar ones too
+    /// Also list less similar images
     #[arg(long)]
     pub more: bool,
     #[command(flatten)]

@@ -25,33 +25,36 @@ pub(crate) const GUEST_COMMENTS_MAX: u32 = 10_000;
 
 /// Create a link at which guests can view the album in a browser
 ///
-/// Guests install nothing and need no account. They see the photos with their names, dates, captions, tags and mean
-/// stars, but no places, no members and none of their comments. The link works while a calotype runs on this machine: in the local network,
-/// or from anywhere after /guestProxy. It needs the role contributor, and ends if you lose that. All members see that it exists.
+/// Guests install nothing and need no account. They see the photos with their names, dates, captions, tags and average
+/// ratings. They do not see locations, members or the members' comments.
+///
+/// The link works while calotype is running on this computer. It works in the local network, or from anywhere if you have
+/// set up /guestProxy. You need the role contributor, and the link ends if you lose that role. All members can see that the
+/// link exists.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype guest-link --label grandma --for 30d
   /guestLink --add --originals")]
 pub struct Arguments {
-    /// How long the link works, a year at most
+    /// How long the link works, up to one year
     #[arg(long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration)]
     pub lasts: Duration,
-    /// Guests may add photos and films; members see them under the label
+    /// Let guests add photos and videos, which members see under the link's label
     #[arg(long)]
     pub add: bool,
-    /// How much they may send altogether (default: 10GB)
+    /// How much guests may upload in total (default: 10GB)
     #[arg(long, value_name = "SIZE", requires = "add", value_parser = parse_size)]
     pub up_to: Option<u64>,
-    /// Guests may download originals, which may tell where they were taken, and are not cropped
+    /// Let guests download originals, which are not cropped and may reveal where they were taken
     #[arg(long)]
     pub originals: bool,
-    /// Guests see who is named in the photos, and originals keep names and keywords
+    /// Show guests the names of the people in the photos, and keep names and keywords in the originals
     #[arg(long)]
     pub names: bool,
-    /// Guests may comment and give hearts, under a name that they type
+    /// Let guests comment and give hearts, under a name that they type
     #[arg(long, alias = "comments")]
     pub comment: bool,
-    /// Whom the link is for
+    /// Who the link is for
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
 }

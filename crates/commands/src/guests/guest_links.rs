@@ -8,8 +8,8 @@ use crate::tv::TvEntry;
 
 /// List this computer's guest links, or end one
 ///
-/// The links of all albums, or of the one that --album names. Guests of a link that is ended lose the album at once, but keep
-/// what they have downloaded. TVs are listed and ended in the same way.
+/// Lists the links of all albums, or of the album that you give with --album. When you end a link, its guests lose access
+/// immediately, but keep what they have downloaded. TVs are listed and ended in the same way.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype guest-links --json
@@ -17,7 +17,7 @@ use crate::tv::TvEntry;
 pub struct GuestLinks {
     #[arg(skip)]
     pub album: Option<String>,
-    /// End the link with this id, or `all` that would be listed
+    /// End the link with this id; `all` ends every link that would be listed
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
 }

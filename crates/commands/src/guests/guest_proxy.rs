@@ -8,10 +8,12 @@ const URL_BYTES_MAX: usize = 256;
 
 /// Serve guest links through a reverse proxy, such as nginx
 ///
-/// New guest links then begin with URL. The proxy runs on this machine, and passes requests on to a port of 127.0.0.1 that
-/// serves only guests, with --phones the apps of phones, and with --browsers paired phones. The other people of a household
-/// get the same under URL/NAME. Without arguments, shows what is set. docs/how-to/guests.md has the lines for nginx, and
-/// docs/how-to/phone.md those for Caddy.
+/// New guest links then begin with URL. The proxy must run on this computer, and forward requests to a port of 127.0.0.1.
+/// That port serves only guests, unless you add --phones for the apps of phones, or --browsers for paired phones. The other
+/// people in a household get the same access under URL/NAME.
+///
+/// Without arguments, the command shows the current settings. docs/how-to/guests.md has the configuration for nginx, and
+/// docs/how-to/phone.md has the one for Caddy.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype guest-proxy https://photos.example.org --port 8490
@@ -22,15 +24,15 @@ pub struct GuestProxy {
     /// The port that the proxy connects to (default: the last one, or a free one)
     #[arg(long, value_name = "PORT", requires = "url")]
     pub port: Option<u16>,
-    /// Let the apps of phones through it too: /connect phone then gives them this address
+    /// Also serve the apps of phones through the proxy; /connect phone then gives them its address
     #[arg(long, requires = "url")]
     #[serde(default)]
     pub phones: bool,
-    /// Let paired phones through it too: they see, add and comment, but delete nothing and invite nobody
+    /// Also serve paired phones through the proxy; they can view, add and comment, but cannot delete or invite
     #[arg(long, requires = "url")]
     #[serde(default)]
     pub browsers: bool,
-    /// Use no proxy any more, and end the links and connections that lead through it
+    /// Stop using the proxy, and end the links and connections that go through it
     #[arg(long, conflicts_with = "url")]
     pub off: bool,
 }

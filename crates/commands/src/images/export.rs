@@ -56,7 +56,7 @@ use crate::selection::select::{SelectFlags, StackFlags};
   calotype export ~/prints --shown --tag print
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
-  calotype export --web /media/stick/trip --taken 2024
+  calotype export --web /media/usb/trip --taken 2024
   /export ~/trip-backup")]
 pub struct Arguments {
     /// Folder to export to

@@ -8,9 +8,12 @@ use crate::selection::select::{SelectFlags, SelectedImages, StackFlags, stack_re
 
 /// List the images with their date and average rating
 ///
-/// The oldest images come first. If two images have the same name, the second is shown as NAME~1a2b3c. The prompt shows one
-/// page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW file, its Live Photo
-/// video and its versions.
+/// The oldest images come first. If two images have the same name, the second is shown as NAME~1a2b3c. At the prompt, a
+/// command that changes something refuses the plain name if several images share it, and lists them for you to choose from.
+/// In the shell and in scripts, the plain name means the first image.
+///
+/// The prompt shows one page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW
+/// file, its Live Photo video and its versions.
 ///
 /// --sort lists the best rating or the largest file first, names and members from A to Z, and dates from oldest to newest.
 /// Images without a rating or without a date come last, even with --reverse.

@@ -13,8 +13,9 @@ const LINES_PER_IMAGE: usize = 6;
 
 /// Show the members, and all metadata of each image
 ///
-/// Size, kind, who added it and when, when, where and with which camera it was taken, rating, caption, tags, comments, and
-/// what a version was made of. /help getImages explains the flags that select images.
+/// For each image, the command shows its size and format, and who added it and when. It shows when, where and with which
+/// camera the image was taken, and its rating, caption, tags and comments. For a version, it also shows the source. /help
+/// getImages explains the flags that select images.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype get-metadata --json

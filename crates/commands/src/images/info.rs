@@ -22,9 +22,10 @@ const SEARCHED_BYTES: u64 = 1 << 20;
 
 /// Show an image's camera, date, place, captions, stars, versions
 ///
-/// It tells where date and place came from: the file, a sidecar, an export of Google or iCloud, or a member.
+/// The output says where the date and the location came from: the file, a sidecar, a Google or iCloud export, or a member.
 ///
-/// Lens and exposure are read from the original, if that is on this machine. Place and camera come from other members too.
+/// The lens and the exposure are read from the original, if it is on this computer. The location and the camera can also
+/// come from other members.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype info sunset.jpg --json

@@ -18,10 +18,12 @@ use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Save exact copies of images to a file or folder
 ///
-/// Choose several images by names, patterns such as 'IMG*', and the flags of get-images: they go into a folder. A
-/// folder that does not exist is made; for a single image end its path with a slash.
+/// You can select several images by name, with patterns such as 'IMG*', or with the flags of get-images. They are then
+/// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a
+/// slash.
 ///
-/// Into a folder a photo takes its RAW, its film and its versions along; with --json only if you add --stacks.
+/// When you save a photo to a folder, its RAW file, its Live Photo video and its versions are saved too. With --json, those
+/// files are included only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype save [OPTIONS] <NAME>... <PATH>")]
 #[command(after_help = "Example:
@@ -33,7 +35,7 @@ pub struct Arguments {
     // One argument: clap cannot tell the last of several words where a flag stands between them.
     #[arg(id = "words", value_names = ["NAME", "PATH"], num_args = 1.., required = true)]
     pub words: Vec<OsString>,
-    /// Replace files that are there
+    /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
     /// Which images.

@@ -19,21 +19,23 @@ const ADDED_FILES_SPACE: &str = "taken";
 
 /// Automatically add new photos from a folder, until stopped
 ///
-/// Pictures that are there already come first. A file is added when it has not changed for some seconds, so that it is
-/// complete. No picture is added twice, and one that was removed from the album stays removed, wherever its file moves.
-/// Folders of thumbnails and deleted files on storage boxes (@eaDir, #recycle) are skipped, and so are the exports and
-/// backups of calotype. The setting watch_folder does the same for calotype up.
+/// The pictures that are already in the folder are added first. A file is added once it has not changed for a few seconds,
+/// to make sure that it is complete. No picture is added twice. A picture that was removed from the album stays removed,
+/// even if its file is moved.
 ///
-/// The album is chosen once, at the start. Without --album it is the album that has the folder's files already, or else
-/// the current one.
+/// The folders in which a NAS keeps thumbnails and deleted files (@eaDir, #recycle) are skipped, and so are calotype's own
+/// exports and backups. To watch a folder while calotype up runs, use the setting watch_folder.
+///
+/// The album is chosen once, at the start. Without --album, it is the album that already has the folder's files, or
+/// otherwise the current album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch-folder ~/Pictures/phone --album trip
   /watchFolder ~/Pictures/phone")]
 pub struct Arguments {
-    /// Folder to watch, with the folders in it
+    /// Folder to watch, including its subfolders
     pub dir: OsString,
-    /// Remove the place where the photos were taken
+    /// Remove the GPS location from the photos
     #[arg(long)]
     pub strip_gps: bool,
 }

@@ -12,9 +12,11 @@ const NAMES_SHOWN: usize = 10;
 
 /// Delete the files that were set aside as possible last copies
 ///
-/// These are originals of which nobody proved a copy at a quit, your own photos that somebody else has purged, and answers that no
-/// album took; /storage shows them. They may be the last copies, so they stay until you delete them. Without --yes this names them,
-/// and deletes nothing.
+/// Three kinds of files are set aside: originals of which nobody proved a copy when you quit an album, your own photos that
+/// somebody else has purged, and visitors' answers that could not be added to an album. /storage shows them.
+///
+/// They may be the last copies, so they stay until you delete them. Without --yes, the command only lists the files, and
+/// deletes nothing.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype delete-set-aside trip --yes

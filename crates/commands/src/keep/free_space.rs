@@ -11,19 +11,22 @@ use crate::selection::select::SelectFlags;
 
 /// Free disk space: delete originals that are stored elsewhere
 ///
-/// The images stay in the album, with their previews; an original is fetched again when you need it. Each is deleted only after
-/// another machine has read its own copy and proved it, so that machine must be online. /storage copies 2 asks for two. Without
-/// names or flags: all of the album but the pinned ones. /pin brings originals back, and /storage keep all brings all.
+/// The images stay in the album with their previews, and an original is downloaded again when you need it. An original is
+/// deleted only after another computer has read its own copy and proved that it has it, so that computer must be online. To
+/// require two such computers, use /storage copies 2.
+///
+/// Without names or flags, the command frees all originals of the album that are not pinned. /pin downloads selected
+/// originals again, and /storage keep all downloads all of them.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(arg = AllAlbumsFlag::argument("Free originals in all albums; --limit counts in each"))]
 #[command(after_help = "Example:
   calotype free-space --sort size --limit 10
   calotype free-space --all-albums
-  /freeSpace film.mp4")]
+  /freeSpace video.mp4")]
 pub struct FreeSpace {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Names of images, or patterns; without any: all
+    /// Names of images, or patterns (default: all images)
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
     #[command(flatten)]

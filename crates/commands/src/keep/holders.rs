@@ -13,9 +13,12 @@ use crate::selection::select::SelectFlags;
 
 /// List which computers have a copy of each image
 ///
-/// A machine that is online tells when it gets or loses a file. For one that is off you see when it last confirmed its copies.
-/// Machines that were revoked, or whose users have left the album, do not count. Nor does what has been silent for 180 days.
-/// Homes on one computer count as one copy, and so does a vault on another disk.
+/// A computer that is online reports when it gets or loses a file. For a computer that is offline, you see when it last
+/// confirmed its copies.
+///
+/// A computer does not count if it was revoked, or if its user is no longer a member. A computer or vault with which there
+/// has been no contact for 180 days does not count either. Several homes on one computer count as one copy. A vault on
+/// another disk also counts as one copy.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype holders --copies 1
@@ -23,7 +26,7 @@ use crate::selection::select::SelectFlags;
 pub struct Holders {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Names of images, or patterns; without any: all
+    /// Names of images, or patterns (default: all images)
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
     #[command(flatten)]

@@ -6,8 +6,8 @@ use crate::selection::select::SelectFlags;
 
 /// Always keep these originals on this computer
 ///
-/// They are downloaded if they are not here, and are never freed: not in an album that keeps previews, not at the limit, not by
-/// /freeSpace. /unpin ends that.
+/// Originals that are not on this computer yet are downloaded. Pinned originals are never freed, even if the album keeps
+/// only previews, the storage limit is reached, or you run /freeSpace. To allow freeing them again, use /unpin.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype pin --min-rating 4

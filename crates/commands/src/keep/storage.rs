@@ -16,10 +16,14 @@ const MEMBERS_SHOWN: usize = 6;
 
 /// Show what uses disk space, or set how much is kept
 ///
-/// "limit 20GB" (or none) is for all albums together: beyond it only previews are kept, and old originals that other machines have
-/// make room. "keep previews" keeps no originals of this album here, except pinned ones; "keep all" is the default. "copies 2" has
-/// an original freed only if two other machines have it. Originals are fetched when you need them, and a last copy always stays.
-/// "trust NAME" lets a vault of this album count as one of those copies; "distrust NAME" ends that.
+/// "limit 20GB" sets a limit for all albums together, and "limit none" removes it. Beyond the limit, only previews are
+/// kept, and old originals that other computers have are freed.
+///
+/// "keep previews" keeps no originals of this album on this computer, except pinned ones. "keep all" is the default.
+/// Originals are downloaded when you need them, and the last copy of an original is never deleted.
+///
+/// With "copies 2", an original is freed only if two other computers have it. "trust NAME" lets a vault of this album count
+/// as one of those copies, and "distrust NAME" reverts that.
 #[derive(Debug, Args)]
 #[command(arg = AllAlbumsFlag::argument("Keep or trust in all albums, later ones too"))]
 #[command(after_help = "Example:
@@ -32,22 +36,22 @@ pub struct Arguments {
     /// What to set
     #[arg(value_name = "limit|keep|copies|trust", requires = "value", ignore_case = true)]
     pub setting: Option<StorageSetting>,
-    /// A size or none; all or previews; a number; a vault
+    /// For limit, a size or none; for keep, all or previews; for copies, a number; otherwise the name of a vault
     #[arg(value_name = "VALUE", allow_negative_numbers = true)]
     pub value: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum StorageSetting {
-    /// The most room that this home may take
+    /// The most disk space that this home may use
     Limit,
     /// Whether this album's originals are kept
     Keep,
-    /// How many other machines must have what is freed
+    /// How many other computers must have an original before it is freed
     Copies,
-    /// A vault that counts as a copy
+    /// Count a vault as a copy
     Trust,
-    /// A vault that no longer does
+    /// Stop counting a vault as a copy
     Distrust,
 }
 

@@ -7,7 +7,7 @@ use crate::selection::select::SelectFlags;
 
 /// Allow pinned originals to be deleted to free disk space
 ///
-/// They are then kept like the other images of their album.
+/// The originals are then treated like those of the album's other images.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype unpin '*'

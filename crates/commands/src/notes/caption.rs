@@ -10,8 +10,9 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Set the caption of images
 ///
-/// An image has one caption, of at most 2,000 bytes, and every contributor may change it. If two members write one apart,
-/// the same one counts on all machines, and /info shows the other. NAME may be a pattern such as 'IMG*'.
+/// An image has one caption of up to 2,000 bytes, which every contributor can change. If two members write a caption
+/// concurrently, all computers show the same one of the two, and /info also shows the other. NAME can be a pattern such as
+/// 'IMG*'.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(override_usage = "calotype caption [OPTIONS] <NAME> <TEXT>...")]
 #[command(after_help = "Example:
@@ -24,7 +25,7 @@ pub struct Caption {
     /// Name of an image, or a pattern; then the caption
     #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required_unless_present = "clear")]
     pub words: Vec<String>,
-    /// Take the captions away
+    /// Remove the captions
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]

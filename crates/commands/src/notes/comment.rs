@@ -8,7 +8,8 @@ use crate::selection::select::SelectFlags;
 
 /// Add a comment to an image
 ///
-/// Every member may, viewers too. A comment has at most 2,000 bytes and stays with its image; /comments NAME shows them.
+/// Every member can comment, including viewers. A comment can have up to 2,000 bytes, and stays with its image. /comments
+/// NAME shows the comments on an image.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(override_usage = "calotype comment [OPTIONS] <NAME> <TEXT>...")]
 #[command(after_help = "Example:

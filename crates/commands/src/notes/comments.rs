@@ -8,7 +8,8 @@ use crate::selection::select::parse_count;
 
 /// Show the comments on an image
 ///
-/// The oldest first, each with its number. You may remove your own, a curator those of others too.
+/// The oldest comment comes first, and each comment has a number. You can remove your own comments. A curator can also
+/// remove those of other members.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype comments sunset.jpg --remove 2

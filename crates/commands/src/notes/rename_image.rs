@@ -12,9 +12,12 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Rename images
 ///
-/// An image keeps its ending, its author, its stars and its words. Several images get numbers, in the order of their
-/// dates: rome makes rome-1.jpg, rome-2.jpg; or put # where the number belongs, as in 2024-###. Members with an older
-/// calotype go on seeing the old name. A photo and its RAW or film are renamed together, and get one number.
+/// An image keeps its file extension, author, ratings, caption, tags and comments. Members with an older version of
+/// calotype still see the old name.
+///
+/// If you rename several images, they are numbered in the order of their dates: the name rome gives rome-1.jpg, rome-2.jpg
+/// and so on. To choose where the number goes, put # there, as in 2024-###. A photo is renamed together with its RAW file
+/// or Live Photo video, and they get the same number.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype rename-image [OPTIONS] <NAME>... <NEW>")]
 #[command(after_help = "Example:

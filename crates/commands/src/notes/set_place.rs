@@ -15,8 +15,11 @@ const NAMED_MAX: usize = 4;
 
 /// Set the location at which photos were taken
 ///
-/// Of several places with one name the largest is taken; add the state or the country for another. No network is asked.
-/// All members see the place, and no guest does. The files stay as they are; export --sidecars writes it beside them.
+/// If several places have the same name, the largest is chosen. To choose another, add the state or the country. The place
+/// is looked up without using the network.
+///
+/// All members see the location, but guests do not. The files do not change. export --sidecars writes the location to
+/// sidecar files.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(group = clap::ArgGroup::new("change").required(true).args(["to", "clear"]))]
 #[command(after_help = "Example:
@@ -32,7 +35,7 @@ pub struct SetPlace {
     /// A town, a region or a country; or latitude and longitude
     #[arg(long, value_name = "PLACE", allow_hyphen_values = true)]
     pub to: Option<String>,
-    /// Go back to the places that the files have
+    /// Use the locations that are stored in the files again
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]

@@ -12,11 +12,13 @@ use crate::selection::select::{RatingFlag, SelectFlags};
 
 /// Show a version in place of its original, or the original again
 ///
-/// All members and guests then see it in the gallery. No file changes, and stars, comments and the caption stay with the
-/// photo. If the version is removed, members see the original; guests and links only once it is chosen.
+/// All members and guests then see the chosen picture in the gallery. No file changes, and the ratings, comments and
+/// caption stay with the photo. If the version is removed, members see the original again. Guests and links get the
+/// original only after somebody has chosen it.
 ///
-/// If the named picture shows something that the present edit crops or hides, you are asked first. With --yes, --json or
-/// without a terminal, the reply says so instead. A pattern or flags skip such photos, and name them.
+/// If the picture that you name shows something that the current edit crops or hides, the command asks you first. With
+/// --yes, with --json or without a terminal, the output mentions it instead. If you select photos with a pattern or with
+/// flags, such photos are skipped and listed in the output.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype set-top --filter enhance
@@ -24,7 +26,7 @@ use crate::selection::select::{RatingFlag, SelectFlags};
 pub struct SetTop {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Names of versions or originals, or patterns; one of each stack
+    /// Names of versions or originals, or patterns; one image of each stack
     #[arg(value_name = "NAME")]
     pub names: Vec<String>,
     #[command(flatten)]

@@ -11,8 +11,8 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Add a tag to images
 ///
-/// A tag has at most 200 bytes; one with spaces needs quotes. Capital and small letters are the same. /tags lists the
-/// tags, --tag TAG selects by one, /untag takes one off.
+/// A tag can have up to 200 bytes, and needs quotes if it contains spaces. Tags are not case-sensitive. /tags lists the
+/// tags, --tag TAG selects the images that have a tag, and /untag removes a tag.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype tag \"Summer in Rome\" --taken 2024-07

@@ -10,9 +10,10 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Rotate images without changing their files
 ///
-/// 90 or right turns clockwise, -90 or left the other way, from where the image stands now. No second image is made:
-/// all members see it turned, and export --sidecars writes the turn beside the file. 0 keeps the present turn, if
-/// somebody has turned it otherwise meanwhile.
+/// 90 or right rotates clockwise, and -90 or left rotates anticlockwise, starting from the image's current rotation. No
+/// second image is created. All members see the image rotated, and export --sidecars writes the rotation to a sidecar file.
+///
+/// If another member has concurrently rotated the image differently, 0 confirms the current rotation.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype turn [OPTIONS] <NAME>... <DEGREES>")]
 #[command(after_help = "Example:

@@ -12,7 +12,7 @@ use crate::selection::select::{NoStacksFlag, SelectFlags};
 
 /// Remove a tag from images
 ///
-/// If another member puts the tag on meanwhile, it stays.
+/// If another member adds the tag concurrently, the tag stays.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype untag beach '*'

@@ -8,8 +8,8 @@ const LOOKUP_WAIT: Duration = Duration::from_secs(5);
 
 /// Add somebody who already has an account to the album
 ///
-/// They are told, and enter with /enterAlbum. For somebody without an account /invite makes a code. /members shows who
-/// has which role, /setRole changes it.
+/// The new member is notified, and can open the album with /enterAlbum. For somebody without an account, create a code with
+/// /invite. /members shows each member's role, and /setRole changes it.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype add-user bob
@@ -19,7 +19,7 @@ pub struct AddUser {
     pub album: Option<String>,
     /// Account name
     pub user: String,
-    /// What they may do (default: contributor)
+    /// Role of the new member (default: contributor)
     #[arg(long, value_name = "ROLE")]
     #[serde(default)]
     pub role: Option<GivenRole>,

@@ -7,11 +7,11 @@ use crate::selection::select::parse_count;
 
 /// Show the latest chat messages, or remove one of yours
 ///
-/// The oldest stands first. Times are by the clock of whoever wrote the line. An answer never stands above what it
-/// answers, even if a clock is wrong. At the prompt you see as many lines as fit.
+/// The oldest message comes first. Times come from the clock of each message's author. A reply is never listed above the
+/// message that it answers, even if a clock is wrong. The prompt shows as many messages as fit on the screen.
 ///
-/// A removed line leaves the chat of all members. They may have read it, and it stays in the album's history on their
-/// disks.
+/// A removed message disappears from the chat of all members. They may already have read it, and it remains in the album's
+/// history on their disks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype chat --limit 20
@@ -20,13 +20,13 @@ use crate::selection::select::parse_count;
   /chat --remove
   /chat")]
 pub struct Arguments {
-    /// Show at most N lines (default: all; at the prompt: a page), or remove so many
+    /// Show at most N messages (default: all; at the prompt: a page); with --remove, how many to remove
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
-    /// Only lines since then: 2026-01-31, today, yesterday, 3d
+    /// Only messages since this time: 2026-01-31, today, yesterday, 3d
     #[arg(long, value_name = "WHEN", value_parser = when::parse_since)]
     pub since: Option<u64>,
-    /// Remove your last line, or your last one with these words
+    /// Remove your last message, or your last message that contains this text
     #[arg(long, value_name = "TEXT", num_args = 0.., conflicts_with = "since")]
     pub remove: Option<Vec<String>>,
 }

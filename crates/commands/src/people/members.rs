@@ -8,7 +8,7 @@ const DATE_COLUMNS: usize = 10;
 
 /// List members: their role, who added them and when, who is online
 ///
-/// Also tells how many images each of them has added.
+/// The list also shows how many images each member has added.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype members

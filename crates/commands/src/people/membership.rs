@@ -19,11 +19,11 @@ use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum GivenRole {
-    /// See, rate and chat
+    /// View, rate and chat
     Viewer,
-    /// Also add and filter images, and remove one's own
+    /// Also add and filter images, and remove their own
     Contributor,
-    /// Also remove others' images, let people in and remove them
+    /// Also remove other members' images, and add and remove members
     Curator,
 }
 

@@ -6,9 +6,11 @@ use crate::prelude::*;
 
 /// Remove a member from the album
 ///
-/// What they added so far stays, if it has arrived here; what they add from now on does not count. They keep their own
-/// copies. Images that only they have are named; on a terminal you can fetch these first. The reply says which of the members'
-/// computers have not heard of the removal yet.
+/// What the member has added so far stays in the album, if it has already reached this computer. What they add from now on
+/// has no effect. They keep their own copies.
+///
+/// The command lists the images that only this member has, and in a terminal you can download them first. The output also
+/// lists the members' computers that have not learned of the removal yet.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype remove-user bob

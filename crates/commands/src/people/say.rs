@@ -7,14 +7,14 @@ use crate::prelude::*;
 
 /// Send a chat message to all members
 ///
-/// At the prompt and in a script any line without a slash does the same, unless it looks like a command.
-/// Words that begin with a hyphen come after --. /chat --remove takes a line back.
+/// At the prompt and in a script, any line without a slash is also sent as a chat message, unless it looks like a command.
+/// Put -- before words that begin with a hyphen. To remove a message, use /chat --remove.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype say \"who took this?\"
   /say who took this?")]
 pub struct Arguments {
-    /// What to say
+    /// Text of the message
     #[arg(required = true, value_name = "TEXT")]
     pub text: Vec<String>,
 }

@@ -13,9 +13,11 @@ pub(crate) const OWNER: &str = "owner";
 
 /// Change a member's role
 ///
-/// What they did so far stays. After a step down, changes that had not arrived here yet and go beyond the new role are
-/// put on hold. The role owner hands the album over, and asks for your password. It takes effect when that member types
-/// /continueAlbum; until then your own name takes it back.
+/// The member's earlier changes stay. If you lower the role, any of their changes that have not reached this computer yet,
+/// and that the new role does not allow, are put on hold.
+///
+/// The role owner hands the album over, and the command then asks for your password. The handover takes effect when that
+/// member runs /continueAlbum. Until then, you can cancel it by giving the role owner to yourself.
 #[derive(Args)]
 #[command(after_help = "Example:
   calotype set-role bob viewer
@@ -25,7 +27,7 @@ pub(crate) const OWNER: &str = "owner";
 struct Arguments {
     /// A member's name
     user: String,
-    /// What they may do from now on
+    /// The member's new role
     role: GivenRole,
 }
 

@@ -18,8 +18,9 @@ const WORDS_PER_LINE: usize = 6;
 
 /// Confirm somebody's identity by comparing safety words
 ///
-/// Both of you type it, each with the other's name, and read the words to each other, on the phone or in person. If
-/// they are the same, nobody poses as one of you: say so with --yes, and /members shows it.
+/// Both of you run this command, each with the other's name, and read the words to each other on the phone or in person. If
+/// the words are the same, nobody is impersonating either of you. Confirm this with --yes, and /members then shows the
+/// member as verified.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype verify-user bob
@@ -30,7 +31,7 @@ pub struct VerifyUser {
     /// The words were compared, and are the same (--yes).
     #[arg(skip)]
     pub confirm: bool,
-    /// Accept that the name belongs to another key now, because you know that it is right
+    /// Accept that this name now belongs to a different key; use it only if you know that the new key is correct
     #[arg(long)]
     pub accept_new_key: bool,
 }

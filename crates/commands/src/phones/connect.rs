@@ -20,14 +20,15 @@ const PHONE_ALBUMS_MAX: usize = 64;
 
 /// Upload a phone's photos automatically, or show albums as folders
 ///
-/// `phone` shows a QR code for the free Nextcloud app, and an address, a name and a password for any other WebDAV app. What
-/// the phone sends goes into the private album of the last phone, at first "camera", or into the one that --album names.
-/// Nothing that you do here changes or deletes anything on the phone. docs/how-to/phone.md has the steps for Android and iPhone.
+/// `phone` shows a QR code for the free Nextcloud app, and an address, a user name and a password for any other WebDAV app.
+/// The phone's uploads go into the album that you give with --album. Otherwise they go into the same private album as those
+/// of the previous phone, which at first is the album "camera". Nothing that you do in calotype changes or deletes anything
+/// on the phone. docs/how-to/phone.md has the steps for Android and iPhone.
 ///
-/// `folder` prints an address under which a file manager of this machine shows all albums by year and month, read-only. With
-/// --album, what you put beside the folder Albums is added to that album.
+/// `folder` prints an address at which a file manager on this computer shows all albums, read-only and sorted by year and
+/// month. With --album, files that you put next to the folder Albums are added to that album.
 ///
-/// Both work while a calotype runs on this machine. The password and the folder's address are shown only once.
+/// Both work while calotype is running on this computer. The password and the folder's address are shown only once.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype connect phone --label pixel
@@ -40,13 +41,13 @@ pub struct Arguments {
     /// A note for yourself, such as which phone it is
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-    /// The phone may also read all albums, in the folder Albums
+    /// Also let the phone read all albums, in the folder Albums
     #[arg(long)]
     pub see: bool,
-    /// Put this machine's address into the code, for a phone that does not find its .local name
+    /// Put this computer's IP address into the QR code, for a phone that cannot resolve .local names
     #[arg(long)]
     pub by_address: bool,
-    /// Give this connection a new password and today's address; it keeps its files, so nothing is sent again
+    /// Give this connection a new password and the current address; it keeps its files, so nothing is uploaded again
     #[arg(long, value_name = "ID", conflicts_with_all = ["label", "see"])]
     pub renew: Option<String>,
 }

@@ -12,8 +12,8 @@ use crate::prelude::*;
 
 /// List the connected phones and folders, or end a connection
 ///
-/// Shows when the last file of each came, how many have come, and which were refused. Ending one deletes no photo, here or
-/// on the phone.
+/// For each connection, the list shows when the last file arrived, how many files have arrived, and which were refused.
+/// Ending a connection deletes no photos, either on this computer or on the phone.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype connections

@@ -35,40 +35,40 @@ static CHANGING: Mutex<()> = Mutex::const_new(());
 #[derive(Debug, Default, PartialEq, Args)]
 #[command(next_help_heading = "Changing a link")]
 pub(crate) struct ChangeFlags {
-    /// Change the link with this id; what no flag names stays as it is
+    /// Change the link with this id; settings for which you give no flag stay as they are
     #[arg(long, value_name = "ID", conflicts_with_all = ["end", "update", "resend", "view"])]
     change: Option<String>,
-    /// Drop its selection; other flags then make a new one
+    /// Remove the link's selection of photos; selection flags then make a new one
     #[arg(long, requires = "change")]
     all_photos: bool,
-    /// Give it a new password, and with that a new address and id
+    /// Give the link a new password, which also gives it a new address and id
     #[arg(long, requires = "change", conflicts_with = "no_password")]
     password: bool,
-    /// Take its password off, which also gives it a new address and id
+    /// Remove the link's password, which also gives it a new address and id
     #[arg(long, requires = "change")]
     no_password: bool,
-    /// Visitors may download originals, which may tell where they were taken
+    /// Let visitors download originals, which may reveal where they were taken
     #[arg(long, requires = "change", conflicts_with = "no_originals")]
     originals: bool,
-    /// Delete its originals from the web space
+    /// Delete the link's originals from the web space
     #[arg(long, requires = "change")]
     no_originals: bool,
-    /// Visitors see who is named in the photos, and originals keep names and keywords
+    /// Show visitors the names of the people in the photos, and keep names and keywords in the originals
     #[arg(long, requires = "change", conflicts_with = "no_names")]
     names: bool,
-    /// Take those names out again
+    /// Stop showing those names, and remove them from the originals
     #[arg(long, requires = "change")]
     no_names: bool,
-    /// Delete it after this time, counted from now
+    /// Delete the link after this time, counted from now
     #[arg(long = "for", value_name = "TIME", value_parser = when::parse_duration, requires = "change")]
     lasts: Option<Duration>,
-    /// Keep it until it is ended
+    /// Keep the link until it is ended
     #[arg(long, requires = "change", conflicts_with = "lasts")]
     forever: bool,
-    /// Its new label; an empty one takes it off
+    /// New label of the link; an empty text removes the label
     #[arg(long, value_name = "TEXT", requires = "change")]
     label: Option<String>,
-    /// Only say what visitors would gain and lose
+    /// Only show what visitors would gain and lose
     #[arg(long, requires = "change")]
     dry_run: bool,
     #[command(flatten)]

@@ -19,8 +19,9 @@ use crate::selection::select::SelectFlags;
 
 /// List the published links and their state, or change or end one
 ///
-/// The links of all albums, or of the one that --album names. Of those that other machines keep, also for guests, only the maker and
-/// the host are known. A curator can end these too: they work until that machine hears of it, and are listed until it confirms.
+/// Lists the links of all albums, or of the album that you give with --album. For links that other computers maintain,
+/// including their guest links, only the creator and the host are known. A curator can end those links too. Such a link
+/// keeps working until the other computer learns that it was ended, and is listed until that computer confirms it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype published --change 3f2a9c1b --tag best --no-originals
@@ -39,17 +40,18 @@ pub struct Arguments {
 pub struct Publications {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Take answers in, send what the web space lacks or has lost, and try each link
+    /// Import visitors' answers, upload what the web space lacks or has lost, and test each link
     #[arg(long, conflicts_with = "end")]
     pub update: bool,
-    /// Send all of the link with this id again, to a web space that has lost its folder
+    /// Upload all files of the link with this id again, if the web space has lost its folder
     #[arg(long, value_name = "ID", conflicts_with_all = ["end", "update"])]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resend: Option<String>,
-    /// Delete the photos of the link with this id, or of `all` of this machine that would be listed
+    /// End the link with this id and delete its photos from the web space; `all` ends every link of this computer that
+    /// would be listed
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
-    /// Give the link up even if its files cannot be deleted, or its machine does not confirm
+    /// Forget the link even if its files cannot be deleted, or its computer does not confirm
     #[arg(long, requires = "end")]
     pub forget: bool,
 }

@@ -30,20 +30,22 @@ const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
 
 /// Publish an encrypted copy of the album on the web, with a link
 ///
-/// The link opens anywhere, also while all computers are off. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a
-/// folder that is served or uploaded by something else. The web space sees only ciphertext: the key is in the link. Without
-/// PLACE it goes to the web space that was used last, which /webSpace shows.
+/// The link works from anywhere, even while all members' computers are off. PLACE is s3://BUCKET/FOLDER, the address of a
+/// WebDAV share, or a folder that another program serves or uploads. The web space sees only encrypted data, because the
+/// key is part of the link. Without PLACE, the command uses the web space that you used last, which /webSpace shows.
 ///
-/// Visitors see photos and films with names, dates and captions, and the album's description, but no places, tags, comments, people or members. While
-/// calotype runs on this machine, the link follows the album. It needs the role contributor, and all members see that it exists.
+/// Visitors see the album's description, and the photos and videos with their names, dates and captions. They do not see
+/// locations, tags, comments, people or members. While calotype is running on this computer, it keeps the link up to date
+/// with the album. You need the role contributor, and all members can see that the link exists.
 ///
-/// With --add and --comment visitors can answer. The web space has to be set up for that: see docs/how-to/answers.md.
+/// With --add and --comment, visitors can send photos and comments. The web space must be set up for this: see
+/// docs/how-to/answers.md.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype publish s3://family/web --url https://family.s3.amazonaws.com/web
   /publish --tag best --password")]
 pub struct Arguments {
-    /// A folder, s3://BUCKET/FOLDER, or the address of a share
+    /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
     #[arg(value_name = "PLACE", requires = "url")]
     pub space: Option<String>,
     /// The https:// address at which browsers find PLACE
@@ -55,19 +57,19 @@ pub struct Arguments {
     /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
     #[arg(long, value_name = "FILE", requires = "space")]
     pub secret_file: Option<PathBuf>,
-    /// Visitors need a password too: it is asked for, or read by --password-file
+    /// Also require a password from visitors; the command asks for it, or reads it with --password-file
     #[arg(long)]
     pub password: bool,
-    /// Visitors may download originals, which may tell where they were taken
+    /// Let visitors download originals, which may reveal where they were taken
     #[arg(long)]
     pub originals: bool,
-    /// Visitors see who is named in the photos, and originals keep names and keywords
+    /// Show visitors the names of the people in the photos, and keep names and keywords in the originals
     #[arg(long)]
     pub names: bool,
-    /// Delete it after this time, as soon as calotype runs
+    /// Delete the link after this time, or as soon after it as calotype is running
     #[arg(long = "for", value_name = "TIME", value_parser = when::parse_duration)]
     pub lasts: Option<Duration>,
-    /// A note for yourself, such as whom the link is for
+    /// A note for yourself, such as who the link is for
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
     #[command(flatten)]

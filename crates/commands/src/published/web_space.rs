@@ -19,14 +19,15 @@ use crate::vaults::PlaceFlags;
 
 /// Show, test or change the web space to which albums are published
 ///
-/// With PLACE, a small file is written there, fetched from --url and deleted; then the web space is remembered. Its secret stays on
-/// this machine, and is never shown. docs/how-to/web-space.md has the steps for each provider.
+/// With PLACE, the command writes a small file there, downloads it from --url and deletes it. It then remembers the web
+/// space. The credentials stay on this computer, and are never shown. docs/how-to/web-space.md has the steps for each
+/// provider.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype web-space s3://family --url https://family.s3.amazonaws.com
   /webSpace --test")]
 pub struct Arguments {
-    /// A folder, s3://BUCKET/FOLDER, or the address of a share
+    /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
     #[arg(requires = "url")]
     pub place: Option<String>,
     /// The https:// address at which browsers find PLACE
@@ -34,13 +35,13 @@ pub struct Arguments {
     pub url: Option<String>,
     #[command(flatten)]
     pub flags: PlaceFlags,
-    /// Only try PLACE, or the remembered web space
+    /// Only test PLACE, or the remembered web space
     #[arg(long)]
     pub test: bool,
-    /// Forget it; the links that are there go on working
+    /// Forget the web space; the links that are published there keep working
     #[arg(long, conflicts_with_all = ["place", "test"])]
     pub forget: bool,
-    /// Try and remember the bucket's second key, which may only write answers: KEY:SECRET in FILE
+    /// Test and remember the bucket's second key, which may only write answers; FILE contains KEY:SECRET
     #[arg(long, value_name = "FILE", conflicts_with_all = ["place", "test", "forget"])]
     pub add_secret_file: Option<PathBuf>,
 }

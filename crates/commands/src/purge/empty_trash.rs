@@ -5,8 +5,9 @@ use crate::prelude::*;
 
 /// Permanently delete the images in the trash
 ///
-/// As /purge, for all that /trash lists: curators and the owner delete all of it, others what they first added. An image
-/// stays while the album has a version of it. Asks whether you are sure.
+/// Does the same as /purge, for the images that /trash lists. If you are a curator or the owner, all of them are deleted.
+/// Otherwise, only those that you were the first to add are deleted. An image stays in the trash while the album has a
+/// version of it. The command asks you to confirm.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype empty-trash --yes

@@ -33,12 +33,15 @@ const IN_ALBUM_SHOWN: usize = 20;
 
 /// Permanently delete images for all members
 ///
-/// They may be in the album or in the trash; their versions and previews go too. This machine deletes the files at once.
-/// The others hide them at once, and delete them after their setting purge_delay (7d); until then you and curators can
-/// call it back with /restore. You can purge what you first added; curators and the owner can purge all. Asks whether
-/// you are sure. If somebody else first added an image, it says whether a copy is set aside for them.
+/// The images can be in the album or in the trash. Their versions and previews are deleted too. This computer deletes the
+/// files immediately. Other computers hide them immediately, and delete them after their setting purge_delay (7d by
+/// default). Until then, you and the curators can cancel the purge with /restore.
 ///
-/// A photo takes its RAW or film along; with --yes only if you add --stacks.
+/// You can purge the images that you were the first to add. Curators and the owner can purge any image. The command asks
+/// you to confirm. If another member first added an image, the command says whether a copy is set aside for that member.
+///
+/// Purging a photo also purges its RAW file or Live Photo video. With --yes, those files are included only if you add
+/// --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype purge 'IMG_00*' --by bob --yes

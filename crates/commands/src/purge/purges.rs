@@ -23,8 +23,8 @@ const DEVICES_SHOWN: usize = 12;
 
 /// List permanent deletions, and which devices have confirmed them
 ///
-/// The newest first. A device confirms while it is connected with this one; what it said is remembered. Nobody can check
-/// that it tells the truth.
+/// The newest purge comes first. A device confirms a purge while it is connected to this one, and its confirmation is
+/// remembered. Nobody can check that a device has really deleted the files.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype purges --json
@@ -33,7 +33,8 @@ pub struct Arguments {
     /// Show at most N purges (default: 20)
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
-    /// Call back the purge with these first digits, while its delay lasts: your own, or as a curator any
+    /// Cancel the purge whose id begins with these digits, during the purge delay; only a curator can cancel another
+    /// member's purge
     #[arg(long, value_name = "DIGITS", conflicts_with = "limit")]
     pub call_back: Option<String>,
 }

@@ -17,11 +17,14 @@ use crate::selection::select::{SelectFlags, StackFlags};
 
 /// Restore images from the trash, for all members
 ///
-/// They come back as they were, with their ratings and the name of who first added them. You can restore what you added
-/// or removed; curators and the owner can restore all. Choose images by names, patterns such as 'IMG*', and the flags of
-/// get-images: all of them come back or none. The name of a purged image calls its purge back, while its delay lasts.
+/// The images are restored as they were, with their ratings and the name of the member who first added them. You can
+/// restore the images that you added or removed. Curators and the owner can restore any image.
 ///
-/// A photo brings back the RAW, the film and the versions that were removed with it; with --json only if you add --stacks.
+/// Select the images by name, with patterns such as 'IMG*', or with the flags of get-images. Either all selected images are
+/// restored or none. During the purge delay, giving the name of a purged image cancels its purge.
+///
+/// Restoring a photo also restores the RAW file, the Live Photo video and the versions that were removed with it. With
+/// --json, those files are included only if you add --stacks.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype restore sunset.jpg

@@ -11,8 +11,8 @@ use crate::selection::select::parse_count;
 
 /// List the images in the trash, which you can restore
 ///
-/// The last removed first. Nothing leaves the trash by itself, unless the album's owner lets it expire. /emptyTrash and
-/// /purge delete for good.
+/// The most recently removed image comes first. Nothing is deleted from the trash automatically, unless the album's owner
+/// has set --expire. /emptyTrash and /purge delete images permanently.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype trash --json
@@ -21,7 +21,8 @@ use crate::selection::select::parse_count;
 pub struct Arguments {
     #[command(flatten)]
     pub list: Trash,
-    /// As the owner: from now on purge what has been in the trash for TIME, such as 30d; never ends that
+    /// From now on, purge images that have been in the trash for TIME, such as 30d; never turns this off (only for the
+    /// owner)
     #[arg(long, value_name = "TIME", conflicts_with_all = ["limit", "offset"])]
     pub expire: Option<String>,
 }
@@ -43,7 +44,7 @@ pub struct Trash {
     /// Show at most N images (default: all; at the prompt: a page)
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
-    /// Leave out the first N
+    /// Skip the first N images
     #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
     #[serde(default)]
     pub offset: usize,

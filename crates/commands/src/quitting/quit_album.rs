@@ -16,10 +16,13 @@ const SYNC_MS: u64 = 3_000;
 
 /// End your membership, and delete the album from this computer
 ///
-/// This machine deletes the album with its trash, but for files that your other albums have too. What you added stays with the
-/// other members. An original is deleted only if one of them proves a copy now; the others are named, and set aside
-/// (see /storage). It asks whether you are sure; /undo cannot take it back. An owner can quit an album only after handing it over
-/// (/setRole) or after /deleteAlbum. /leaveAlbum only closes an album.
+/// The album and its trash are deleted from this computer, except for files that your other albums also have. The other
+/// members keep what you added. An original is deleted only if another member proves at that moment that they have a copy.
+/// The remaining originals are listed in the output and set aside (see /storage). The command asks you to confirm, and
+/// /undo cannot revert it.
+///
+/// An owner can quit an album only after handing it over with /setRole, or after /deleteAlbum. To close an album and remain
+/// a member, use /leaveAlbum.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype quit-album trip --yes

@@ -13,9 +13,9 @@ use crate::prelude::*;
 
 /// Keep calotype running in the background, also after a restart
 ///
-/// Your albums stay up to date and in reach, and invitations are answered, while no prompt is open. It uses systemd on
-/// Linux, launchd on macOS, and the start at login on Windows. Each home has a service of its own. On Linux and
-/// macOS it comes with a launcher that opens the gallery.
+/// With the service, your albums stay up to date and available, and invitations are answered, even while no prompt is open.
+/// It uses systemd on Linux and launchd on macOS. On Windows, it starts when you log in. Each home has its own service. On
+/// Linux and macOS, a launcher that opens the gallery is installed too.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype service install
@@ -30,11 +30,12 @@ pub struct Service {
 
 #[derive(Debug, Subcommand)]
 pub enum ServiceAction {
-    /// Start it now and from now on, with these flags; again, to change them or to restart it
+    /// Start the service now and automatically from now on, with these flags; run it again to change the flags or to
+    /// restart the service
     Install(NodeFlags),
-    /// Say whether it is installed, and whether it runs
+    /// Show whether the service is installed, and whether it is running
     Status,
-    /// Stop it for good; your albums stay
+    /// Stop the service permanently; your albums are kept
     #[command(alias = "uninstall")]
     Remove,
     /// What the system starts: wait until the home is free, then keep `up` running in it

@@ -20,9 +20,12 @@ const FOLLOW_WAIT: Duration = Duration::from_secs(3);
 
 /// Take over an album after a handover, or if its owner is gone
 ///
-/// Any member may. You get an album with the same members, photos, authors, stars and words; the former owner is a curator in it.
-/// If the owner has named you with /setRole, the members' computers follow by themselves. Otherwise each member says yes once,
-/// with /enterAlbum. Type it again to bring along what those who stayed behind have added since.
+/// Any member can take over an album. You get a new album with the same members, photos, authors, ratings, captions, tags
+/// and comments. The former owner is a curator in it.
+///
+/// If the owner has named you as the heir with /setRole, the members' computers switch to the new album automatically.
+/// Otherwise, each member agrees once, with /enterAlbum. Run this command again to bring over what has since been added by
+/// the members who stayed in the old album.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype continue-album --all-albums
@@ -31,10 +34,11 @@ const FOLLOW_WAIT: Duration = Duration::from_secs(3);
 pub struct ContinueAlbum {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Leave this member out; may be given several times
+    /// Leave this member out; can be given several times
     #[arg(long, value_name = "USER")]
     pub without: Vec<String>,
-    /// All albums that were handed over to you; if there are none, or with --album, all of that album's owner
+    /// Take over all albums that were handed over to you; if there are none, or with --album, all albums of that album's
+    /// owner
     #[arg(long)]
     pub all_albums: bool,
 }

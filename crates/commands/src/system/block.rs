@@ -5,7 +5,8 @@ use crate::system::blocked;
 
 /// Refuse connections with a member or a device
 ///
-/// They stay a member of your albums, but this machine exchanges nothing with them; /unblock ends that.
+/// A blocked member remains a member of your albums, but this computer exchanges nothing with them. To allow connections
+/// again, use /unblock.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype block bob

@@ -14,9 +14,11 @@ use crate::prelude::*;
 
 /// Run a central server: it helps members find each other and keeps no images
 ///
-/// It runs until Ctrl-C or SIGTERM. The ready file holds its address and pid; members name that address with --central
-/// HOST:PORT. If the server loses its key it starts with a new one, which everybody refuses until they type: calotype
-/// central trust WORDS. The program calotype-central is the same server.
+/// The server runs until it receives Ctrl-C or SIGTERM. The ready file contains its address and process id. Members give
+/// that address with --central HOST:PORT. The program calotype-central is the same server.
+///
+/// If the server loses its key, it starts with a new one. Each member's computer refuses the new key until that member runs
+/// calotype central trust WORDS.
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
@@ -47,7 +49,7 @@ pub enum CentralCommand {
     Trust(Trust),
     /// Show the six words of a central server's key, from its data folder
     Words {
-        /// Data folder [default: that of the embedded central]
+        /// Data folder [default: that of the embedded central server]
         #[arg(long, value_name = "DIR")]
         data: Option<PathBuf>,
     },
@@ -56,7 +58,8 @@ pub enum CentralCommand {
 /// The six words of a key, as typed.
 #[derive(Debug, Args)]
 pub struct Trust {
-    /// The six words that are shown on the server's machine (calotype central words); four letters of each are enough
+    /// The six words that calotype central words shows on the server's computer (the first four letters of each word are
+    /// enough)
     #[arg(required = true, value_name = "WORD")]
     words: Vec<String>,
 }
@@ -68,10 +71,11 @@ impl Trust {
     }
 }
 
-/// Say that the new key of the central server is right
+/// Confirm that the central server's new key is correct
 ///
-/// A central server that has lost its key has a new one, which is refused until you say that it is right. Ask whoever
-/// runs the server for the six words of the key. Nothing else has to be done; accounts come back by themselves.
+/// If a central server has lost its key, it has a new one, which calotype refuses until you confirm it. Ask the person who
+/// runs the server for the six words of the key. You need to do nothing else, because accounts are registered again
+/// automatically.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   /central trust legal winner thank year wave sausage")]

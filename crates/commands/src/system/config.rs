@@ -9,8 +9,9 @@ use crate::settings::SettingChange;
 
 /// Show or change the settings
 ///
-/// What a flag says counts first, then the environment, then the file config.toml, then the default. set and unset change
-/// one setting in that file, and keep your comments. A calotype that is running uses the change after a restart.
+/// A flag takes precedence over the environment, the environment over the file config.toml, and the file over the default.
+/// set and unset change one setting in that file, and keep your comments. If calotype is already running, the change takes
+/// effect after a restart.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype config show --origin
@@ -27,7 +28,7 @@ pub struct Config {
 enum ConfigCommand {
     /// Show the settings
     Show {
-        /// Tell where each value comes from
+        /// Show where each value comes from
         #[arg(long)]
         origin: bool,
     },
@@ -35,7 +36,7 @@ enum ConfigCommand {
     Set {
         /// Name of the setting, as config show lists it
         key: String,
-        /// Its new value; dht and central take several
+        /// New value of the setting; dht and central take several values
         #[arg(required = true)]
         value: Vec<String>,
     },

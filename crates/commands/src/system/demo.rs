@@ -9,18 +9,19 @@ use crate::extension::{ParsedLine, arguments_of};
 
 /// Play a story with several real peers, or the built-in demo
 ///
-/// The peers run on this computer, with their own central, in a temporary folder; your homes are not touched. Ends with
-/// 0 only if all went as expected. Without a story, three members go through conflicts, a crash and a cheat.
+/// The peers run on this computer in a temporary folder, with their own central server. Your homes are not touched. The
+/// exit code is 0 only if everything went as expected. Without a story, the demo shows how three members deal with
+/// conflicts, a crash and a member who cheats.
 ///
-/// A story is a text file like the one above. Each name before a > is a peer that has an account already, and types
-/// what follows as at the prompt. After each line the peers sync as far as they can. A line without a prompt is text
-/// that the reply above it must contain, which is also how to expect an error; ... stands for any text. # starts a
-/// comment. If a peer adds a photo that is not there, the story makes up a picture. In the end all peers are started
-/// and connected again, and must have the same albums and files.
+/// A story is a text file like the one above. Each name before a > is a peer that already has an account, and types the
+/// rest of the line as at the prompt. After each line, the peers sync as far as they can. A line without a prompt is text
+/// that the reply above it must contain, which is also how you expect an error. In such a line, ... stands for any text. A
+/// comment starts with #. If a peer adds a photo that does not exist, the story generates a picture. At the end, all peers
+/// are started and connected again, and must have the same albums and files.
 ///
-/// A story has five commands of its own. `/split alice bob | carol` lets peers reach only their own group, and `/heal`
-/// ends that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or
-/// `state` sets how the peer at the prompt sends its changes.
+/// A story has five commands of its own. `/split alice bob | carol` lets peers reach only their own group, and `/heal` ends
+/// that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or `state` sets
+/// how the peer at the prompt sends its changes.
 #[derive(Debug, Args)]
 #[command(args = arguments_of::<StoryFlags>())]
 #[command(after_help = "Example:

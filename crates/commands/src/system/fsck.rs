@@ -13,10 +13,11 @@ const SETTINGS_WARNING: &str = "settings may be lost: add your vaults again if `
 
 /// Check all stored files for damage, and set damaged files aside
 ///
-/// Damaged images are moved to the folder bad/, and fetched again from other members. calotype may be running meanwhile, but
-/// only if it is not, a damaged database is repaired, and files that no album lists are set aside. Ends with 0 if nothing was
-/// damaged, else with 1.
-/// In the first home of a household it checks the homes of all its people.
+/// Damaged images are moved to the folder bad/, and downloaded again from other members. The exit code is 0 if nothing was
+/// damaged, and 1 otherwise. In the first home of a household, the command checks the homes of all its people.
+///
+/// You can run the check while calotype is running. If calotype is not running, the command also repairs a damaged
+/// database, and sets aside files that belong to no album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype fsck

@@ -8,8 +8,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Stop all syncing until you go online again
 ///
-/// This peer then exchanges nothing with members, vaults or published links, also after a restart. You can go on editing, and
-/// so watch how changes that were made apart are merged. The central server, the gallery and your phones stay connected.
+/// This computer then exchanges nothing with members, vaults or published links, even after a restart. You can keep
+/// editing, and later watch how concurrent changes are merged. The central server, the gallery and your phones stay
+/// connected.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype offline

@@ -16,9 +16,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// List the other members' devices, and which are connected
 ///
-/// For devices that are linked, which means connected with this one: address, how long an answer takes, whether both
-/// have the same albums or how many changes are still to be received and sent, and the amount of data. For the others:
-/// when they were linked last. The last column is the version of calotype that a device runs.
+/// A device is linked if it is connected to this one. For a linked device, the list shows its address, its response time
+/// and the amount of data exchanged. It also shows whether both devices have the same albums, or how many changes are still
+/// to be received and sent. For any other device, it shows when the device was last linked. The last column is the version
+/// of calotype that the device runs.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype peers

@@ -39,11 +39,13 @@ const PUBLISH_WAIT: Duration = Duration::from_secs(60);
 
 /// Wait until online members have the same album and all its images
 ///
-/// calotype does this by itself all the time; the command only waits for it, and shows how far each member is. Ends with
-/// 0 when all have the same, with 7 when time ran out, and with 6 when no other member is online. In an album of
-/// more than 13 it waits for the few members that this machine is connected with, who pass all on. It also waits for the album's
-/// vaults; with one of those, nobody needs to be online. It also ends with 7 if a vault, a published link, a phone or a folder of
-/// any album needs attention, and says what to do.
+/// calotype syncs automatically all the time. This command only waits for that, and shows each member's progress. In an
+/// album with more than 13 members, it waits for the few members to which this computer is connected, and they pass
+/// everything on. It also waits for the album's vaults. If the album has a vault, no other member needs to be online.
+///
+/// The exit code is 0 when all have the same album and images, 7 if the time ran out, and 6 if no other member is online.
+/// It is also 7 if a vault, a published link, a phone or a folder of any album needs attention, and the output then says
+/// what to do.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype sync --timeout 10s
@@ -55,7 +57,7 @@ pub struct Sync {
     /// How long to wait
     #[arg(long = "timeout", value_name = "TIME", default_value = "30s", value_parser = parse_duration_ms)]
     pub timeout_ms: u64,
-    /// End as soon as all your images have reached other members, who pass them on by themselves
+    /// Finish as soon as all your images have reached other members, who pass them on automatically
     #[arg(long)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub one_copy: bool,

@@ -8,9 +8,11 @@ use crate::arguments::flags::NodeFlags;
 
 /// Run without a prompt, to keep your albums synced and available
 ///
-/// For a machine that is always on; `service install` has the system start it. It runs until Ctrl-C or SIGTERM, then ends with 0. A restart needs
-/// no password. The ready file is written when it has started: a JSON object with control, peer_address, pid, user and
-/// album.
+/// Use this command on a computer that is always on. To have the system start it, use `service install`. It runs until it
+/// receives Ctrl-C or SIGTERM, and the exit code is then 0. A restart needs no password.
+///
+/// Once calotype has started, it writes the ready file, which contains a JSON object with the keys control, peer_address,
+/// pid, user and album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype --home ~/attic up --user attic --password-file pw --register
@@ -19,10 +21,10 @@ pub struct Up {
     /// Account to use
     #[arg(long, value_name = "USER")]
     pub user: Option<String>,
-    /// Make the account if it is not there yet
+    /// Create the account if it does not exist yet
     #[arg(long, requires = "user")]
     pub register: bool,
-    /// Write a JSON object into this file when it has started
+    /// Write a JSON object to this file once calotype has started
     #[arg(long, value_name = "FILE")]
     pub ready_file: Option<PathBuf>,
     /// The node's own flags.

@@ -18,9 +18,11 @@ const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 /// Show this album on a television
 ///
-/// Without DIGITS, shows a short address. Open it in the TV's browser, which then shows six digits. With these, lets that TV
-/// see the album as guests do, but without originals. It works in the local network, by plain HTTP, while a calotype runs on this
-/// machine. /guestLinks lists and ends TVs. It needs the role contributor. All members see that a TV has the album.
+/// Without DIGITS, the command shows a short address. Open this address in the TV's browser, which then shows six digits.
+/// Run the command again with these digits to let the TV see the album as guests do, but without originals.
+///
+/// This works in the local network, over plain HTTP, while calotype is running on this computer. You need the role
+/// contributor, and all members can see that a TV has access. /guestLinks lists the TVs, and can end their access.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype tv
@@ -28,13 +30,13 @@ const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 pub struct Arguments {
     /// The six digits that the TV shows
     pub digits: Vec<String>,
-    /// How long the TV sees the album, a year at most
+    /// How long the TV can see the album, up to one year
     #[arg(
         long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration,
         requires = "digits"
     )]
     pub lasts: Duration,
-    /// Which TV it is
+    /// A name for the TV
     #[arg(long, value_name = "TEXT", requires = "digits")]
     pub label: Option<String>,
 }

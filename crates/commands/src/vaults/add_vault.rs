@@ -14,38 +14,40 @@ use crate::prelude::*;
 
 /// Keep encrypted copies of albums in a folder, S3 or WebDAV
 ///
-/// Your 24 recovery words bring albums back from a vault when all machines are lost. The storage sees only ciphertext. PLACE is a
-/// folder (on a stick, a NAS, or one that another program syncs), s3://BUCKET/FOLDER, or the address of a WebDAV share. Type the
-/// command again to change the credentials.
+/// If all your computers are lost, your 24 recovery words restore your albums from a vault. The storage sees only encrypted
+/// data. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a folder. The folder can be on a USB drive or a
+/// NAS, or be synced by another program. To change the credentials, run the command again.
 ///
-/// With --all-albums each album gets a folder there, later ones and those of your household too, and no other member is told of it.
+/// With --all-albums, each album gets its own folder in PLACE. This includes later albums, and those of your household. No
+/// other member is told about these vaults.
 ///
-/// Without it the vault is for this album, and members get each other's photos through it without being online together. If you
-/// are a curator, all members get the address and the credentials, and use a bucket or share by themselves. For a folder, an http
-/// address or one in a private network, each types this command too.
+/// Without --all-albums, the vault is for this album, and members receive each other's photos through it without being
+/// online at the same time. If you are a curator, all members receive the address and the credentials, and their computers
+/// use a bucket or a share automatically. For a folder, an http address or an address in a private network, each member
+/// must run this command too.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype add-vault /media/stick/photos --all-albums
+  calotype add-vault /media/usb/photos --all-albums
   calotype add-vault s3://family/trip --endpoint https://s3.example.org --secret-file key
   /addVault https://cloud.example.org/dav/trip --secret-file login --name cloud")]
 pub struct Arguments {
-    /// A folder, s3://BUCKET/FOLDER, or the address of a share
+    /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
     pub place: String,
-    /// Protect all albums, later ones too
+    /// Protect all albums, including later ones
     #[arg(long)]
     pub all_albums: bool,
-    /// Give this album's members the secret of a place that has all albums
+    /// Give this album's members the credentials of a location that has vaults for all your albums
     #[arg(long, conflicts_with = "all_albums")]
     pub share: bool,
-    /// What to call it (default: folder, s3 or webdav)
+    /// Name of the vault (default: folder, s3 or webdav)
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
     #[command(flatten)]
     pub flags: PlaceFlags,
-    /// Put no originals into it
+    /// Store no originals in the vault
     #[arg(long)]
     pub previews_only: bool,
-    /// Take --previews-only back
+    /// Store originals again, after --previews-only
     #[arg(long, conflicts_with = "previews_only")]
     pub with_originals: bool,
 }

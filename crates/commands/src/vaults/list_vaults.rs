@@ -15,9 +15,11 @@ const LOST_NAMED: usize = 5;
 
 /// List the album's vaults, what each lacks, and who has read it
 ///
-/// --check downloads all of each vault, and repairs what is missing or damaged. It fails as long as a photo is lost. --tidy deletes
-/// what a purge or a merge has replaced, so let a program that syncs the folder finish first. It also deletes leftovers of broken
-/// uploads that an earlier --tidy saw 30 days ago. It is refused while a log file cannot be read.
+/// --check downloads everything in each vault, and repairs what is missing or damaged. It fails as long as a photo is lost.
+///
+/// --tidy deletes the files that a purge or a merge has replaced. If another program syncs the vault's folder, let it
+/// finish first. --tidy also deletes the leftovers of interrupted uploads, if an earlier --tidy saw them at least 30 days
+/// ago. It is refused while one of the vault's log files cannot be read.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype vaults --all-albums --check
@@ -25,14 +27,14 @@ const LOST_NAMED: usize = 5;
 pub struct Vaults {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Those of all albums
+    /// List the vaults of all albums
     #[arg(long)]
     #[serde(default)]
     pub all_albums: bool,
-    /// Read everything back, and repair
+    /// Download and check everything, and repair any damage
     #[arg(long)]
     pub check: bool,
-    /// Delete files that are of no use
+    /// Delete files that are no longer needed
     #[arg(long)]
     pub tidy: bool,
     /// Whether to answer from memory, without asking the storage.

@@ -13,22 +13,23 @@ pub(super) const ONLY_THERE: &str = "; it has";
 
 /// Stop using a vault
 ///
-/// If you are a curator, it ends for all members; otherwise for this machine. Its files stay, and /addVault takes it up again.
-/// While it has the only copy of an original, this needs --yes.
-/// --delete asks whether you are sure. It is refused while the vault has an original that this machine has not, or a log file
-/// that this machine cannot read.
+/// If you are a curator, all members stop using the vault. Otherwise, only this computer does. The vault's files are kept,
+/// and /addVault starts using it again. If the vault has the only copy of an original, you must add --yes.
+///
+/// --delete asks you to confirm. It is refused if the vault has an original that this computer does not have, or a log file
+/// that this computer cannot read.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype remove-vault attic --delete
-  calotype remove-vault stick --all-albums
+  calotype remove-vault usb --all-albums
   /removeVault attic")]
 pub struct Arguments {
-    /// Its name, as /vaults shows it
+    /// Name of the vault, as /vaults shows it
     pub name: String,
-    /// Also delete its files
+    /// Also delete the vault's files
     #[arg(long)]
     pub delete: bool,
-    /// For all albums, if it was added with --all-albums
+    /// Stop using the vault for all albums, if it was added with --all-albums
     #[arg(long)]
     pub all_albums: bool,
 }

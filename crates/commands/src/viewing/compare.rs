@@ -18,13 +18,14 @@ const NAME_COLUMNS: usize = 32;
 
 /// Measure and show the differences between two images
 ///
-/// Draws both side by side, with the difference beside them, as bright as it can be. Without B a version is compared
-/// with the image that it was made of. If one image is larger and has the same proportions, it is made as small as the
-/// other first.
+/// Draws both images side by side, and next to them their difference, brightened as much as possible. Without B, a version
+/// is compared with its source. If one image is larger and has the same proportions, it is first scaled down to the size of
+/// the other.
 ///
-/// Two numbers tell how alike they are: PSNR in decibels (the more the better; infinite if nothing differs), of the
-/// red, green and blue samples; and SSIM (1 if nothing differs; Wang et al., 2004), of the brightness, as the
-/// histograms. Both images are compared as they are shown: 8 bits, transparency on white.
+/// Two numbers measure how similar the images are. PSNR, in decibels, is computed from the red, green and blue samples. A
+/// higher value means more similar, and it is infinite if nothing differs. SSIM (Wang et al., 2004) is 1 if nothing
+/// differs. Like the histograms, it is computed from the brightness. Both images are compared as they are shown: with 8
+/// bits, and with transparent areas on white.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype compare dusk.jpg --json
@@ -34,10 +35,10 @@ pub struct Arguments {
     /// Name of an image
     #[arg(value_name = "A")]
     pub name: String,
-    /// Name of the other (default: what A was made of)
+    /// Name of the other image (default: the source of A)
     #[arg(value_name = "B")]
     pub other: Option<String>,
-    /// Also write what differs to this file: .png, .jpg or .webp; one that is there is replaced
+    /// Also write the difference to this file (.png, .jpg or .webp); an existing file is overwritten
     #[arg(long, short, value_name = "FILE")]
     pub output: Option<OsString>,
     /// Columns to use (default: the terminal's)

@@ -11,10 +11,10 @@ use crate::prelude::*;
 
 /// Show an image in the system's viewer
 ///
-/// The viewer gets a copy, so nothing that is done there changes the album. To edit a picture, /save it, edit
-/// the saved file and add that with /addImage. The copy is deleted after a day.
+/// The viewer gets a copy, so nothing that you do there changes the album. The copy is deleted after a day. To edit a
+/// picture, save it with /save, edit the saved file, and add that file with /addImage.
 ///
-/// Of a turned photo it gets a turned JPEG or PNG. Films and moving pictures open as they were added.
+/// For a rotated photo, the viewer gets a rotated JPEG or PNG file. Videos and animations open as they were added.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype open sunset.jpg

@@ -13,12 +13,12 @@ use crate::viewing::show::Picture;
 
 /// Preview a filter on an image without changing the album
 ///
-/// The result is drawn in the terminal, as /show does. Usually the whole image is filtered and then made smaller. If all
+/// The result is drawn in the terminal, as with /show. Usually the whole image is filtered and then scaled down. If all
 /// steps only change colours smoothly (grayscale, sepia, invert, brightness, contrast, gamma, levels), the image's small
 /// preview is filtered instead, which looks the same and is faster.
 ///
-/// -o writes the result into a file, in full size. If the ending is the same, it is the file that /filter would add;
-/// but that of a turned image is turned.
+/// -o writes the result to a file, in full size. With the same file extension, this is the same file that /filter would
+/// add, except that the result for a rotated image is rotated too.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype preview sunset.jpg sepia
@@ -27,15 +27,15 @@ use crate::viewing::show::Picture;
 pub struct Preview {
     /// Name of the image
     pub name: String,
-    /// What to do with it
+    /// Filters to apply, as in grayscale+blur:2
     pub recipe: String,
-    /// Write it to this file instead: .png, .jpg or .webp; one that is there is replaced
+    /// Write the result to this file instead (.png, .jpg or .webp); an existing file is overwritten
     #[arg(long, short, value_name = "FILE", conflicts_with_all = ["width", "source"])]
     pub output: Option<OsString>,
     /// Columns to use (default: the terminal's)
     #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(1..=500))]
     pub width: Option<u16>,
-    /// Show beside it the image as it is
+    /// Show the unfiltered image next to the result
     #[arg(long)]
     pub source: bool,
 }

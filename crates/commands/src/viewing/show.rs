@@ -19,8 +19,10 @@ use crate::viewing::picture_of::PictureOf;
 
 /// Show an image in the terminal
 ///
-/// As sharp as the terminal can: with real pixels (Kitty's protocol, iTerm2's or sixel), else with coloured blocks, else with
-/// plain characters. --json tells where a copy of the picture is. Without a name it opens /browse.
+/// The image is drawn as sharply as the terminal allows. calotype uses real pixels if the terminal supports Kitty's
+/// protocol, iTerm2's protocol or sixel. Otherwise it uses coloured blocks or, failing that, plain characters.
+///
+/// With --json, the command prints the path of a copy of the picture. Without a name, it opens /browse.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype show sunset.jpg
@@ -31,7 +33,7 @@ pub struct Arguments {
     /// Columns to use (default: the terminal's)
     #[arg(long, value_name = "COLUMNS", requires = "name", value_parser = clap::value_parser!(u16).range(1..=500))]
     pub width: Option<u16>,
-    /// Show beside it the image that it was made of
+    /// Show the version's source next to it
     #[arg(long, requires = "name")]
     pub source: bool,
 }

@@ -17,8 +17,9 @@ const LIMIT_MAX: u64 = 5000;
 
 /// List the faces that still need a name
 ///
-/// After /index --faces, faces that look alike are in numbered groups, the largest first; those that look like
-/// somebody who has a name are suggested for that person, the doubtful ones as "perhaps". /nameFaces names them. The gallery shows them under People.
+/// After you have run /index --faces, similar faces are sorted into numbered groups. The largest group is listed first.
+/// Faces that resemble a person who already has a name are suggested for that person, and uncertain suggestions are marked
+/// "perhaps". To name faces, use /nameFaces. The gallery shows them under People.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, Args)]
 #[command(after_help = "Example:
   calotype faces --person Grandma
@@ -33,16 +34,16 @@ pub struct Faces {
     /// List the faces that are suggested for this person
     #[arg(long, value_name = "NAME", conflicts_with = "group")]
     pub person: Option<String>,
-    /// Also list hidden groups, and those of fewer than 3 images
+    /// Also list hidden groups, and groups with fewer than 3 images
     #[arg(long)]
     pub all: bool,
-    /// Hide the group on this machine: a stranger, a statue, the dog
+    /// Hide the group on this computer, for example if it shows a stranger, a statue or a dog
     #[arg(long, requires = "group")]
     pub hide: bool,
     /// List the group again
     #[arg(long, requires = "group", conflicts_with = "hide")]
     pub unhide: bool,
-    /// Most groups or faces to list, up to 5000 [default: 50]
+    /// Maximum number of groups or faces to list, up to 5000 [default: 50]
     #[arg(long, value_name = "N")]
     pub limit: Option<u64>,
 }

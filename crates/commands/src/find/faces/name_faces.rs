@@ -10,8 +10,9 @@ use crate::prelude::*;
 
 /// Name groups of faces, or confirm suggestions
 ///
-/// All members see the name and where the face is, as after /namePerson. One /undo takes it all back. Of a group, images
-/// are left out of which a member has said that the person is elsewhere in them, or not in them.
+/// All members see the name and the position of the face, as with /namePerson. One /undo reverts the whole command. When
+/// you name a group, an image is skipped if a member has recorded that the person is not in it, or is in another part of
+/// it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, Args)]
 #[command(after_help = "Example:
   calotype name-faces Grandma 12 31
@@ -27,13 +28,13 @@ pub struct NameFaces {
     /// Numbers of groups, or single faces, as /faces lists them
     #[arg(value_name = "GROUP|FACE", required_unless_present = "suggested")]
     pub faces: Vec<String>,
-    /// All faces that are suggested for this person, but not those that say "perhaps"
+    /// Confirm all faces that are suggested for this person, except those marked "perhaps"
     #[arg(long)]
     pub suggested: bool,
-    /// These are not that person, and are never suggested as them again
+    /// Record that these faces are not this person, so that they are never suggested for this person again
     #[arg(long, conflicts_with = "except")]
     pub not: bool,
-    /// This one among them is not that person; can be given several times
+    /// Record that this one of the faces is not this person; can be given several times
     #[arg(long, value_name = "FACE")]
     pub except: Vec<String>,
 }

@@ -28,25 +28,29 @@ use crate::selection::select::SelectFlags;
 
 /// Keep the best copy of duplicates, and move the others to the trash
 ///
-/// It takes the groups that /duplicates lists for the same names and flags, so name any copy of a photo. One /undo takes it
-/// all back. If members keep different copies while apart, one comes back when they meet.
+/// The command acts on the groups that /duplicates lists for the same names and flags, so you can name any copy of a photo.
+/// One /undo reverts the whole command. If members concurrently keep different copies, one of the copies is restored when
+/// their computers sync.
 ///
-/// The copy that stays gets the others' tags, comments and your stars, and their caption and date if it has none. Further
-/// captions, dates, places and cameras, and the stars of other members, become comments. A copy takes its RAW, film and
-/// versions along into the trash. Copies that show an edit stay, and so do those of other members, unless you are a curator.
+/// The copy that is kept receives the tags and comments of the other copies, and your rating. It also receives their
+/// caption and date if it has none. Any further captions, dates, locations and cameras, and the ratings of other members,
+/// are added as comments.
+///
+/// When a copy is moved to the trash, so are its RAW file, its Live Photo video and its versions. Copies that show an edit
+/// stay in the album. Other members' copies stay too, unless you are a curator.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype keep-best --all
   calotype keep-best --keep IMG_0042.jpg
   /keepBest sunset.jpg")]
 pub struct Arguments {
-    /// A copy of each photo that is meant; names or patterns
+    /// Names or patterns that match any copy of each photo
     #[arg(id = "names", value_name = "NAME")]
     pub names: Vec<String>,
-    /// All duplicates of the album
+    /// Act on all duplicates in the album
     #[arg(long, conflicts_with = "names")]
     pub all: bool,
-    /// Keep this copy in place of the best; given several times, all of them
+    /// Keep this copy instead of the best one; repeat the flag to keep several copies
     #[arg(long, value_name = "NAME")]
     pub keep: Vec<String>,
     /// Which images.

@@ -26,12 +26,16 @@ const KEY_DIGITS: usize = 64;
 
 /// Show the album's CRDT (elements, dots, clock), for developers
 ///
-/// An album is an observed-remove set whose adds win (OR-Set; Shapiro et al. 2011). Every add has a dot of its own: who
-/// (a user's device) and a number. A removal names the dots that its author had seen, so what is added beside it stays.
-/// The clock is the version vector: of each writer the last number that is here. Removed elements are listed with the
-/// ops that removed them; held ops are those whose authors lacked the right. Below stands what each strategy would
-/// send: op (each edit by itself), delta (the missing edits as one group; Almeida et al. 2018), state (everything).
-/// Digests are equal exactly where replicas have converged.
+/// An album is an observed-remove set in which adds win (OR-Set; Shapiro et al. 2011). Every add has its own dot, which
+/// consists of the writer (a user's device) and a number. A removal lists the dots that its author had seen, so an element
+/// that is added concurrently stays. The clock is the version vector: for each writer, it has the last number that has
+/// reached this computer.
+///
+/// Removed elements are listed with the ops that removed them. Held ops are those whose authors lacked permission.
+///
+/// The output then shows what each strategy would send: op sends each edit separately, delta sends the missing edits as one
+/// group (Almeida et al. 2018), and state sends everything. Two replicas have equal digests if and only if they have
+/// converged.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(args = arguments_of::<OrSetFlags>())]
 #[command(after_help = "Example:
@@ -45,11 +49,11 @@ pub struct GetOrSet {
     #[arg(long, short = 'n', value_name = "N")]
     #[serde(default)]
     pub limit: Option<usize>,
-    /// Leave out the N newest: with --limit, the page before
+    /// Skip the N newest elements; with --limit, this shows an earlier page
     #[arg(long, value_name = "N", default_value_t = 0)]
     #[serde(default)]
     pub skip: usize,
-    /// Show what a peer would be sent that lacks the last N edits
+    /// Show what would be sent to a peer that lacks the last N edits
     #[arg(long, value_name = "N", default_value_t = EDITS_BEHIND_DEFAULT)]
     #[serde(default)]
     pub behind: usize,

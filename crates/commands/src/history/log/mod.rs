@@ -17,13 +17,15 @@ use crate::selection::select::{parse_count, users_named};
 
 /// Show the album's history, newest first
 ///
-/// One line for each command, even if it added 300 images: when, who, what, and the digits by which /undo takes it
-/// back. Times are by the clock of whoever did it. A ~ marks the time at which it arrived here, where no other is
-/// known. Nothing stands below what its author had seen before doing it. Chat is in /chat.
+/// Each command has one line, even if it added 300 images. The line shows when it happened, who did what, and the ID with
+/// which /undo can revert it. Chat messages are not included; use /chat for them.
 ///
-/// With --graph, lines lead from each change down to those that its author had seen, so they fork where changes were
-/// concurrent. Below each change stand its dots (see /getOrSet) and its vector clock. A dotted circle marks a change
-/// that is on hold, and a cross one that lost a conflict.
+/// Times come from the clock of the change's author. If that time is not known, a ~ marks the time at which the change
+/// arrived on this computer. A change is always listed above the changes that its author had already seen.
+///
+/// With --graph, lines lead from each change down to the changes that its author had seen, so they fork where changes were
+/// concurrent. The dots (see /getOrSet) and the vector clock of each change are shown below it. A dotted circle marks a
+/// change that is on hold, and a cross marks one that lost a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(args = arguments_of::<LogFlags>())]
 #[command(after_help = "Example:
@@ -36,13 +38,13 @@ pub struct Log {
     /// Show at most N entries (default: all; at the prompt: a page)
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
-    /// Leave out the first N
+    /// Skip the first N entries
     #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
     pub offset: usize,
-    /// Only what this member did
+    /// Only changes that this member made
     #[arg(long, value_name = "MEMBER")]
     pub by: Option<String>,
-    /// Only what was done about this image, here or gone
+    /// Only changes to this image, even if it is no longer in the album
     #[arg(long, value_name = "IMAGE")]
     pub image: Option<String>,
     /// Whether a command that rated many images is summed up. Scripts that read JSON get each rating.
@@ -67,7 +69,7 @@ pub struct History {
 #[derive(Clone, Copy, Default, Args, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct LogFlags {
-    /// Only changes that do not show, because they lost a conflict or are on hold
+    /// Only changes that are not shown, because they lost a conflict or are on hold
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     overruled: bool,

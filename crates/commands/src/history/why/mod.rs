@@ -22,9 +22,12 @@ use crate::prelude::*;
 
 /// Explain why an image is in the album, or why it is gone
 ///
-/// Who added it and on which device, who rated, captioned or tagged it, what was made of it, who removed it. If
-/// somebody added an image while another member removed it, it stays; of two captions written apart, one counts. This
-/// tells so. The dots are the numbers of /getOrSet.
+/// Shows who added the image and on which device, who rated, captioned or tagged it, which versions were made from it, and
+/// who removed it.
+///
+/// It also explains how conflicts were resolved. If one member added an image while another concurrently removed it, the
+/// image stays. If two captions were written concurrently, only one of them is shown. The dots in the output are the
+/// numbers that /getOrSet shows.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype why sunset.jpg --json

@@ -8,7 +8,8 @@ use crate::prelude::*;
 
 /// Forbid members' computers to group this album's photos by face
 ///
-/// Only its owner can. A changed program could ignore it. Names stay, and members can still name people by hand.
+/// Only the album's owner can forbid this. A modified version of calotype could ignore the rule. Existing names are kept,
+/// and members can still name people by hand.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype forbid-faces --off
@@ -16,7 +17,7 @@ use crate::prelude::*;
 pub struct ForbidFaces {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Allow it again
+    /// Allow grouping by face again
     #[arg(long)]
     pub off: bool,
 }

@@ -8,8 +8,11 @@ use crate::selection::person::person_named;
 
 /// Remove a person's name from all photos
 ///
-/// Boxes and tags of that name go too, and neither suggestions nor files name the person again. The photos stay. So
-/// does the name in the album's history, which members can read, and inside files that came with it.
+/// The face boxes and tags with that name are removed too. The name is no longer suggested, or imported from files. The
+/// photos stay in the album.
+///
+/// The name remains in the album's history, which members can read, and inside any files that already contained it when
+/// they were added.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype forget-person \"Aunt May\"

@@ -8,7 +8,8 @@ use crate::selection::person::person_named;
 
 /// Hide a person from lists, searches and suggestions
 ///
-/// That counts for all members. The photos stay, and --person still selects them. /people --hidden lists who is hidden.
+/// The person is hidden for all members. Their photos stay in the album, and --person still selects them. /people --hidden
+/// also lists hidden people.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype hide-person Postman --off
@@ -19,7 +20,7 @@ pub struct HidePerson {
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
-    /// Show them again
+    /// Show the person again
     #[arg(long)]
     pub off: bool,
 }

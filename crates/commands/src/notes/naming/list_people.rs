@@ -24,10 +24,10 @@ const MERGED_MAX: usize = 20;
 pub struct People {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Only those in this image
+    /// Only the people in this image
     #[arg(value_name = "IMAGE")]
     pub image: Option<String>,
-    /// Also those who are hidden
+    /// Also list hidden people
     #[arg(long)]
     pub hidden: bool,
 }

@@ -8,7 +8,8 @@ use crate::selection::person::person_named;
 
 /// Merge several people into one person
 ///
-/// The last name stays; the others still find the person. /splitPerson parts them again.
+/// The person gets the name that you give last. The other names still find the person. To separate the people again, use
+/// /splitPerson.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype merge-people Granny Oma Grandma
@@ -16,7 +17,7 @@ use crate::selection::person::person_named;
 pub struct MergePeople {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Their names, and last the one that stays
+    /// Names of the people, ending with the name to keep
     #[arg(value_name = "PERSON", num_args = 2.., required = true)]
     pub people: Vec<String>,
 }

@@ -12,8 +12,9 @@ use crate::selection::select::SelectFlags;
 
 /// Record that a person is in photos
 ///
-/// All members see the name; guests only if their link was made with --names. A name has at most 200 bytes; one with
-/// spaces needs quotes. Capital and small letters are the same. /people lists all, --person PERSON selects by one.
+/// All members see the name. Guests see it only if their link was created with --names. A name can have up to 200 bytes,
+/// and needs quotes if it contains spaces. Names are not case-sensitive. /people lists all people, and --person PERSON
+/// selects the images of one person.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype name-person \"Aunt May\" party.jpg --box 0.4,0.2,0.1,0.15
@@ -27,7 +28,7 @@ pub struct NamePerson {
     /// Names of images, or patterns
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
-    /// Where the face is: left, top, width and height, as fractions of the picture before any /turn
+    /// Position of the face: left, top, width and height, as fractions of the picture before it was rotated with /turn
     #[arg(long = "box", value_name = "X,Y,W,H", value_parser = parse_area, allow_hyphen_values = true)]
     pub area: Option<Area>,
     #[command(flatten)]

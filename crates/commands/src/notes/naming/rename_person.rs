@@ -10,7 +10,8 @@ use crate::selection::person::person_named;
 
 /// Rename a person
 ///
-/// Their photos' tags of that name change too. Files that come with the former name still mean this person.
+/// Tags with that name on the person's photos are renamed too. If a file that is added later contains the former name, it
+/// still refers to this person.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype rename-person Anna \"Anna Berg\"

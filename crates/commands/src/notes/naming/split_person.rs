@@ -15,8 +15,9 @@ use crate::selection::select::SelectFlags;
 
 /// Separate people who were merged, or who share a name
 ///
-/// Each gets back their name and their photos. Give a merged name to part only that one. With images and --to, these
-/// photos go to another person, with their boxes.
+/// Each person gets their own name and photos back. To separate only one person from the others, give the name that this
+/// person had before the merge. If you select images and add --to, those photos and their face boxes are assigned to
+/// another person.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype split-person Anna --taken ..1990 --to \"Aunt Anna\"
@@ -30,7 +31,7 @@ pub struct SplitPerson {
     /// Names of images, or patterns
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
-    /// Who is really in these images
+    /// The person who is really in these images
     #[arg(long, value_name = "PERSON")]
     pub to: Option<String>,
     #[command(flatten)]

@@ -13,7 +13,8 @@ use crate::selection::select::SelectFlags;
 
 /// Record that a person is not in photos
 ///
-/// The name and its tag come off, and neither a suggestion nor adding the file again brings it back. /namePerson does.
+/// The name and its tag are removed from the photos. Neither a suggestion nor adding the file again brings the name back.
+/// To add it again, use /namePerson.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype unname-person Grandma --taken 2024

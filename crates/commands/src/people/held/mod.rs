@@ -23,17 +23,19 @@ const DROPPED_SPACE: &str = "held-dropped";
 
 /// List changes on hold because their author lacked permission
 ///
-/// This happens if somebody goes on adding while they are being removed, or given a lower role. Such changes are kept
-/// and not shown. A curator or the owner may accept them: then they count for everybody. Of a revoked device of the owner,
-/// only photos can be accepted. Whoever does not want to see
-/// them in this list drops them: that changes nothing for others, and accepting them still works.
+/// A change is put on hold if, for example, a member adds photos while they are being removed or given a lower role. Such
+/// changes are kept, but not shown. A curator or the owner can accept them, and they then take effect for all members. From
+/// a revoked device of the owner, only photos can be accepted.
+///
+/// If you do not want to see changes in this list, drop them. This has no effect on other members, and the changes can
+/// still be accepted.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype held
   /held accept bob
   /held drop 1a2b3c4d")]
 pub struct Arguments {
-    /// Also list what was dropped here
+    /// Also list the changes that were dropped on this computer
     #[arg(long)]
     pub all: bool,
     #[command(subcommand)]
@@ -43,15 +45,15 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 #[command(disable_help_subcommand = true)]
 enum HeldSubcommand {
-    /// Let it count, for everybody
+    /// Accept changes, so that they take effect for all members
     Accept(NamedCommands),
-    /// Take it off this list, on this machine only; nothing is lost
+    /// Hide changes from this list, on this computer only; nothing is lost
     Drop(NamedCommands),
 }
 
 #[derive(Debug, Args)]
 struct NamedCommands {
-    /// Whose, by name, or which, by the first digits of its id
+    /// Name of the changes' author, or the first digits of a change's id
     #[arg(required = true, value_name = "USER|ID")]
     which: Vec<String>,
 }

@@ -17,8 +17,9 @@ const NAMED_MAX: usize = 200;
 
 /// List, approve or remove visitors' uploads and comments
 ///
-/// Photos that come by a link with --add get the tag answer/waiting, and no link shows them while they have it. --let-out takes it
-/// off all photos of a sender, and /untag off single ones. SENDER is an id from the list, or a name that only one sender has.
+/// Photos that are uploaded through a link with --add get the tag answer/waiting, and no link shows them while they have
+/// this tag. --let-out approves all photos of a sender by removing the tag. To approve single photos, use /untag. SENDER is
+/// an id from the list, or a name that only one sender has.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype answers --let-out Anna
@@ -26,10 +27,10 @@ const NAMED_MAX: usize = 200;
 pub struct Answers {
     #[arg(skip)]
     pub album: Option<String>,
-    /// Let links show the photos of this sender, or of `all`
+    /// Approve the photos of this sender, or of `all` senders, so that links show them
     #[arg(long, value_name = "SENDER")]
     pub let_out: Option<String>,
-    /// Remove all photos, films, comments and hearts of this sender
+    /// Remove all photos, videos, comments and hearts of this sender
     #[arg(long, value_name = "SENDER", conflicts_with = "let_out")]
     pub remove: Option<String>,
 }

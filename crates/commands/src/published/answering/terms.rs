@@ -110,16 +110,16 @@ impl AnswerWish {
 
 #[derive(Debug, Default, PartialEq, Args)]
 pub struct AnswerFlags {
-    /// Visitors may send photos and films, also while this machine is off
+    /// Let visitors upload photos and videos, even while this computer is off
     #[arg(long)]
     add: bool,
-    /// How much they may send altogether (default: 10GB)
+    /// How much visitors may upload in total (default: 10GB)
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
     up_to: Option<u64>,
-    /// Visitors may comment and give hearts, under a name that they type
+    /// Let visitors comment and give hearts, under a name that they type
     #[arg(long, alias = "comments")]
     comment: bool,
-    /// Show the photos that they send at once, and not only after a member has let them out
+    /// Show visitors' photos immediately, without waiting for a member to approve them
     #[arg(long)]
     show_answers: bool,
     /// Read KEY:SECRET of a bucket's second key, which may only write answers, from FILE
@@ -143,13 +143,13 @@ impl AnswerFlags {
 pub(crate) struct AnswerChangeFlags {
     #[command(flatten)]
     on: AnswerFlags,
-    /// Take no more photos and films; those that wait are taken in
+    /// Accept no more photos and videos; those that are already waiting are still imported
     #[arg(long, conflicts_with = "add")]
     no_add: bool,
-    /// Take no more comments and hearts
+    /// Accept no more comments and hearts
     #[arg(long, conflicts_with = "comment")]
     no_comment: bool,
-    /// New photos of visitors wait for a member again
+    /// Make visitors' new photos wait for a member's approval again
     #[arg(long, conflicts_with = "show_answers")]
     hold_answers: bool,
 }

@@ -40,10 +40,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Diagnose connection problems and other problems
 ///
-/// Checks your account, the disk, the network, the central server and the clock, and tries to connect to each member
-/// once. Also names lost photos, and vaults, links, phones and folders that need attention, for a whole household.
-/// Whatever is wrong is told with the reason and with what to do. Takes 10 seconds at most; ends with 0 if
-/// nothing is wrong, else with 7.
+/// Checks your account, the disk, the network, the central server and the clock, and tries once to connect to each member.
+/// It also lists lost photos, and any vaults, links, phones and folders that need attention, for the whole household.
+///
+/// Each problem is shown with its cause and with what you can do about it. The command takes at most 10 seconds. The exit
+/// code is 0 if nothing is wrong, and 7 otherwise.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype doctor

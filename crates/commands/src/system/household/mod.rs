@@ -17,14 +17,14 @@ use crate::prelude::*;
 
 /// Give each person in a household an account on this computer
 ///
-/// Each gets a home inside yours, which runs whenever yours does. Their phone backs up into an album that no other phone sees.
-/// Whoever administers this computer can read every home.
+/// Each person gets a home inside yours, which runs whenever yours does. Their phone uploads its photos to an album that no
+/// other phone can see. Anybody who administers this computer can read every home.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype household add anna --album family
   calotype household list
   calotype household code anna
-  calotype household remove anna --to /media/stick/anna")]
+  calotype household remove anna --to /media/usb/anna")]
 pub struct HouseholdArguments {
     /// What to do (default: list)
     #[command(subcommand)]
@@ -33,29 +33,29 @@ pub struct HouseholdArguments {
 
 #[derive(Debug, Subcommand)]
 pub enum HouseholdAction {
-    /// Show each person's last upload, warnings and size
+    /// Show each person's last upload, warnings and disk space
     List,
-    /// Make a person's account and home, and show the code for their phone
+    /// Create a person's account and home, and show the code for their phone
     Add {
-        /// Their name
+        /// Name of the person
         #[arg(value_name = "NAME", required = true)]
         name: Vec<String>,
-        /// One more album to which they can add, besides that of --album; may be repeated
+        /// Another album to which they can add photos, besides that of --album; can be given several times
         #[arg(long, value_name = "ALBUM")]
         also: Vec<String>,
     },
-    /// Show a new code: for a new phone, or if the last one has expired
+    /// Show a new code, for a new phone or if the last code has expired
     Code {
-        /// Their name
+        /// Name of the person
         #[arg(value_name = "NAME", required = true)]
         name: Vec<String>,
     },
-    /// Take a person's home off this computer; last copies are set aside
+    /// Remove a person's home from this computer; last copies are set aside
     Remove {
-        /// Their name
+        /// Name of the person
         #[arg(value_name = "NAME", required = true)]
         name: Vec<String>,
-        /// First put their account and photos into this folder, for restore-backup on their own computer
+        /// First save their account and photos to this folder, for restore-backup on their own computer
         #[arg(long, value_name = "DIR")]
         to: Option<OsString>,
     },

@@ -13,16 +13,18 @@ use crate::prelude::*;
 
 /// Show network traffic, by kind and by peer
 ///
-/// edits are changes, sent as they are made (how: --replication); hints say that something is new; compare asks where
-/// two copies of an album differ; pull brings the changes that one of them lacks; have asks who has which image; blobs
-/// are the images themselves. The connections carry a little more: frames, subscriptions and heartbeats. To see what
-/// one change costs: /net --reset, the change, /net.
+/// The kind edits counts changes, which are sent as they are made, in the way that --replication sets. The kind hints
+/// counts announcements that something is new. compare finds where two copies of an album differ, and pull downloads the
+/// changes that one of them lacks. have asks who has which image, and blobs are the images themselves. The connections also
+/// carry a little overhead for frames, subscriptions and heartbeats.
+///
+/// To measure the traffic of one change, run /net --reset, make the change, and run /net again.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype net --json
   /net --reset")]
 pub struct Net {
-    /// Count from now on
+    /// Reset the counters to zero
     #[arg(long)]
     #[serde(default)]
     pub reset: bool,

@@ -20,9 +20,11 @@ const SPACE: &str = "notices";
 
 /// Turn notifications about new photos and comments on or off
 ///
-/// While calotype runs, your desktop shows a notice when others have added photos or commented on yours. With notify_url in
-/// the settings it goes to your phone too, by ntfy. Each album is switched by itself, for this machine. Without an argument
-/// all are listed.
+/// While calotype is running, your desktop shows a notification when others have added photos or commented on yours. With
+/// the setting notify_url, notifications are also sent to your phone through ntfy.
+///
+/// You turn notifications on or off separately for each album, and only for this computer. Without an argument, the command
+/// lists the setting of every album.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype notices off --album trip
@@ -36,11 +38,11 @@ pub struct Arguments {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum NoticesChoice {
-    /// Tell of this album
+    /// Show notifications for this album
     On,
-    /// Keep quiet about this album
+    /// Show no notifications for this album
     Off,
-    /// Send one now, or say why that fails
+    /// Send a test notification now, or show why that fails
     Test,
 }
 

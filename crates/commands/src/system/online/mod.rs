@@ -24,7 +24,8 @@ const COMPARE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Resume syncing, and show the changes received and sent
 ///
-/// It waits up to 20 seconds for the members who are online, and for the vaults. Whoever you have blocked stays blocked.
+/// The command waits up to 20 seconds for the members who are online, and for the vaults. Anybody you have blocked stays
+/// blocked.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype online

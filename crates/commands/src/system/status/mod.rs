@@ -39,11 +39,13 @@ const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
 
 /// Show the state of your photos, account, downloads, connections
 ///
-/// It begins by saying whether the photos of all albums are safe, and what to type if they are not. It names each vault,
-/// link, phone and folder that needs attention. The first home of a household tells this of all its people.
-/// It shows your last backup and export, and looks there for lost photos.
-/// On a terminal it leaves out what is as it should be. With -v, or in a pipe, it also tells when you may switch off after adding images,
-/// how much disk is used, and whether filtered versions are what they say (docs/errors.md explains the words).
+/// The output first says whether the photos of all albums are safe, and what to type if they are not. It lists each vault,
+/// link, phone and folder that needs attention. The first home of a household reports this for all its people. The command
+/// also shows your last backup and export, and looks for lost photos in them.
+///
+/// In a terminal, anything that is in order is left out. With -v, or in a pipe, the output also shows when you can turn the
+/// computer off after adding images, how much disk space is used, and whether filtered versions match their recipes.
+/// docs/errors.md explains the terms.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype status -v
