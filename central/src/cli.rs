@@ -23,7 +23,7 @@ pub const DEFAULT_LOG_FILTER: &str = "warn,central::accounts=info";
 /// Run a central server: it introduces peers to each other and keeps no album.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Args {
-    /// Where to listen, ADDRESS:PORT; port 0 takes a free one [default: this machine only; for the embedded central's
+    /// Where to listen, ADDRESS:PORT; port 0 takes a free one [default: this computer only; for the embedded central's
     /// folder also the local network, once somebody was invited]
     #[arg(long, value_name = "ADDR:PORT", default_value = "", hide_default_value = true)]
     pub listen: String,
@@ -33,8 +33,8 @@ pub struct Args {
     /// Write {"address","pid","key","words"} into this file once the central serves
     #[arg(long, value_name = "FILE")]
     pub ready_file: Option<PathBuf>,
-    /// Also relay between devices that cannot reach each other: their connections, sealed by themselves, pass through
-    /// here
+    /// Also relay between devices that cannot reach each other: their connections pass through here, and stay
+    /// encrypted
     #[arg(long)]
     pub relay: bool,
     /// How much the relay carries in all, megabytes a second; one pair has half of it at most [default: 125]

@@ -285,9 +285,6 @@ const RETIRED_WORDS: [(&str, &str); 13] = [
     ("let out", "approve"),
 ];
 
-/// `help central` includes the flags of the crate `central` (`central/src/cli.rs`), whose help still has these words.
-const EXEMPT_IN_CENTRAL: [&str; 2] = ["machine", "by themselves"];
-
 /// The words of a text in lower case, each with one space on either side. A flag such as `--overruled` stays one word.
 fn spaced_words(text: &str) -> String {
     let words: Vec<&str> =
@@ -313,8 +310,7 @@ fn no_page_of_the_help_has_a_retired_word() {
         for topic in &topics {
             let words = spaced_words(&page(spelling, topic));
             for (retired, replacement) in RETIRED_WORDS {
-                let is_exempt = *topic == ["central"] && EXEMPT_IN_CENTRAL.contains(&retired);
-                if !is_exempt && words.contains(&format!(" {retired} ")) {
+                if words.contains(&format!(" {retired} ")) {
                     offences.push(format!("help {}: write '{replacement}' for '{retired}'", topic.join(" ")));
                 }
             }

@@ -138,7 +138,7 @@ fn a_first_download_prints_no_news_and_later_changes_get_one_line_each() {
     alice.ok(&["say", "that is all"]);
     bob.above("alice: that is all");
 
-    let mut lines = lines_after(&bob, "entered trip");
+    let mut lines = lines_after(&bob, "you may add and filter");
     lines.retain(|line| !line.starts_with("Next:") && line != "alice is online");
     assert_eq!(lines, ["alice added late.bmp", "alice: that is all"]);
 }

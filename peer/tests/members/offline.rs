@@ -91,6 +91,7 @@ fn the_prompt_shows_the_state_and_the_fields_words_lead_to_the_commands() {
         ("/clock", "/getOrSet"),
         ("/vectorClock", "/getOrSet"),
         ("/partition", "/offline"),
+        ("/partition bob", "/block bob"),
         ("/disconnect", "/offline"),
         ("/reconnect", "/online"),
     ] {

@@ -60,6 +60,7 @@ impl Command for AddLibrary {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { mut place, name, previews_only, password } = self;
         let name = vault_name(name)?;
+        rights::refuse_if_revoked(node).await?;
         let me = node.with(|node| node.user()).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
 
         let libraries = node.vaults.libraries();

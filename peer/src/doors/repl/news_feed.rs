@@ -109,7 +109,7 @@ impl NewsFeed {
         }
     }
 
-    pub fn hold(&self) {
+    pub fn hold_back(&self) {
         self.pending().is_held = true;
     }
 

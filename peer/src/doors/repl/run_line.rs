@@ -137,7 +137,7 @@ impl Prompt<'_> {
         // `show_missed_changes` lets the news go on.
         let goes_online = matches!(task, DoorTask::Ask(Request::Online(_)));
         if goes_online || own_album::enters_album(&task) {
-            self.news.feed.hold();
+            self.news.feed.hold_back();
         }
         let mut result = self.run_task(own_task, ui, is_chat, interrupt).await;
 

@@ -73,6 +73,8 @@ fn fill_in(suggestion: &str, arguments: &[&str]) -> Option<String> {
 
     let filled: Vec<&str> = match (&words[..], &names[..], &others[..]) {
         (["enter-album"], [], [".."]) => return Some("leave-album".to_owned()),
+        (["offline"], [], [member]) => return Some(offered_line("block", &[*member], &[])),
+        (["online"], [], [member]) => return Some(offered_line("unblock", &[*member], &[])),
         (["copy-image" | "move-image"], [_, ..], [album]) => {
             return Some(offered_line(words[0], &names, &[flag_with_value("to", album)]));
         }

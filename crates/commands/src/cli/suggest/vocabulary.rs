@@ -41,13 +41,12 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("undelete unremove", &["restore"]),
     ("bin deleted", &["trash"]),
     ("revert", &["undo"]),
-    ("redo", &["undo ID"]),
+    ("redo", &["log", "restore"]),
     ("history activity", &["log"]),
     // The CRDT.
     ("clock clocks vectorclock vectorclocks vclock vector versionvector lamport", &["get-or-set"]),
     ("crdt orset dot dots tombstones", &["get-or-set", "why NAME"]),
-    ("disconnect unplug pause gooffline", &["offline"]),
-    ("partition netsplit isolate", &["offline", "block"]),
+    ("partition netsplit disconnect isolate unplug pause gooffline", &["offline"]),
     ("reconnect heal resume unpause goonline", &["online"]),
     // Albums.
     ("albums album", &["list", "create-album", "enter-album"]),
