@@ -15,14 +15,15 @@
 //! | `verdict.rs` | decides for each cell whether it is kept or renewed |
 //! | `settling.rs` | renews a cell when a slow change has ended |
 //! | `steadier.rs` | makes the steady frame |
+//! | `in_albums.rs` | records in a version that it was steadied |
 //!
-//! All use integers alone, so every machine gets the same pixels.
-//!
-//! Versions in albums must not be steadied: other peers verify them by applying the recipe to the frames as they are.
+//! All use integers alone, so every machine gets the same pixels. These must never change, because other peers verify the clips
+//! that a stage has kept. A version in an album is steadied only by [`steady_clip`], which tells them.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod cells;
+mod in_albums;
 mod noise;
 mod settling;
 mod steadier;
@@ -36,6 +37,8 @@ use versions::clip::Frames;
 
 use steadier::Steadier;
 
+pub use in_albums::{clip_for_engine, steady_clip, with_steady_engines};
+
 /// The frames of a film or a clip, as a recipe should get them: steadied if the recipe paints, and otherwise unchanged.
 pub struct SteadyFrames<'a> {
     source: &'a mut dyn Frames,
@@ -46,8 +49,7 @@ pub struct SteadyFrames<'a> {
 impl<'a> SteadyFrames<'a> {
     /// Reads the frames of `source` for `recipe`.
     pub fn new(source: &'a mut dyn Frames, recipe: &Recipe) -> SteadyFrames<'a> {
-        let is_painted = recipe.steps().iter().any(paints);
-        SteadyFrames { source, steadier: is_painted.then(Steadier::default) }
+        SteadyFrames { source, steadier: is_painting(recipe).then(Steadier::default) }
     }
 }
 
@@ -64,6 +66,11 @@ impl Frames for SteadyFrames<'_> {
     fn damaged(&self) -> Option<String> {
         self.source.damaged()
     }
+}
+
+/// Whether a recipe paints, so that a film needs steadying for it.
+pub fn is_painting(recipe: &Recipe) -> bool {
+    recipe.steps().iter().any(paints)
 }
 
 fn paints(step: &Step) -> bool {

@@ -239,3 +239,18 @@ fn frames_of_any_shape_keep_their_transparency_and_follow_the_largest_change() {
         }
     }
 }
+
+/// Versions in albums are verified with these pixels. The film has noise, a change of light that ends, and a moving square.
+#[test]
+fn the_pixels_of_the_engine_steady_1_never_change() {
+    let scene: Scene = |frame, x, y| {
+        let is_in_square = (2 * frame..2 * frame + 12).contains(&x) && (20..32).contains(&y);
+        if is_in_square { 230 } else { landscape(x, y) + frame.min(12) }
+    };
+
+    let mut checksum = 0_u64;
+    for frame in steadied(&film(scene, 6)) {
+        checksum = checksum.rotate_left(1) ^ u64::from_le_bytes(frame.pixel_hash()[..8].try_into().unwrap());
+    }
+    assert_eq!(checksum, 0xbf3b_f533_9270_3000, "{checksum:#x}");
+}

@@ -38,7 +38,8 @@ pub fn check_clip(
     let mismatch = |differs, why: &str| {
         Ok(CheckResult::NotAsStated(Mismatch { differs, step: None, why: Some(why.to_owned()) }))
     };
-    let source = match source {
+    let as_author_read_it = |clip| steadying::clip_for_engine(clip, &version.pixel_engine);
+    let source = match source.map(|clip| clip.map(as_author_read_it)) {
         Ok(Some(source)) if source.pixel_engine == version.pixel_engine => source,
         Ok(_) => return mismatch(Difference::Recipe, "its source is no such clip"),
         Err(error) => return explain_clip_error(error),

@@ -28,7 +28,8 @@ pub use findings::{Claim, FINDINGS_MAX, Findings};
 /// Progress is reported in this many parts for each step of a recipe.
 const PROGRESS_PER_STEP: u64 = 100;
 /// The pixel engines of this program. Each names the code that decodes and filters a picture, as in `png-0.18.1/calotype-2`.
-static ENGINES: LazyLock<Vec<String>> = LazyLock::new(codec::pixel_engines);
+static ENGINES: LazyLock<Vec<String>> =
+    LazyLock::new(|| steadying::with_steady_engines(codec::pixel_engines()));
 
 /// The result of making a version again.
 #[derive(Debug, PartialEq, Eq)]

@@ -102,7 +102,10 @@ impl AuditTools {
         let (self_test, report_progress) = (codec::selftest::here(), &mut |_, _| self.go_on());
         let made = if versions::clip::is_clip_engine(&task.version.pixel_engine) {
             match (self.open_clip)(source)? {
-                Some(clip) => versions::clip::make(self_test, clip, &recipe, report_progress),
+                Some(clip) => {
+                    let clip = steadying::clip_for_engine(clip, &task.version.pixel_engine);
+                    versions::clip::make(self_test, clip, &recipe, report_progress)
+                }
                 None => return self.check(task, source),
             }
         } else {
