@@ -19,6 +19,7 @@ use axum::body::{Body, Bytes};
 use codec::clip::GifWriter;
 use codec::{ClipError, ClipWriter};
 use filters::{ClipFilter, Raster, Recipe};
+use steadying::SteadyFrames;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::limits::{CLIPS_MAX, PICTURE_SIDE_MAX};
@@ -94,7 +95,9 @@ fn send_gif(clip: OpenedClip, recipe: Option<Recipe>, turn: u16, gif_sender: mps
             let mut on_progress = |_, _| {
                 if gif_sender.is_closed() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             };
-            filter_clip(&mut *frames, &mut ClipFilter::new(recipe), &mut gif, &mut on_progress).map(drop)
+            // Only the stage plays a filtered clip, and what it keeps is steadied too.
+            let mut frames = SteadyFrames::new(&mut *frames, &recipe);
+            filter_clip(&mut frames, &mut ClipFilter::new(recipe), &mut gif, &mut on_progress).map(drop)
         }
         None => copy_frames(&mut *frames, &mut gif),
     };

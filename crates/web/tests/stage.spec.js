@@ -88,6 +88,35 @@ test("two members vote, the vote ends when both have, and the winner is kept whe
   await shot(bobs, "stage-empty");
 });
 
+test("the next vote starts from the kept result, in the editor too", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "lake.jpg" }] });
+  const shownName = async () => (await album.run(alice, "info", "lake.jpg")).image.stack?.shows?.name;
+  await album.run(alice, "stage", "open", "lake.jpg");
+  await open(alice, `#/album/${album.id}/stage`);
+
+  await album.run(alice, "stage", "propose", "crop:0,0,200,200", "--time", "10m");
+  await album.run(alice, "stage", "vote", "1");
+  await button(page, "Keep it").click();
+  const cropped = "lake.crop-0-0-200-200.jpg";
+  await expect.poll(shownName).toBe(cropped);
+  await expect(page.getByText("The next vote starts from it.")).toBeVisible();
+
+  const { hash } = (await album.run(alice, "info", cropped)).image;
+  const triedOnResult = page.waitForRequest(new RegExp(`filtered/${hash}`));
+  await button(page, "Suggest").press("Enter");
+  await triedOnResult;
+  await page.getByRole("tab", { name: "Filters" }).press("Enter");
+  await button(page, "Sepia").press("Enter");
+  await button(page, "Let all vote").press("Enter");
+
+  await proposal(page, "Sepia").click();
+  await expectHeading(page, /lake\.crop-0-0-200-200\.jpg/);
+  await button(page, "Keep it").click();
+  await expect.poll(shownName).toBe("lake.crop-0-0-200-200.sepia.jpg");
+  await expectPictures(page);
+  await shot(page, "stage-second-vote");
+});
+
 test("a proposal waits for its turn, and leaving the photo as it is can win @desktop", async ({ page, open, alice, bob, newAlbum }) => {
   const album = await newAlbum({ photos: [{ name: `${MARKUP}.jpg` }], members: { bob: "viewer" } });
   await album.run(bob, "stage", "open", `${MARKUP}.jpg`);

@@ -92,7 +92,9 @@ test("two members vote between two generated backgrounds, and keep the winner", 
   await expect(page.getByLabel("As text")).toHaveValue("background:a-forest.jpg");
 });
 
-test("an algorithm is shown by its name and text, and its proposer keeps it", async ({ page, open, newPage, alice, bob, newAlbum }) => {
+test("each algorithm has its picture in the vote, and any member keeps the winner", async ({ page, open, newPage, alice, bob, newAlbum, consoleErrors }) => {
+  // A proposal may reach bob before its picture does.
+  consoleErrors.allow(/status of 404 .*\/small\//);
   const lab = await dreamingLab();
   const album = await newAlbum({ photos: 0, files: [portrait()], members: { bob: "contributor" } });
   await album.run(alice, "stage", "open", "anna.jpg");
@@ -100,21 +102,28 @@ test("an algorithm is shown by its name and text, and its proposer keeps it", as
   await open(alice, `#/album/${album.id}/stage`);
   await open(bob, `#/album/${album.id}/stage`, bobs);
 
-  await album.run(alice, "stage", "propose", "sepia", "dream:a forest+fog: 1", `dream:${MARKUP}`, "--lab", lab, "--time", "10m");
-  await expect(bobs.locator(".stage-proposal strong")).toHaveText(["Sepia", "Dream: a forest+fog: 1", `Dream: ${MARKUP}`]);
+  await album.run(alice, "stage", "propose", "dream:a forest+fog: 1", `dream:${MARKUP}`, "style:starry", "style:ink", "--lab", lab, "--time", "10m");
+  await expect(bobs.locator(".stage-proposal strong")).toHaveText(["Dream: a forest+fog: 1", `Dream: ${MARKUP}`, /Starry/, /Ink/]);
+  for (const each of [page, bobs]) {
+    await expectColours(each.locator(".stage-proposal > img").nth(0), { wall: "green", suit: "green" });
+    await expectColours(each.locator(".stage-proposal > img").nth(1), { wall: "blue", suit: "blue" });
+  }
+  await expect(bobs.locator(".stage img:is([data-state=waiting], [data-state=failed])")).toHaveCount(0);
   await checkAccessible(bobs);
   await shot(bobs, "stage-algorithms");
 
   for (const each of [page, bobs]) await proposal(each, "a forest").click();
-  await expect(bobs.getByText("alice can keep it")).toBeVisible();
-  await expect(keepButton(bobs)).toBeHidden();
+  await expect(keepButton(bobs)).toBeVisible();
+  await expectColours(winner(bobs), { wall: "green", suit: "green" });
   await shot(bobs, "stage-algorithm-won");
 
-  await keepButton(page).click();
+  // Bob has never heard of the job service.
+  await keepButton(bobs).click();
   for (const each of [page, bobs]) {
     await expectHeading(each, "Kept as anna.dream.jpg");
     await expectColours(winner(each), { wall: "green", suit: "green" });
   }
+  await expect.poll(async () => (await album.run(alice, "info", "anna.jpg")).image.stack.shows?.name).toBe("anna.dream.jpg");
   await shot(bobs, "stage-algorithm-kept");
 });
 

@@ -90,9 +90,16 @@ async fn the_stage_votes_on_an_algorithm_and_its_result_is_not_verifiable() {
     album.done(&["stage", "open", "0.png"]);
     let typo = album.run(&["stage", "propose", "swril:90", "--lab", &service.address]);
     assert!(String::from_utf8_lossy(&typo.stderr).contains("algorithms are swirl"), "{typo:?}");
-    let stage = album.done(&["stage", "propose", "sepia", "Swirl:-90", "--lab", &service.address]);
-    assert_eq!(stage["round"]["proposed"], json!(["sepia", "algorithm:swirl:-90"]));
+    let stage =
+        album.done(&["stage", "propose", "sepia", "Swirl:-90", "swirl:45", "--lab", &service.address]);
+    assert_eq!(stage["round"]["proposed"], json!(["sepia", "algorithm:swirl:-90", "algorithm:swirl:45"]));
     assert!(!stage.to_string().contains(&service.address), "members are not told the address");
+
+    // The pictures are there before anybody votes, and nothing needs the lab after that.
+    assert_eq!(album.done(&["info", "0.swirl.png"])["image"]["recipe"], "algorithm:swirl:-90");
+    assert_eq!(album.done(&["info", "0.swirl-45.png"])["image"]["recipe"], "algorithm:swirl:45");
+    service.process.signal("KILL");
+
     album.done(&["stage", "vote", "swirl:-90"]);
     until("the result", async || (album.done(&["stage"])["style"] == "algorithm:swirl:-90").then_some(()))
         .await;
@@ -101,7 +108,11 @@ async fn the_stage_votes_on_an_algorithm_and_its_result_is_not_verifiable() {
     assert!(String::from_utf8_lossy(&kept.stdout).contains("kept as 0.swirl.png"), "{kept:?}");
     assert!(String::from_utf8_lossy(&kept.stderr).contains("not verifiable"), "{kept:?}");
     assert_eq!(album.run(&["verify", "0.swirl.png"]).status.code(), Some(7));
-    album.done(&["save", "0.swirl.png", "saved.png"]);
+
+    assert_eq!(album.done(&["stage", "keep", "--as", "whirl.png"])["result"], "whirl.png");
+    assert_eq!(album.done(&["info", "0.png"])["versions"].as_array().unwrap().len(), 2);
+
+    album.done(&["save", "whirl.png", "saved.png"]);
     let expected = output_of(
         Command::new("convert").args(["0.png", "-swirl", "-90", "png:-"]).current_dir(service.path()),
     );

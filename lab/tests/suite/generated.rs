@@ -15,11 +15,13 @@ async fn dreaming_worker(service: &Service) -> Running {
         r#"case $3 in
             refuse) exit 65;;
             fail) exit 1;;
+            *castle*) command -p cp {folder}/castle.png "$2"; exit;;
         esac
         command -p cp {folder}/dream.png "$2""#
     );
     std::fs::write(service.path().join("script"), script).unwrap();
     std::fs::write(service.path().join("dream.png"), png(&raster(64, 64, 77))).unwrap();
+    std::fs::write(service.path().join("castle.png"), png(&raster(64, 64, 78))).unwrap();
 
     let worker = service.worker("studio", &[&format!("--algorithm=dream=sh {folder}/script")]);
     workers_are(&service.login("ann").await, 1).await;

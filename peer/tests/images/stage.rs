@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use codec::ClipWriter as _;
+use codec::clip::{WebpWriter, frame};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -160,6 +162,119 @@ fn a_video_is_painted_by_members_without_ffmpeg() {
     world.sync(&users);
     let verified = alice.json(&["verify", "old.webp"]);
     assert_eq!((&verified["verified"], &verified["recipe"]), (&true.into(), &"sepia".into()), "{verified}");
+}
+
+/// Alice proposes one recipe, all vote for it, and she keeps the result under this name.
+fn vote_and_keep(world: &World, users: &[&str], recipe: &str, name: &str) {
+    let proposed = world.home("alice").json(&["stage", "propose", recipe, "--time", "10m"]);
+    together(world, users, "the vote", |it| it["round"]["deadline"].is_string());
+
+    for user in users {
+        world.home(user).ok(&["stage", "vote", "1"]);
+    }
+    together(world, users, "the winner", |it| it["round"]["winner"] == proposed["round"]["proposed"][0]);
+
+    world.home("alice").ok(&["stage", "keep", "--as", name]);
+    together(world, users, "the result", |it| it["result"] == name);
+    world.sync(users);
+}
+
+#[test]
+fn each_vote_starts_from_what_the_last_one_has_kept() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+    world.image("sunset.bmp", 1);
+    alice.ok(&["add-image", "sunset.bmp"]);
+    world.sync(&users);
+
+    alice.ok(&["stage", "open", "sunset.bmp"]);
+    vote_and_keep(&world, &users, "resize:20", "small.png");
+
+    // A proposal that is refused leaves the stage as it is.
+    assert_eq!(alice.run(&["stage", "propose", "sepai"], "").code, 2);
+    bob.ok(&["stage", "ask"]);
+    together(&world, &users, "bob's turn", |it| it["performer"] == "bob");
+    assert_eq!(alice.run(&["stage", "propose", "sepia"], "").code, 5);
+    assert_eq!(stage(&world, "alice")["result"], "small.png");
+
+    // Lengths are fitted to the result, and not to the picture that was on the stage.
+    let second = bob.json(&["stage", "propose", "resize:50%", "--time", "1s"]);
+    assert_eq!(
+        (&second["image"], &second["round"]["proposed"][0]),
+        (&"small.png".into(), &"resize:10".into())
+    );
+    together(&world, &users, "the end of a vote without ballots", |it| {
+        it["image"] == "small.png" && it["round"].is_object() && it["performer"].is_null()
+    });
+
+    vote_and_keep(&world, &users, "sepia", "old.png");
+    assert_eq!(bob.json(&["info", "old.png"])["source"]["name"], "small.png");
+
+    // A result that was removed is no starting point.
+    alice.ok(&["remove-image", "old.png"]);
+    assert_eq!(alice.json(&["stage", "propose", "invert"])["image"], "small.png");
+}
+
+/// A still scene with a camera's noise.
+fn noisy_clip() -> Vec<u8> {
+    let mut file = std::io::Cursor::new(Vec::new());
+    let mut writer = WebpWriter::new(&mut file, None, codec::Metadata::default());
+
+    let mut random = 1_u32;
+    for _ in 0..8 {
+        let mut pixels = Vec::new();
+        for position in 0..64 * 48 {
+            for level in [60 + position % 64 * 2, 80 + position / 64 * 2, 120] {
+                random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+                pixels.push((level + (random >> 16) % 9) as u8);
+            }
+            pixels.push(255);
+        }
+        writer.add(&frame((64, 48), pixels), 80).unwrap();
+    }
+
+    writer.finish().unwrap();
+    drop(writer);
+    file.into_inner()
+}
+
+/// The sum of all differences between successive frames of a clip in the album.
+fn flicker(world: &World, name: &str) -> u64 {
+    let saved = format!("saved-{name}");
+    world.home("alice").ok(&["save", name, &saved]);
+    let (_, frames) = read(&std::fs::read(world.path(&saved)).unwrap());
+
+    let samples = frames.windows(2).flat_map(|pair| pair[0].iter().zip(&pair[1]));
+    samples.map(|(old, new)| u64::from(old.abs_diff(*new))).sum()
+}
+
+#[test]
+fn a_painted_clip_is_steady_and_verified() {
+    let world = World::new();
+    let users = ["alice", "bob"];
+    let _peers = world.trip(&users);
+    let [alice, bob] = users.map(|user| world.home(user));
+    std::fs::write(world.path("lake.webp"), noisy_clip()).unwrap();
+    alice.ok(&["add-image", "lake.webp"]);
+
+    // `filter` paints the frames as they are, as the stage of earlier releases does.
+    alice.ok(&["filter", "lake.webp", "style:starry", "--as", "plain.webp"]);
+    world.sync(&users);
+    alice.ok(&["stage", "open", "lake.webp"]);
+    vote_and_keep(&world, &users, "style:starry", "steady.webp");
+
+    let [source, plain, steady] =
+        ["lake.webp", "plain.webp", "steady.webp"].map(|name| flicker(&world, name));
+    let limit = source * 3 / 2;
+    assert!(steady <= limit && plain > limit, "source {source}, plain {plain}, steady {steady}");
+
+    for (name, engine_end) in [("plain.webp", "/calotype-2"), ("steady.webp", "/calotype-2/steady-1")] {
+        let verdict = bob.json(&["verify", name]);
+        assert_eq!((&verdict["verified"], &verdict["recipe"]), (&true.into(), &"style:starry".into()));
+        assert!(verdict["pixel_engine"].as_str().unwrap().ends_with(engine_end), "{verdict}");
+    }
 }
 
 /// `lab/tests/suite/algorithms.rs` has the vote itself, as that needs the lab's program.

@@ -4,18 +4,14 @@
 //! ordinary `background:HASH`. So every member can see, make and verify its result without a job service.
 
 use crdt::fact::Image;
-use decoder::explain::ExplainedError as _;
-use filters::{FilterError, Recipe};
+use filters::Recipe;
 use lab_client::AlgorithmCall;
-use messages::Progress;
 
-use crate::editing::lab::{Lab, Order, names_algorithm};
+use crate::editing::algorithm_picture::{find_picture, make_picture, name_after_text};
+use crate::editing::lab::names_algorithm;
 use crate::editing::versions::read_recipe;
-use crate::images::adding::{IfKnown, add_images, require_right_to_add};
+use crate::images::adding::{IfKnown, add_images};
 use crate::prelude::*;
-
-/// How much of the text goes into the picture's name. With more, a ballot would have no room for the steps after it.
-const TEXT_CHARS_IN_NAME: usize = 28;
 
 /// A typed recipe whose background is still to be generated.
 #[derive(Clone)]
@@ -95,14 +91,9 @@ impl BackgroundWish {
             return Ok(recipe);
         }
 
-        require_right_to_add(node, Some(id.hex())).await?;
-        crate::common::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
-        let _ = progress_sender.try_send(Progress::new("generating a background", 0, 1, "nothing"));
-
-        let lab = Lab::open(node, id, lab_url, Order::Algorithm(self.call.clone())).await?;
-        let picture = Box::pin(lab.make(node, photo, progress_sender)).await;
-        lab.leave().await;
-        let mut picture = picture?.ok_or_else(|| FilterError::Cancelled.failure())?;
+        let activity = "generating a background";
+        let made = make_picture(node, id, photo, &self.call, lab_url, activity, progress_sender);
+        let mut picture = Box::pin(made).await?.image;
 
         if let Some(name) = name_after_text(&self.call.text, &picture.name) {
             picture.name = name;
@@ -120,19 +111,8 @@ impl BackgroundWish {
         id: AlbumId,
         photo: BlobHash,
     ) -> Result<Option<Recipe>> {
-        let call = self.call.to_string();
-        let find_picture = move |node: &Snapshot| {
-            let is_wanted = |image: &Image| {
-                image
-                    .version
-                    .as_ref()
-                    .is_some_and(|version| version.source == photo && version.recipe == call)
-            };
-            album_here(node, id).ok()?.images().map(|view| view.image).find(is_wanted)
-        };
-
-        match node.read_snapshot(find_picture).await? {
-            Some(picture) => self.recipe_with(node, id, picture.hash).await.map(Some),
+        match find_picture(node, id, photo, self.call.to_string()).await? {
+            Some(picture) => self.recipe_with(node, id, picture.image.hash).await.map(Some),
             None => Ok(None),
         }
     }
@@ -151,20 +131,6 @@ impl BackgroundWish {
     }
 }
 
-/// `a-beach.jpg` for the text `a beach` and the version `anna.dream.jpg`. Members read this name on the ballot, and may type it.
-/// `None` if the text has no words.
-fn name_after_text(text: &str, version_name: &str) -> Option<String> {
-    let is_separator = |c: char| c.is_whitespace() || c.is_ascii_punctuation();
-    let words: Vec<&str> = text.split(is_separator).filter(|word| !word.is_empty()).collect();
-    if words.is_empty() {
-        return None;
-    }
-
-    let stem: String = words.join("-").chars().take(TEXT_CHARS_IN_NAME).collect();
-    let (_, ending) = version_name.rsplit_once('.')?;
-    crdt::name::image_name(&format!("{}.{ending}", stem.trim_end_matches('-'))).ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -178,16 +144,5 @@ mod tests {
         for other in ["background:sea.jpg", "backdrop:blur:8", "dream:fog+background:a:b"] {
             assert!(BackgroundWish::parse(other).is_none(), "{other}");
         }
-    }
-
-    #[test]
-    fn the_name_is_short_and_needs_no_quotes() {
-        let name = |text: &str| name_after_text(text, "anna.dream.jpg");
-        assert_eq!(name("../Süd's \"café\", 1/2").unwrap(), "Süd-s-café-1-2.jpg");
-        assert_eq!(name("?!"), None);
-
-        let longest = "海".repeat(TEXT_CHARS_IN_NAME);
-        assert_eq!(name(&longest).unwrap(), format!("{longest}.jpg"));
-        assert_eq!(name(&format!("{longest}海")), name(&longest));
     }
 }

@@ -1,5 +1,6 @@
 //! Commands that filter images, check and compare the results, and run the stage.
 
+mod algorithm_picture;
 pub mod apply;
 pub(crate) mod filter;
 pub(crate) mod filters;

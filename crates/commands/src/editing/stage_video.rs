@@ -1,15 +1,19 @@
 //! Videos on the stage, where members vote on a style for one image (`/stage open`). The machine of the member who opens a
 //! video makes a clip of it, a short animated WebP, and adds that to the album. So all members see and filter the same
 //! frames, and no other machine needs `ffmpeg`.
+//!
+//! A painting style would turn the camera's noise into flicker. So the clip is steadied for it, as by `calotype apply`.
 
-use codec::UndecodedMedia;
+use codec::{Media, UndecodedMedia};
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
-use filters::FilterError;
+use filters::{FilterError, Recipe};
 use messages::Progress;
 use node::import::{Import, ImportedFile};
 use node::poster;
+use node::together::load_background;
 
+use crate::editing::versions::{open_clip, progress_reporter, read_image_bytes, store_version};
 use crate::images::adding::{IfKnown, add_images, require_right_to_add};
 use crate::images::files::{lend_copy, with_fitting_ending};
 use crate::images::importing::import_all;
@@ -59,4 +63,37 @@ pub async fn add_clip(
         // This import has no unwanted files.
         None | Some(Ok(ImportedFile::Unwanted(..))) => Err(FilterError::Cancelled.failure()),
     }
+}
+
+/// Paints a clip with steadied frames, and stores the version. `None` if the source is no clip, or if the recipe does not paint.
+pub(crate) async fn paint_clip(
+    node: &Handle,
+    id: AlbumId,
+    source: &Image,
+    recipe: &str,
+    progress_sender: &ProgressSender,
+) -> Result<Option<Image>> {
+    let Some(recipe) = recipe.parse::<Recipe>().ok().filter(steadying::is_painting) else {
+        return Ok(None);
+    };
+
+    let media = source.shape.as_ref().and_then(|shape| Media::from_mime(&shape.media));
+    if !matches!(media, Some(Media::Gif | Media::Webp)) {
+        return Ok(None);
+    }
+
+    crate::common::transfers::require(node, source.hash, &source.name, progress_sender).await?;
+    let file = read_image_bytes(node, source.hash).await?;
+    let recipe = load_background(node, id, recipe).await?;
+
+    let clip = open_clip(node, &file, progress_sender).await.map_err(|error| error.failure())?;
+    let Some(clip) = clip.map(steadying::steady_clip) else { return Ok(None) };
+
+    let applied_recipe = recipe.clone();
+    let mut on_progress = progress_reporter(progress_sender);
+    let paint =
+        move || versions::clip::make(codec::selftest::here(), clip, &applied_recipe, &mut on_progress);
+    let version = blocking(paint).await.map_err(|error| error.failure())?;
+
+    store_version(node, source, &recipe, version).await.map(Some)
 }

@@ -41,7 +41,7 @@ pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.
 pub const SUMMARIES_SPACE: &str = "summaries";
-/// The same for the labs whose algorithms this computer has proposed on a stage.
+/// The same for the labs whose algorithms this computer has proposed on a stage. Only earlier releases write to it.
 pub const STAGE_LABS_SPACE: &str = "stage-labs";
 /// The database's space that has, for each name that an album has had before, the album's id.
 const FORMER_NAMES: &str = "former-names";

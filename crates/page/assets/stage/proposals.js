@@ -7,7 +7,9 @@ import { backgroundOf } from "../editor/backgrounds.js";
 import { isAlgorithm, recipeText, stepsOf } from "../editor/names.js";
 import { QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
-import { AS_IT_IS, ballotsOf } from "./state.js";
+import { AS_IT_IS, algorithmPicture, ballotsOf } from "./state.js";
+
+/** @import { Entry } from "../viewer/image.js" */
 
 /**
  * @param {import("./view.js").Scene} scene
@@ -19,22 +21,23 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
   /** @type {Map<string, {button: HTMLButtonElement, tally: HTMLElement}>} They stay, and so do their pictures and the focus. */
   const cards = new Map();
 
-  /** @param {string} recipe */
-  const pictureOf = (recipe) => {
+  /** @type {(recipe: string, version: Entry | undefined) => HTMLElement} */
+  const pictureOf = (recipe, version) => {
     if (recipe === AS_IT_IS) return h("img", { alt: "", src: api.picture("large", photo) });
-    if (isAlgorithm(recipe)) return h("span", { class: "stage-unseen" }, icon("sparkle"), h("span", null, t("The picture is made only when it is kept.")));
+    if (version) return h("img", { alt: "", src: api.picture(version.local ? "large" : "small", version) });
+    if (isAlgorithm(recipe)) return h("span", { class: "stage-unseen" }, icon("sparkle"), h("span", null, t("The picture has not reached this computer yet.")));
 
     const picture = h("img", { alt: "" });
     thumbnails.add(picture, quickRecipe(catalog, photo, stepsOf(recipe)) ?? recipe, QUICK_SIDE);
     return picture;
   };
 
-  /** @param {string} recipe */
-  const cardOf = (recipe) => {
+  /** @type {(recipe: string, version: Entry | undefined) => {button: HTMLButtonElement, tally: HTMLElement}} */
+  const cardOf = (recipe, version) => {
     const tally = h("span", { class: "stage-tally" });
     const words = h("span", { class: "stage-words" }, h("span", { class: "stage-mark" }, icon("check")), h("strong", null, proposalName(recipe)), tally);
     const props = { type: "button", class: "stage-proposal", title: recipe === AS_IT_IS ? null : recipeText(recipe), on: { click: () => onVote(recipe) } };
-    return { button: h("button", props, pictureOf(recipe), words), tally };
+    return { button: h("button", props, pictureOf(recipe, version), words), tally };
   };
 
   /**
@@ -47,9 +50,10 @@ export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
     if (!round) return;
     const ballots = [...ballotsOf(stage)];
     const buttons = round.proposed.map((recipe) => {
-      // A background that was just generated may arrive after its proposal. The card is then made anew.
-      const key = JSON.stringify([recipe, backgroundOf(recipe)]);
-      const card = cards.get(key) ?? cardOf(recipe);
+      // A picture that was just generated may arrive after its proposal. The card is then made anew.
+      const version = algorithmPicture(stage, recipe);
+      const key = JSON.stringify([recipe, backgroundOf(recipe), version?.hash, version?.local]);
+      const card = cards.get(key) ?? cardOf(recipe, version);
       cards.set(key, card);
       const voters = ballots.filter(([, chosen]) => chosen === recipe).map(([user]) => avatar(user));
       fill(card.tally, voters.slice(0, 4), h("span", null, tn(round.ballots[recipe] ?? 0, "{n} vote", "{n} votes")));

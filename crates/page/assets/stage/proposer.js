@@ -20,18 +20,22 @@ export class Proposer {
   #waiting = [];
   /** @type {import("./state.js").Stage | null} */
   #stage = null;
+  /** @type {{hash: string, name: string} | null} The picture that proposals are for now. */
+  #picture = null;
+  /** The hash of the picture for which the waiting recipes were chosen. */
+  #chosenFor = "";
   #isAsking = false;
-  #scene;
+  #view;
   #user;
   #act;
 
   /**
-   * @param {import("./view.js").Scene} scene
+   * @param {{api: import("../core/api.js").Api, signal: AbortSignal}} view
    * @param {string} user
    * @param {Act} act
    */
-  constructor(scene, user, act) {
-    this.#scene = scene;
+  constructor(view, user, act) {
+    this.#view = view;
     this.#user = user;
     this.#act = act;
   }
@@ -42,21 +46,35 @@ export class Proposer {
 
   /** Lets the user choose recipes, and proposes them as soon as they may. */
   async choose() {
-    const { api, photo, signal } = this.#scene;
+    const { api, signal } = this.#view;
+    const image = this.#picture;
+    if (!image) return;
+
     const { chooseRecipes } = await import("../editor/choose.js");
-    const recipes = await chooseRecipes({ api, image: photo, title: t("Suggest"), yes: t("Let all vote"), countMax: PROPOSALS_MAX - 1 });
-    if (!recipes || !this.#stage) return;
-    if (signal.aborted) return toast(t("Nothing was suggested: the photo has changed meanwhile."), { kind: "error" });
+    const recipes = await chooseRecipes({ api, image, title: t("Suggest"), yes: t("Let all vote"), countMax: PROPOSALS_MAX - 1 });
+    if (!recipes || !this.#stage || !this.#picture || signal.aborted) return;
+
+    this.#chosenFor = image.hash;
     // Of equal votes the first proposal wins, so a tie goes to a change, which somebody still has to keep.
     this.#waiting = [...new Set([...recipes, AS_IT_IS])];
-    this.show(this.#stage);
+    this.show(this.#stage, this.#picture);
     // "look" changes nothing; it shows that the recipes wait.
     if (this.isWaiting) this.#act("look");
   }
 
-  /** @param {import("./state.js").Stage} stage */
-  show(stage) {
+  /**
+   * @param {import("./state.js").Stage} stage
+   * @param {{hash: string, name: string}} picture The one on the stage, or the kept result, from which the next vote starts.
+   */
+  show(stage, picture) {
     this.#stage = stage;
+    this.#picture = picture;
+
+    if (this.isWaiting && picture.hash !== this.#chosenFor) {
+      this.#waiting = [];
+      toast(t("Nothing was suggested: the photo has changed meanwhile."), { kind: "error" });
+    }
+
     if (!this.isWaiting || this.#isAsking) return;
     const { performer, queue } = stage;
     // With nobody before the user, proposing asks by itself.

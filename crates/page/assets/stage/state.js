@@ -1,6 +1,7 @@
 // The state of an album's stage, where the members who are here vote on recipes for one photo.
 
 import { isAbout } from "../core/news.js";
+import { isAlgorithm } from "../editor/names.js";
 
 /** @import { Api } from "../core/api.js" */
 /** @import { Entry } from "../viewer/image.js" */
@@ -30,7 +31,7 @@ import { isAbout } from "../core/news.js";
  * @property {Record<string, any>[]} events
  * @property {string} now The node's time.
  * @property {boolean} [isShownEdit] Whether the picture is the edit that the album shows of a photo. The page adds it.
- * @property {Entry} [kept] The kept result of an algorithm. The page adds it, since it cannot make that picture itself.
+ * @property {Entry[]} [versions] Those of the photo, the oldest first. The page adds them.
  */
 
 /** The recipe that changes nothing. As a proposal it is "leave it as it is", and the prompt can vote for it too. */
@@ -52,21 +53,25 @@ export function ballotsOf({ events, round }) {
   return new Map(votes.map(({ user, recipe }) => [user, recipe]));
 }
 
-/** @type {(stage: Stage) => Record<string, any>[]} */
-const proposalsOf = ({ events }) => events.filter((event) => event.kind === "stage-proposed");
-
 /** @type {(stage: Stage) => string[]} All that was proposed since the stage was opened. */
-export const recipesOf = (stage) => proposalsOf(stage).flatMap(({ recipes }) => recipes);
+export const recipesOf = ({ events }) => events.flatMap((event) => (event.kind === "stage-proposed" ? event.recipes : []));
 
-/** @type {(stage: Stage) => string[]} Who has proposed the recipe that won. For an algorithm, only they know the job service. */
-export const winnersProposers = (stage) => proposalsOf(stage).flatMap(({ user, recipes }) => (recipes.includes(stage.style) ? user : []));
+/**
+ * The picture that a job service has made for a proposal, once this computer has heard of it. Of several, the oldest counts, as
+ * for `stage keep`.
+ * @type {(stage: Stage, recipe: string) => Entry | undefined}
+ */
+export const algorithmPicture = ({ versions = [] }, recipe) => (isAlgorithm(recipe) ? versions.find((version) => version.recipe === recipe) : undefined);
 
 /**
  * The version that was kept, once this computer has heard of it. Its name alone may also be that of an earlier round's result.
  * @param {Stage} stage
- * @param {Entry[]} versions Of the photo.
  */
-export function keptVersion({ style, result }, versions) {
-  const candidates = result ? versions.filter(({ recipe }) => recipe === style) : [];
-  return candidates.find(({ name }) => name === result) ?? candidates.at(-1);
+export function keptVersion({ style, result, versions = [] }) {
+  if (!result) return undefined;
+
+  const candidates = versions.filter(({ recipe }) => recipe === style);
+  /** @param {Entry} version */
+  const hasName = (version) => version.name === result;
+  return candidates.find(hasName) ?? candidates.at(-1) ?? versions.find(hasName);
 }

@@ -13,13 +13,12 @@ import { go } from "../core/router.js";
 import { duration } from "../core/text.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
 import { Catalog } from "../editor/catalog.js";
-import { isAlgorithm } from "../editor/names.js";
 import { loadPhoto } from "../editor/photo.js";
 import { Thumbnails } from "../editor/pictures.js";
 import { eventList } from "./events.js";
 import { proposalList } from "./proposals.js";
 import { Proposer } from "./proposer.js";
-import { AS_IT_IS, ballotsOf, isStageNews, keptVersion, recipesOf, winnersProposers } from "./state.js";
+import { AS_IT_IS, ballotsOf, isStageNews, keptVersion, recipesOf } from "./state.js";
 import { winnerPicture } from "./winner.js";
 import { stageWords } from "./words.js";
 
@@ -48,6 +47,8 @@ export async function show(root, { api, me, signal }) {
   /** @type {{key: string, end: AbortController, show?: (stage: Stage, here: string[]) => void} | null} */
   let shown = null;
   let loads = 0;
+  // It outlasts a scene, because the next vote puts the kept result on the stage while other proposals may wait for that picture.
+  const proposer = new Proposer({ api, signal }, me.user ?? "", act);
   signal.addEventListener("abort", () => shown?.end.abort());
 
   async function load() {
@@ -59,7 +60,7 @@ export async function show(root, { api, me, signal }) {
     if (photo) {
       const { image, versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
       stage.isShownEdit = image.stack?.shows?.hash === photo.hash;
-      if (stage.result && isAlgorithm(stage.style ?? "")) stage.kept = keptVersion(stage, versions);
+      stage.versions = versions;
     }
 
     if (number !== loads || signal.aborted) return;
@@ -68,7 +69,7 @@ export async function show(root, { api, me, signal }) {
       shown?.end.abort();
       const end = new AbortController();
       const scene = photo && { api, catalog, photo, thumbnails: new Thumbnails(api, photo, end.signal), signal: end.signal };
-      const open = scene && openStage(scene, me, act);
+      const open = scene && openStage(scene, me, act, proposer);
       fill(root, open?.element ?? noPhoto(api, stage, act));
       shown = { key, end, show: open?.show };
     }
@@ -109,12 +110,12 @@ function noPhoto(api, { image }, act) {
  * @param {Scene} scene
  * @param {Me} me
  * @param {import("./proposer.js").Act} act
+ * @param {Proposer} proposer
  */
-function openStage(scene, me, act) {
+function openStage(scene, me, act, proposer) {
   const { api, photo, signal } = scene;
   const user = me.user ?? "";
   const [mayAct, mayAdd] = [isAtLeast(me, "viewer"), isAtLeast(me, "contributor")];
-  const proposer = new Proposer(scene, user, act);
   const winner = winnerPicture(scene);
   const proposals = proposalList(scene, (recipe) => act({ vote: { recipe } }));
   const events = eventList();
@@ -124,7 +125,7 @@ function openStage(scene, me, act) {
 
   async function showResult() {
     const [stage, { source, versions }] = await Promise.all([api.get("api/stage"), api.get(`api/image/${photo.hash}`)]);
-    const kept = keptVersion(stage, versions) ?? versions.find(({ name }) => name === stage.result);
+    const kept = keptVersion({ ...stage, versions });
     // The clip of a film does not take the film's place.
     return kept && !source?.media?.startsWith("video/") ? api.run("set-top", {}, [kept]) : { commands: [] };
   }
@@ -176,19 +177,18 @@ function openStage(scene, me, act) {
     const focused = element.contains(document.activeElement) ? document.activeElement : null;
     const isVoting = !!round?.deadline;
     const isUnkept = !isVoting && !!style && style !== AS_IT_IS && !result;
-    const mayKeep = mayAdd && (!isAlgorithm(style ?? "") || winnersProposers(stage).includes(user));
     // The deadline is by the node's clock, which may differ from a phone's.
     deadline = round?.deadline ? Date.now() + Date.parse(round.deadline) - Date.parse(stage.now) : 0;
     hasSomethingToLose = isVoting || isUnkept;
     element.classList.toggle("voting", isVoting);
-    proposer.show(stage);
-    const words = stageWords(stage, { user, here, mayKeep });
+    proposer.show(stage, (!isVoting && keptVersion(stage)) || photo);
+    const words = stageWords(stage, { user, here, mayKeep: mayAdd });
     if (proposer.isWaiting) words.text += ` ${t("Your suggestions come next: stay on this page.")}`;
     // A screen reader would repeat words that are set anew.
     if (title.textContent !== words.title) fill(title, words.title);
     if (text.textContent !== words.text) fill(text, words.text);
     start.hidden = !stage.isShownEdit || Boolean(round);
-    keepButton.hidden = !isUnkept || !mayKeep;
+    keepButton.hidden = !isUnkept || !mayAdd;
     proposeButton.hidden = !mayAct || proposer.isWaiting;
     proposeButton.classList.toggle("primary", keepButton.hidden && !isVoting);
     showPeople(people, here, isVoting ? ballotsOf(stage) : new Map());

@@ -1,6 +1,6 @@
 // The large picture of the stage: the photo, and over it the recipe that won, as it is made. Members who share work make it in
 // strips, which are drawn as they arrive. Otherwise this machine makes it, and a clip plays while its frames come.
-// Of an algorithm there is no picture until somebody has kept it.
+// The picture of an algorithm is in the album already.
 
 import { fill, h } from "../core/dom.js";
 import { errorText } from "../core/feedback.js";
@@ -9,7 +9,7 @@ import { backgroundOf } from "../editor/backgrounds.js";
 import { isAlgorithm, stepsOf } from "../editor/names.js";
 import { fetchFiltered, QUICK_SIDE, quickRecipe } from "../editor/pictures.js";
 import { proposalName } from "./events.js";
-import { AS_IT_IS } from "./state.js";
+import { AS_IT_IS, algorithmPicture, keptVersion } from "./state.js";
 
 /** @import { Stage } from "./state.js" */
 
@@ -76,15 +76,15 @@ export function winnerPicture({ api, catalog, photo, signal }) {
     fill(element, below, canvas ?? (recipe ? madeHere(recipe, below) : null));
   }
 
-  /** @type {(recipe: string, stage: Stage) => void} */
-  function showAlgorithm(recipe, { result, kept }) {
+  /** @type {(recipe: string, version: import("../viewer/image.js").Entry | undefined) => void} */
+  function showVersion(recipe, version) {
     drawStrips = null;
     fill(element, original(recipe));
-    fill(status, result ? t("The picture has not reached this computer yet.") : t("The picture is made only when it is kept."));
-    if (!kept) return;
+    fill(status, t("The picture has not reached this computer yet."));
+    if (!version) return;
 
     const { signal: stopped } = stop;
-    const picture = h("img", { src: api.picture(kept.local ? "large" : "small", kept), alt: "" });
+    const picture = h("img", { src: api.picture(version.local ? "large" : "small", version), alt: "" });
     picture.addEventListener("load", () => {
       if (stopped.aborted) return;
       fill(element, picture);
@@ -94,16 +94,18 @@ export function winnerPicture({ api, catalog, photo, signal }) {
 
   /** @param {Stage} stage */
   function show(stage) {
-    const { style, made, result, kept } = stage;
+    const { style, made } = stage;
     const recipe = style && style !== AS_IT_IS ? style : "";
-    const sources = isAlgorithm(recipe) ? [result, kept?.hash, kept?.local] : [!!made, backgroundOf(recipe)];
+    // An earlier release has the picture made again when it keeps it.
+    const version = isAlgorithm(recipe) ? (keptVersion(stage) ?? algorithmPicture(stage, recipe)) : undefined;
+    const sources = [version?.hash, version?.local, !!made, backgroundOf(recipe)];
     const wanted = recipe && JSON.stringify([recipe, sources]);
     if (wanted !== shown) {
       shown = wanted;
       stop.abort();
       stop = new AbortController();
       fill(status);
-      if (isAlgorithm(recipe)) showAlgorithm(recipe, stage);
+      if (isAlgorithm(recipe)) showVersion(recipe, version);
       else showFiltered(recipe, made);
       element.setAttribute("aria-label", recipe ? t("{name} with {look}", { name: photo.name, look: proposalName(recipe) }) : photo.name);
     }

@@ -3,9 +3,8 @@
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { listed } from "../core/text.js";
-import { isAlgorithm } from "../editor/names.js";
 import { proposalName, wonText } from "./events.js";
-import { AS_IT_IS, ballotsOf, winnersProposers } from "./state.js";
+import { AS_IT_IS, ballotsOf } from "./state.js";
 
 /** Names in a list of those who have not voted; more are counted. */
 const NAMED_MAX = 4;
@@ -29,21 +28,8 @@ export function stageWords(stage, { user, here, mayKeep }) {
   const next = isAnothersTurn ? t("It is {who}’s turn to suggest.", { who: nameOf(performer) }) : t("Suggest a few looks, and everybody who is here votes.");
   if (!style) return { title: round ? t("Nobody voted") : t("How should it look?"), text: next };
   if (style === AS_IT_IS) return { title: t("It stays as it is"), text: next };
-  if (result) return { title: t("Kept as {name}", { name: result }), text: t("It is in the album, and so is its original.") };
+  if (result) return { title: t("Kept as {name}", { name: result }), text: `${t("It is in the album, and so is its original.")} ${t("The next vote starts from it.")}` };
   const look = proposalName(style);
-  const text = mayKeep ? t("Keep it in the album? The result is added only if somebody does.") : whoCanKeep(stage, user);
+  const text = mayKeep ? t("Keep it? The album shows it only if somebody does.") : t("A member who can add photos can keep it in the album.");
   return { title: round?.winner ? wonText(look, round.ballots[round.winner]) : t("{look} won before; this time nobody voted", { look }), text };
-}
-
-/**
- * For a user who cannot keep the winner.
- * @param {import("./state.js").Stage} stage
- * @param {string} user
- */
-function whoCanKeep(stage, user) {
-  if (!isAlgorithm(stage.style ?? "")) return t("A member who can add photos can keep it in the album.");
-
-  const proposer = winnersProposers(stage).find((name) => name !== user);
-  if (proposer) return t("{who} can keep it, on the computer from which it was suggested.", { who: nameOf(proposer) });
-  return t("A member who can add photos can keep it with this command: {command}", { command: "calotype stage keep --lab URL" }); // untranslated
 }

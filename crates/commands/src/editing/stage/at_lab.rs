@@ -1,47 +1,62 @@
 //! `stage propose --lab`: lets the stage vote on the algorithms of a job service (the *lab*), beside filters.
 //!
-//! Members see such a proposal as the text `algorithm:NAME:TEXT`, which older releases can vote on too. The lab's address is never
-//! sent, so no member can make another's computer contact anything. The computer that proposed remembers the address for
-//! `stage keep`; any other member has to name a lab.
+//! The lab makes its pictures before the vote, and they are added to the album. So all members see what they vote on, and nobody
+//! needs the lab to keep the winner. Its address is never sent, so no member can make another's computer contact anything.
 //!
-//! A generated background is made before the vote instead, and proposed as an ordinary recipe.
+//! An algorithm is proposed as the text `algorithm:NAME:TEXT`, which is also the recipe of its picture. A generated background is
+//! proposed as an ordinary recipe.
 
-use ::stage::limits::{PROPOSALS_MAX, VOTE_MS_MAX, VOTE_MS_MIN};
+use ::stage::limits::{PROPOSALS_MAX, RECIPE_BYTES_MAX, VOTE_MS_MAX, VOTE_MS_MIN};
 use crdt::fact::Image;
 use lab_client::AlgorithmCall;
-use node::albums::STAGE_LABS_SPACE;
 use node::stage::Refusal;
 
 use super::explain_refusal;
+use super::next_vote::image_of_vote;
+use crate::editing::algorithm_picture::{NewPicture, find_picture, make_picture, name_after_text};
 use crate::editing::generated_background::BackgroundWish;
 use crate::editing::lab::{Lab, Order, names_algorithm};
+use crate::images::adding::{IfKnown, add_images};
 use crate::prelude::*;
 
-/// The algorithms that this computer has proposed for the image on an album's stage. It is stored under the album's id, since the
-/// node of a single command ends before the vote does.
-#[derive(Serialize, Deserialize)]
-struct OwnProposals {
-    image: BlobHash,
-    /// The address of the lab, by recipe.
-    labs: BTreeMap<String, String>,
+/// Proposals whose pictures are in the album.
+pub(super) struct LabProposals {
+    /// As the stage has them.
+    pub recipes: Vec<String>,
+    /// What the lab says about the pictures that it has made.
+    pub lab_notes: Vec<String>,
 }
 
-/// Reads recipes that may name algorithms, generates their backgrounds, and returns them as the stage has them. Fails if the lab
-/// does not offer an algorithm.
-pub(super) async fn read_recipes(
+/// A proposal that needs a picture from the lab.
+enum Wish {
+    Algorithm(AlgorithmCall),
+    Background(BackgroundWish),
+}
+
+impl Wish {
+    fn call(&self) -> &AlgorithmCall {
+        match self {
+            Wish::Algorithm(call) => call,
+            Wish::Background(wish) => wish.call(),
+        }
+    }
+}
+
+/// Reads recipes that may name algorithms, and has the lab make those of their pictures that the album lacks.
+pub(super) async fn prepare_proposals(
     node: &Handle,
     id: AlbumId,
     typed_recipes: &[String],
     vote_ms: u64,
     lab_url: &str,
     progress_sender: &ProgressSender,
-) -> Result<Vec<String>> {
+) -> Result<LabProposals> {
     let mut recipes = typed_recipes.to_vec();
     let mut wishes = Vec::new();
 
     for (index, recipe) in recipes.iter_mut().enumerate() {
         if let Some(wish) = BackgroundWish::read(node, id, recipe).await? {
-            wishes.push((recipe, wish));
+            wishes.push((index, Wish::Background(wish)));
             continue;
         }
 
@@ -49,48 +64,106 @@ pub(super) async fn read_recipes(
         let order = Order::read(node, Some(&id.hex()), recipe).await.map_err(explain)?;
         *recipe = order.to_string();
 
-        // The lab refuses a workload for an algorithm that no worker offers. So nobody votes on a mistyped name.
-        if matches!(order, Order::Algorithm(_)) {
-            Lab::open(node, id, lab_url, order).await.map_err(explain)?.leave().await;
+        // Nothing is made for a vote that the stage will refuse.
+        if recipe.len() > RECIPE_BYTES_MAX {
+            return Err(explain_refusal(Refusal::Form));
+        }
+        if let Order::Algorithm(call) = order {
+            wishes.push((index, Wish::Algorithm(call)));
         }
     }
-    if wishes.is_empty() {
-        return Ok(recipes);
-    }
-
-    // Nothing is generated for a vote that the stage will refuse, or in which the name of an algorithm is mistyped.
-    if typed_recipes.len() > PROPOSALS_MAX || !(VOTE_MS_MIN..=VOTE_MS_MAX).contains(&vote_ms) {
+    if recipes.len() > PROPOSALS_MAX || !(VOTE_MS_MIN..=VOTE_MS_MAX).contains(&vote_ms) {
         return Err(explain_refusal(Refusal::Form));
     }
 
-    let photo = photo_on_stage(node, id).await?;
-    for (_, wish) in &wishes {
-        if Box::pin(wish.known_recipe(node, id, photo.hash)).await?.is_none() {
+    // The lab refuses a workload for an algorithm that no worker offers. So a mistyped name is found before anything is made.
+    let photo = photo_of_vote(node, id).await?;
+    for (index, wish) in &wishes {
+        if find_picture(node, id, photo.hash, wish.call().to_string()).await?.is_none() {
+            let explain = |failure| suggest_quotes(failure, &typed_recipes[..*index], &typed_recipes[*index]);
             let order = Order::Algorithm(wish.call().clone());
-            Box::pin(Lab::open(node, id, lab_url, order)).await?.leave().await;
+            Box::pin(Lab::open(node, id, lab_url, order)).await.map_err(explain)?.leave().await;
         }
     }
 
-    for (index, (recipe, wish)) in wishes.into_iter().enumerate() {
-        match Box::pin(wish.generate(node, id, &photo, lab_url, progress_sender)).await {
-            Ok(generated) => *recipe = generated.to_string(),
-            Err(failure) if index == 0 => return Err(failure),
-            Err(failure) => return Err(mention_backgrounds(failure, typed_recipes)),
+    let mut lab_notes = Vec::new();
+    for (index, wish) in wishes {
+        let explain = |failure| mention_pictures(failure, &typed_recipes[..index]);
+
+        match wish {
+            Wish::Algorithm(call) => {
+                let added = add_picture(node, id, &photo, &call, lab_url, progress_sender);
+                lab_notes.extend(Box::pin(added).await.map_err(explain)?);
+            }
+            Wish::Background(wish) => {
+                let generated = wish.generate(node, id, &photo, lab_url, progress_sender);
+                recipes[index] = Box::pin(generated).await.map_err(explain)?.to_string();
+            }
         }
     }
+    Ok(LabProposals { recipes, lab_notes })
+}
 
-    if photo_on_stage(node, id).await?.hash != photo.hash {
-        let message = "another image came onto the stage meanwhile, so nothing was proposed";
-        return Err(Failure::new(Code::Exists, message, "the backgrounds are in the album: /getImages"));
+/// Adds the picture of an algorithm to the album, unless it is there. Returns the lab's notes about it.
+async fn add_picture(
+    node: &Handle,
+    id: AlbumId,
+    photo: &Image,
+    call: &AlgorithmCall,
+    lab_url: &str,
+    progress_sender: &ProgressSender,
+) -> Result<Vec<String>> {
+    if find_picture(node, id, photo.hash, call.to_string()).await?.is_some() {
+        return Ok(Vec::new());
     }
-    Ok(recipes)
+
+    let activity = "making the picture of a proposal";
+    let NewPicture { image, lab_notes } =
+        Box::pin(make_picture(node, id, photo, call, lab_url, activity, progress_sender)).await?;
+
+    let (source, call) = (photo.hash, call.clone());
+    let name_picture = move |node: &Snapshot| fit_into_album(album_here(node, id)?, source, &call, image);
+    let image = node.read_snapshot(name_picture).await??;
+
+    // Two texts may give the same file. Each needs an entry, because a proposal finds its picture by the entry's recipe.
+    add_images(node, id, vec![(photo.name.clone(), image)], IfKnown::AddAgain).await?;
+    Ok(lab_notes)
+}
+
+/// Adds the text to the picture's name if an earlier picture of the algorithm has that name. Fails if the album has the same file
+/// as something else than a version of this photo, since a file belongs to only one stack.
+fn fit_into_album(album: &Album, photo: BlobHash, call: &AlgorithmCall, mut picture: Image) -> Result<Image> {
+    let source_of = |image: &Image| image.version.as_ref().map(|version| version.source);
+    let mut entries = album.images_of_blob(&picture.hash).into_iter();
+
+    if let Some(other) = entries.find(|entry| source_of(&entry.image) != Some(photo)) {
+        let message = format!("{} gave the same file as {}, so nothing was proposed", call.name, other.name);
+        return Err(Failure::new(Code::Exists, message, "try another text"));
+    }
+
+    let is_name_taken = album.images().any(|view| view.image.name == picture.name);
+    if is_name_taken && let Some(name) = name_with_text(&picture.name, &call.text) {
+        picture.name = name;
+    }
+    Ok(picture)
+}
+
+/// `anna.dream-a-beach.jpg` for `anna.dream.jpg` and `a beach`. `None` if the text has no words, or the name gets too long.
+fn name_with_text(usual_name: &str, text: &str) -> Option<String> {
+    let (stem, _) = usual_name.rsplit_once('.')?;
+    let text_and_extension = name_after_text(text, usual_name)?;
+
+    crdt::name::image_name(&format!("{stem}-{text_and_extension}")).ok()
+}
+
+/// Whether proposing this typed recipe adds a picture from the lab to the album.
+pub(super) fn needs_picture(recipe: &str) -> bool {
+    names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some()
 }
 
 /// Without quotes, each further word of a text is taken for a recipe of its own.
 fn suggest_quotes(failure: Failure, earlier_recipes: &[String], word: &str) -> Failure {
-    let has_text = |recipe: &str| {
-        recipe.contains(':') && (names_algorithm(recipe) || BackgroundWish::parse(recipe).is_some())
-    };
+    let has_text = |recipe: &str| recipe.contains(':') && needs_picture(recipe);
 
     match earlier_recipes.last() {
         Some(recipe) if failure.code == Code::Usage && has_text(recipe) && !word.contains(':') => {
@@ -101,13 +174,13 @@ fn suggest_quotes(failure: Failure, earlier_recipes: &[String], word: &str) -> F
     }
 }
 
-/// For a failure after generating has begun: says that the album has changed nevertheless.
-pub(super) fn mention_backgrounds(failure: Failure, typed_recipes: &[String]) -> Failure {
-    if typed_recipes.iter().all(|recipe| BackgroundWish::parse(recipe).is_none()) {
+/// For a failure after the pictures for these recipes were made: says that the album has changed nevertheless.
+pub(super) fn mention_pictures(failure: Failure, typed_recipes: &[String]) -> Failure {
+    if !typed_recipes.iter().any(|recipe| needs_picture(recipe)) {
         return failure;
     }
 
-    let hint = format!("{}; the backgrounds generated so far are in the album: /getImages", failure.hint);
+    let hint = format!("{}; the pictures generated so far are in the album: /getImages", failure.hint);
     Failure { hint, ..failure }
 }
 
@@ -140,61 +213,11 @@ fn call_behind(album: &Album, recipe: &str) -> Option<AlgorithmCall> {
 pub(super) async fn with_known_background(node: &Handle, id: AlbumId, typed: String) -> Result<String> {
     let Some(wish) = BackgroundWish::parse(&typed) else { return Ok(typed) };
 
-    let photo = photo_on_stage(node, id).await?;
+    let photo = photo_of_vote(node, id).await?;
     let recipe = wish.known_recipe(node, id, photo.hash).await?;
     Ok(recipe.map_or(typed, |recipe| recipe.to_string()))
 }
 
-async fn photo_on_stage(node: &Handle, id: AlbumId) -> Result<Image> {
-    node.with(move |node| super::image_on_stage(node, id).map(|view| view.image)).await?
-}
-
-/// Remembers the lab for the algorithms among these recipes, which the stage has just accepted.
-pub(super) async fn remember_lab(
-    node: &Handle,
-    id: AlbumId,
-    recipes: Vec<String>,
-    lab_url: &str,
-) -> Result<()> {
-    let Some(mut proposals) = node.with(move |node| own_proposals(node, id)).await? else {
-        return Ok(());
-    };
-
-    for recipe in recipes.into_iter().filter(|recipe| AlgorithmCall::is_in(recipe)) {
-        proposals.labs.insert(recipe, lab_url.to_owned());
-    }
-    node.keep_json(STAGE_LABS_SPACE, &id.0, &proposals).await
-}
-
-/// The lab with which this computer has proposed that very recipe for the image on the stage. `None` for a recipe of filters.
-/// Fails for an algorithm that somebody else has proposed.
-pub(super) async fn remembered_lab(node: &Handle, id: AlbumId, recipe: &str) -> Result<Option<String>> {
-    if !AlgorithmCall::is_in(recipe) {
-        return Ok(None);
-    }
-
-    let proposals = node.with(move |node| own_proposals(node, id)).await?;
-    match proposals.and_then(|mut proposals| proposals.labs.remove(recipe)) {
-        Some(lab_url) => Ok(Some(lab_url)),
-        None => Err(Failure::new(
-            Code::Usage,
-            format!(
-                "{} is made by a lab, and none was named on this computer",
-                shorten(recipe, RECIPE_COLUMNS)
-            ),
-            "whoever proposed it can keep it; or name a lab that offers it: /stage keep --lab URL",
-        )),
-    }
-}
-
-/// `None` if no stage is open.
-fn own_proposals(node: &Node, id: AlbumId) -> Option<OwnProposals> {
-    let image = node.stages.of(&id)?.show()?.image;
-    let stored = node.db().get(STAGE_LABS_SPACE, &id.0).ok().flatten();
-    let stored = stored.and_then(|bytes| serde_json::from_slice::<OwnProposals>(&bytes).ok());
-
-    match stored {
-        Some(proposals) if proposals.image == image => Some(proposals),
-        _ => Some(OwnProposals { image, labs: BTreeMap::new() }),
-    }
+async fn photo_of_vote(node: &Handle, id: AlbumId) -> Result<Image> {
+    node.with(move |node| image_of_vote(node, id).map(|view| view.image)).await?
 }

@@ -2,15 +2,21 @@
 //! the result is that image with the winning recipe applied, a filtered version like any other.
 //!
 //! If members who share their machines' work are making it already, this waits for them. Otherwise this machine makes it, as
-//! `/filter` does. What an algorithm has won is made by a job service (`at_lab.rs`).
+//! `/filter` does. The picture of an algorithm has been in the album since it was proposed (`at_lab.rs`).
 
+use crdt::ImageView;
+use crdt::note::Field;
+use lab_client::AlgorithmCall;
 use node::stage::{self, Refusal};
 
-use super::{act_on_stage, at_lab, explain_refusal, image_on_stage};
+use super::{act_on_stage, explain_refusal, image_on_stage};
+use crate::editing::algorithm_picture::find_picture;
 use crate::editing::filter::{Filter, FilterAtLab, FilterKeys, FilteredImage, add_version};
 use crate::editing::stage_made::store_shared_result;
+use crate::editing::stage_video::paint_clip;
 use crate::editing::versions::upright::Wording;
 use crate::images::adding::{check_image_name, require_right_to_add};
+use crate::notes::writing::write_notes;
 use crate::prelude::*;
 
 /// Adds the result to the album as an ordinary version, and tells the others on the stage. Returns the added keys of `filter`.
@@ -19,7 +25,7 @@ pub(super) async fn keep_result(
     id: AlbumId,
     album_label: Option<String>,
     new_name: Option<String>,
-    named_lab: Option<String>,
+    lab: Option<String>,
     progress_sender: &ProgressSender,
 ) -> Result<FilterKeys> {
     let find_source = move |node: &mut Node| {
@@ -27,25 +33,40 @@ pub(super) async fn keep_result(
         let show = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?;
         let style = show.style.clone().ok_or_else(|| explain_refusal(Refusal::NoResult))?;
         let view = image_on_stage(node, id)?;
-        Ok::<_, Failure>((view.name, style))
+        Ok::<_, Failure>((view, style))
     };
-    let (name, recipe) = node.with(find_source).await??;
+    let (ImageView { name, image: source, .. }, recipe) = node.with(find_source).await??;
     require_right_to_add(node, album_label.clone()).await?;
     let new_name = new_name.as_deref().map(check_image_name).transpose()?;
-    let lab = match named_lab {
-        Some(lab) => Some(lab),
-        None => at_lab::remembered_lab(node, id, &recipe).await?,
-    };
-    let reply = if let Some(lab) = lab {
-        let filter = FilterAtLab { album: album_label, name, recipe, new_name, lab };
-        Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
-    } else if let Some(version) = store_shared_result(node, id, &recipe, progress_sender).await? {
-        add_version(node, id, name, version, new_name).await?
-    } else {
-        // Nobody shares work, so this machine makes the version.
-        let filter = Filter { album: album_label, name, recipe, new_name, together: false };
-        Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
-    };
+
+    if AlgorithmCall::is_in(&recipe) {
+        if let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? {
+            Box::pin(keep_picture(node, id, picture, new_name)).await?;
+            return Ok(FilterKeys::default());
+        }
+
+        // Earlier releases propose an algorithm without making its picture.
+        if lab.is_none() {
+            let message = format!("the picture of {} is not in the album", shorten(&recipe, RECIPE_COLUMNS));
+            let hint = "whoever proposed it may be able to keep it; or name a lab that offers it: /stage keep --lab URL";
+            return Err(Failure::new(Code::Usage, message, hint));
+        }
+    }
+
+    // A job service makes no clips for an album, so a painted clip comes first.
+    let reply =
+        if let Some(version) = Box::pin(paint_clip(node, id, &source, &recipe, progress_sender)).await? {
+            add_version(node, id, name, version, new_name).await?
+        } else if let Some(lab) = lab {
+            let filter = FilterAtLab { album: album_label, name, recipe, new_name, lab };
+            Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
+        } else if let Some(version) = store_shared_result(node, id, &recipe, progress_sender).await? {
+            add_version(node, id, name, version, new_name).await?
+        } else {
+            // Nobody shares work, so this machine makes the version.
+            let filter = Filter { album: album_label, name, recipe, new_name, together: false };
+            Box::pin(filter.run_as(Wording::Final, node, progress_sender)).await?
+        };
     let keys: FilterKeys = reply.keys()?;
     let entry = FilteredImage::try_from(reply)?.image;
     let image = BlobHash::from_hex(&entry.hash);
@@ -59,4 +80,29 @@ pub(super) async fn keep_result(
     let name = node.with(read_name).await?.unwrap_or(entry.name);
     act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await?;
     Ok(keys)
+}
+
+/// Keeps a result that is in the album already.
+async fn keep_picture(
+    node: &Handle,
+    id: AlbumId,
+    picture: ImageView,
+    new_name: Option<String>,
+) -> Result<()> {
+    let image = picture.image.hash;
+    let name = new_name.unwrap_or_else(|| picture.image.name.clone());
+
+    if name != picture.image.name {
+        let name = name.clone();
+        let renamed = write_notes(node, Some(id.hex()), Field::Name, move |_, album, plan| {
+            // The note that renames an entry refers to the name under which it was added.
+            if let Some(Fact::Image(added)) = album.fact(&picture.id).map(|element| element.fact) {
+                plan.write(&picture, &added.name, Some(name));
+            }
+            Ok(())
+        });
+        renamed.await?;
+    }
+
+    act_on_stage(node, id, stage::MemberAct::Keep { image, name }).await
 }

@@ -7,6 +7,7 @@
 
 mod at_lab;
 mod keep;
+mod next_vote;
 mod proposals;
 mod state;
 
@@ -16,12 +17,12 @@ use node::stage::{self, Refusal};
 use tokio::time::{Instant, sleep};
 
 use self::keep::keep_result;
+use self::next_vote::{picture_of_vote, propose};
 use self::proposals::{fit_proposals, fit_vote};
 pub use self::state::{Coordinator, StageEvent, StageRound, StageState};
 use self::state::{read_keys, read_state};
 use crate::arguments::when::parse_duration;
 use crate::editing::filter::FilterKeys;
-use crate::editing::generated_background::BackgroundWish;
 use crate::editing::stage_video::{add_clip, is_video};
 use crate::editing::versions::read_recipe;
 use crate::editing::versions::upright::{Wording, upright};
@@ -37,19 +38,18 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// All members who are online see the same image and vote on a style for it. One member at a time proposes recipes, written
 /// as for /filter. Each member has one vote, and can change it while the vote is open. If two recipes have as many votes,
 /// the one that was proposed first wins. The album changes only when somebody keeps the result, opens a video, or
-/// proposes a generated background.
+/// proposes a picture that a job service makes.
 ///
 /// The stage starts from the picture that the album shows: for an edited photo that is the edit, so what was cropped or
-/// hidden stays so. The name of a version means that version.
+/// hidden stays so. The name of a version means that version. After a result was kept, the next vote starts from it.
 ///
 /// Of a video, the first 20 seconds come onto the stage, as a clip that is added to the album. Whoever opens the
 /// video needs ffmpeg and the right to add images; the others need neither.
 ///
-/// With --lab, a recipe may also be NAME:TEXT, for an algorithm of that job service (docs/lab.md). The image is sent there only when
-/// somebody keeps the result, and nobody can verify such a version. Other members do not learn the address.
-///
-/// With --lab and background:NAME:TEXT, the image is sent there at once. The algorithm generates a background, which is added
-/// to the album before the vote begins, so that all members see it.
+/// With --lab, a recipe may also be NAME:TEXT, for an algorithm of that job service (docs/lab.md). With background:NAME:TEXT,
+/// the algorithm generates a background. The image is sent to the service at once, and the algorithm's picture is added to the
+/// album before the vote begins, so that all members see it. Nobody can verify such a picture. Other members do not learn the
+/// address, and do not need it to keep the winner.
 ///
 /// /stage alone shows what is on the stage.
 #[derive(Debug, Args)]
@@ -96,7 +96,7 @@ pub enum StageSubcommand {
         /// Name of the new entry
         #[arg(long = "as", value_name = "NAME")]
         new_name: Option<String>,
-        /// Have the job service at this address make it (default: the one with which you proposed it)
+        /// Have the job service at this address make it, unless it is an algorithm's picture that the album has
         #[arg(long, value_name = "URL")]
         lab: Option<String>,
     },
@@ -181,7 +181,7 @@ impl Command for Stage {
     fn changes(&self) -> bool {
         match &self.act {
             StageAct::ProposeAtLab { recipes, .. } => {
-                recipes.iter().any(|recipe| BackgroundWish::parse(recipe).is_some())
+                recipes.iter().any(|recipe| at_lab::needs_picture(recipe))
             }
             act => matches!(act, StageAct::Keep { .. } | StageAct::KeepAtLab { .. }),
         }
@@ -214,6 +214,7 @@ impl Stage {
         let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
         node::swarm::join_stage(node, id).await?;
 
+        let picture = node.with(move |node| picture_of_vote(node, id)).await?;
         let mut keys = FilterKeys::default();
         match act {
             StageAct::Look => {}
@@ -229,8 +230,7 @@ impl Stage {
                     recipes.push(read_recipe(node, album_label.as_deref(), &text).await?.to_string());
                 }
                 let recipes = upright_proposals(node, id, recipes, wording).await?;
-                take_turn(node, id).await?;
-                act_on_stage(node, id, stage::MemberAct::Propose { recipes, vote_ms }).await?;
+                Box::pin(propose(node, id, picture, recipes, vote_ms)).await?;
             }
             StageAct::ProposeAtLab { recipes: typed_recipes, vote_ms, lab } => {
                 let (typed_recipes, hint) =
@@ -238,15 +238,14 @@ impl Stage {
                 keys.hint = hint;
 
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
-                let recipes =
-                    at_lab::read_recipes(node, id, &typed_recipes, vote_ms, &lab, progress_sender).await?;
-                let explain = |failure| at_lab::mention_backgrounds(failure, &typed_recipes);
+                let prepared =
+                    at_lab::prepare_proposals(node, id, &typed_recipes, vote_ms, &lab, progress_sender);
+                let at_lab::LabProposals { recipes, lab_notes } = Box::pin(prepared).await?;
+                keys.lab_notes = lab_notes;
+
+                let explain = |failure| at_lab::mention_pictures(failure, &typed_recipes);
                 let recipes = upright_proposals(node, id, recipes, wording).await.map_err(explain)?;
-                take_turn(node, id).await.map_err(explain)?;
-                act_on_stage(node, id, stage::MemberAct::Propose { recipes: recipes.clone(), vote_ms })
-                    .await
-                    .map_err(explain)?;
-                at_lab::remember_lab(node, id, recipes, &lab).await?;
+                Box::pin(propose(node, id, picture, recipes, vote_ms)).await.map_err(explain)?;
             }
             StageAct::Vote { recipe } => {
                 let fitted = Box::pin(fit_vote(node, id, &recipe)).await?;
@@ -274,7 +273,7 @@ impl Stage {
     }
 }
 
-/// The proposals for the picture on the stage, which may be turned. That of an algorithm stays as it is.
+/// The proposals for the picture of the vote, which may be turned. That of an algorithm stays as it is.
 async fn upright_proposals(
     node: &Handle,
     id: AlbumId,
@@ -282,8 +281,7 @@ async fn upright_proposals(
     wording: Wording,
 ) -> Result<Vec<String>> {
     let set_upright = move |node: &mut Node| {
-        let show = node.stages.of(&id).and_then(|stage| stage.show());
-        let picture = show.ok_or_else(|| explain_refusal(Refusal::NoStage))?.image;
+        let picture = picture_of_vote(node, id).ok_or_else(|| explain_refusal(Refusal::NoStage))?;
         let album = album_here(node, id)?;
 
         let upright_text = |text: String| upright_proposal(album, &picture, text, wording);

@@ -3,7 +3,7 @@
 use filters::vocabulary::{self, EXAMPLE_SIDE, Lengths, PhotoSize};
 use lab_client::AlgorithmCall;
 
-use super::image_on_stage;
+use super::next_vote::image_of_vote;
 use crate::arguments::recipe_words::open_form;
 use crate::editing::lab::{names_algorithm, spell_for_lab};
 use crate::editing::versions::sizing::{offer_stronger, size_of_photo};
@@ -69,7 +69,7 @@ pub(super) async fn fit_vote(node: &Handle, id: AlbumId, typed: &str) -> Result<
 /// If the stage is empty, the act fails later with that reason.
 async fn size_on_stage(node: &Handle, id: AlbumId) -> Result<PhotoSize> {
     let find_size = move |node: &mut Node| {
-        let image = image_on_stage(node, id).ok()?.image;
+        let image = image_of_vote(node, id).ok()?.image;
         Some(size_of_photo(album_here(node, id).ok()?, &image))
     };
     Ok(node.with(find_size).await?.unwrap_or(SMALL_PHOTO))
