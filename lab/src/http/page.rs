@@ -9,12 +9,13 @@ use super::TrustLocal;
 use crate::state::Lab;
 
 /// The path of each file that the page loads, its Content-Type and its content.
-const FILES: [(&str, &str, &[u8]); 12] = [
+const FILES: [(&str, &str, &[u8]); 13] = [
     ("/page.css", "text/css; charset=utf-8", include_bytes!("../page/page.css")),
     ("/page.js", JAVASCRIPT, include_bytes!("../page/page.js")),
     ("/background.js", JAVASCRIPT, include_bytes!("../page/background.js")),
     ("/common.js", JAVASCRIPT, include_bytes!("../page/common.js")),
     ("/music.js", JAVASCRIPT, include_bytes!("../page/music.js")),
+    ("/preview.js", JAVASCRIPT, include_bytes!("../page/preview.js")),
     ("/styles.js", JAVASCRIPT, include_bytes!("../page/styles.js")),
     ("/uploads.js", JAVASCRIPT, include_bytes!("../page/uploads.js")),
     ("/workers.js", JAVASCRIPT, include_bytes!("../page/workers.js")),

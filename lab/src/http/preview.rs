@@ -93,6 +93,13 @@ async fn filter_picture(
 async fn why_no_preview(lab: &Lab, workload: String) -> error::Error {
     match lab.run(move |sql| jobs::queue::error_before_retry(sql, &workload)).await {
         Ok(Some(why)) => error::new(Code::Damaged, why, "try another picture or filter"),
-        _ => error::new(Code::Busy, "no worker had time for a preview", "try again, or start another worker"),
+        _ => {
+            let why = format!("the preview was not ready within {} seconds", PREVIEW_TIMEOUT.as_secs());
+            error::new(
+                Code::Busy,
+                why,
+                "the workers are busy, or the picture takes longer; a workload has no such limit",
+            )
+        }
     }
 }

@@ -5,8 +5,10 @@ use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
+use filters::vocabulary::{self, PhotoSize};
 use jobs::{Row, Sql};
 use lab_client::WorkloadStatus;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::Account;
@@ -17,6 +19,10 @@ use crate::state::Lab;
 
 /// How many of the newest workloads are looked through for active ones.
 const WORKLOADS_MAX: i64 = 100;
+/// The short side of a picture that the filters' examples suit, in pixels.
+const EXAMPLE_SHORT_SIDE: u32 = vocabulary::EXAMPLE_SIDE * 3 / 4;
+/// Most times that a place in an example is enlarged. That keeps its numbers within the limits of a recipe.
+const PLACE_FACTOR_MAX: u32 = 100;
 
 /// `GET /status`: all workers, and the account's unfinished workloads (groups of pictures with one filter).
 pub async fn status(
@@ -85,15 +91,43 @@ pub async fn healthz(State(lab): State<Lab>) -> Result<&'static str> {
     Ok("ok\n")
 }
 
+/// The size of the picture that the examples of `GET /filters` are for, in pixels.
+#[derive(Deserialize)]
+pub struct PictureSizeQuery {
+    width: Option<u32>,
+    height: Option<u32>,
+}
+
+impl PictureSizeQuery {
+    /// The example with lengths that can be seen in such a picture. A radius of 2 pixels cannot in a phone's photo.
+    fn fit(&self, example: &str) -> String {
+        let (Some(width), Some(height)) = (self.width, self.height) else { return example.to_owned() };
+
+        // These examples name a place in a small picture. They grow with the short side, so that they stay inside a panorama.
+        if let Some((filter @ ("crop" | "hide" | "unskew"), numbers)) = example.split_once(':') {
+            let factor = (width.min(height) / EXAMPLE_SHORT_SIDE).clamp(1, PLACE_FACTOR_MAX);
+            let numbers = numbers.split(',').filter_map(|number| number.parse::<u32>().ok());
+            let grown: Vec<String> = numbers.map(|number| (number * factor).to_string()).collect();
+            return format!("{filter}:{}", grown.join(","));
+        }
+
+        let size = PhotoSize::new(width, height);
+        match vocabulary::stronger(example, size) {
+            Some(stronger) => vocabulary::complete(&stronger.recipe, size),
+            None => example.to_owned(),
+        }
+    }
+}
+
 /// `GET /filters`: the filters that a recipe can name, and then the algorithms that connected workers offer.
-pub async fn filters(State(lab): State<Lab>) -> Result<Json<Value>> {
+pub async fn filters(State(lab): State<Lab>, Query(size): Query<PictureSizeQuery>) -> Result<Json<Value>> {
     // The parameters of `transfer` are computed from a second picture, which the service does not take.
     let filters = filters::catalog().iter().filter(|filter| filter.name != "transfer");
     let descriptions = filters.map(|filter| {
         let mut description = json!({
             "name": filter.name,
             "parameters": filter.parameters,
-            "example": filter.example,
+            "example": size.fit(filter.example),
             "description": filter.description,
         });
         let choices: Vec<&str> = filter.choices().iter().map(|choice| choice.name).collect();
@@ -107,4 +141,33 @@ pub async fn filters(State(lab): State<Lab>) -> Result<Json<Value>> {
         json!({ "name": name, "parameters": "TEXT", "example": format!("{name}:"), "description": description, "algorithm": true })
     });
     Ok(Json(descriptions.chain(algorithms).collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn examples_grow_with_the_picture() {
+        let fit =
+            |side, example| PictureSizeQuery { width: Some(side), height: Some(side / 4 * 3) }.fit(example);
+
+        for (example, for_phone) in [
+            ("pixelate:16", "pixelate:64"),
+            ("cartoon", "cartoon:20"),
+            ("backdrop:blur:8", "backdrop:blur:32"),
+            ("style:starry", "resize:1500+style:starry"),
+            ("hide:40,20,80,100", "hide:160,80,320,400"),
+            ("sepia", "sepia"),
+        ] {
+            assert_eq!([fit(640, example), fit(4000, example)], [example, for_phone]);
+        }
+
+        for filter in filters::catalog().iter().filter(|filter| filter.name != "transfer") {
+            for side in [0, 4000, u32::MAX] {
+                let example = fit(side, filter.example);
+                assert!(example.parse::<filters::Recipe>().is_ok(), "{example}");
+            }
+        }
+    }
 }

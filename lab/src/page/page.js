@@ -1,19 +1,22 @@
 // The page of the job service: logging in, choosing files and a filter, and keeping the lists up to date.
 
-import { backgroundFile, markBackground, offerBackgrounds, previewWithBackground } from './background.js';
+import { backgroundFile, markBackground, offerBackgrounds } from './background.js';
 import { askForRefresh, byId, eventHandler, loadJson, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
+import { readSample, showPreview } from './preview.js';
 import { listStyles, markStyle } from './styles.js';
 import { uploadPictures } from './uploads.js';
 import { showWorkers } from './workers.js';
 import { refreshWorkloads } from './workloads.js';
 
-// Longest side of the picture that is sent for a preview, in pixels.
-const PREVIEW_SIDE = 640;
 // The pictures and films that wait for Start.
 let chosenPictures = [];
-// The number of the last preview, so that the answer to an older one is not shown.
-let lastPreview = 0;
+// The first of them, if it can have a preview.
+let sample = null;
+// The size of the picture that was chosen last, as a query for `/filters`, whose examples then suit it.
+let sizeQuery = '';
+// The style that was last chosen by its picture.
+let chosenStyle = null;
 // What `/filters` has answered, and the algorithms that the workers offered then.
 let filters = [];
 let listedAlgorithms = null;
@@ -47,22 +50,38 @@ byId('leave').addEventListener('click', eventHandler(async () => {
 
 // Fills the list of filters. Workers that come and go change it.
 async function listFilters() {
+  const query = sizeQuery;
+  const answer = await loadJson(`filters${query}`);
+  if (query !== sizeQuery) return;
+
   const chosen = byId('filter').value;
-  filters = await loadJson('filters');
+  const isExample = !chosen || byId('recipe').value === exampleRecipe();
+  filters = answer;
   byId('filter').replaceChildren(...filters.map(filter => makeElement('option', { value: filter.name, textContent: filter.name, title: filter.description })));
   if (filters.some(filter => filter.name === chosen)) byId('filter').value = chosen;
   listStyles(filters.find(filter => filter.name === 'style').choices, recipe => {
     byId('filter').value = 'style';
-    writeRecipe(recipe);
+    chosenStyle = recipe;
+    writeRecipe();
   });
-  if (chosen) markStyle(byId('recipe').value);
-  else writeRecipe();
+
+  // An example follows the size of the picture. What the user has typed stays, and so does an algorithm whose worker has left.
+  const isStillListed = !chosen || byId('filter').value === chosen;
+  if (isExample && isStillListed && byId('recipe').value !== exampleRecipe()) writeRecipe();
+  else markStyle(byId('recipe').value);
 }
 
-// Writes a recipe into its field: this one, or the chosen filter's example.
-function writeRecipe(recipe) {
-  const filter = filters.find(filter => filter.name === byId('filter').value);
-  byId('recipe').value = recipe ?? filter.example;
+const chosenFilter = () => filters.find(filter => filter.name === byId('filter').value);
+
+function exampleRecipe() {
+  const { example } = chosenFilter();
+  return chosenStyle ? example.replace(/\bstyle:\w+$/, chosenStyle) : example;
+}
+
+// Writes the chosen filter's example into the field for the recipe.
+function writeRecipe() {
+  const filter = chosenFilter();
+  byId('recipe').value = exampleRecipe();
   // Only albums have images that a recipe can name.
   const parameters = filter.choices ? 'NAME' : filter.parameters;
   byId('about').textContent = parameters ? `${filter.description}: ${filter.name}:${parameters}` : filter.description;
@@ -72,7 +91,7 @@ function writeRecipe(recipe) {
 function tryRecipe() {
   markStyle(byId('recipe').value);
   markBackground(byId('recipe').value);
-  showPreview();
+  updatePreview();
 }
 offerBackgrounds(tryRecipe);
 byId('filter').addEventListener('change', () => writeRecipe());
@@ -88,9 +107,23 @@ async function takeFiles(files) {
   chosenPictures = pictures;
   // Without this the browser would report no change when the same song is chosen again.
   if (!chosenPictures.length) byId('files').value = '';
-  byId('start').disabled = !chosenPictures.length;
   byId('start').textContent = chosenPictures.length > 1 ? `Start ${chosenPictures.length} files` : 'Start';
-  showPreview();
+
+  // Start waits until the example suits the picture.
+  byId('start').disabled = true;
+  sample = null;
+  updatePreview();
+  if (!pictures.length) return;
+
+  const first = await readSample(pictures[0]);
+  if (pictures !== chosenPictures) return;
+  sizeQuery = first ? `?width=${first.width}&height=${first.height}` : '';
+  await listFilters().catch(reportError);
+  if (pictures !== chosenPictures) return;
+
+  sample = first;
+  byId('start').disabled = false;
+  updatePreview();
 }
 byId('files').addEventListener('change', () => takeFiles(byId('files').files));
 for (const name of ['dragover', 'dragleave', 'drop']) {
@@ -107,45 +140,12 @@ function isAlgorithm(recipe) {
   return name === 'algorithm' || Boolean(filters.find(filter => filter.name === name)?.algorithm);
 }
 
-// Tries the filter on a small copy of the first picture. An algorithm is not tried, since it may keep a worker busy for minutes.
-const showPreview = eventHandler(async () => {
-  const hasPreview = !isAlgorithm(byId('recipe').value);
-  byId('no-preview').hidden = hasPreview;
-  byId('look').hidden = !chosenPictures.length || !hasPreview;
-  const number = ++lastPreview;
-  if (byId('look').hidden) return;
-  const picture = await createImageBitmap(chosenPictures[0]).catch(() => null);
-  if (number !== lastPreview) return;
-  if (!picture) {
-    byId('look').hidden = true;
-    return;
-  }
-  const scale = Math.min(1, PREVIEW_SIDE / Math.max(picture.width, picture.height));
-  const canvas = makeElement('canvas', { width: Math.max(1, picture.width * scale), height: Math.max(1, picture.height * scale) });
-  canvas.getContext('2d').drawImage(picture, 0, 0, canvas.width, canvas.height);
-  const small = await new Promise(done => canvas.toBlob(done, 'image/png'));
-  // The recipe may name an algorithm by now.
-  if (number !== lastPreview) return;
-  showImage(byId('before'), small);
-  byId('after').classList.add('old');
-  byId('told').textContent = 'making a preview …';
-  try {
-    const makePreview = async recipe => (await sendRequest(`preview?filter=${encodeURIComponent(recipe)}`, { method: 'POST', body: small })).blob();
-    const preview = await previewWithBackground(byId('recipe').value, makePreview);
-    if (number !== lastPreview) return;
-    if (preview) showImage(byId('after'), preview);
-    else byId('look').hidden = true;
-  } catch (error) {
-    if (number === lastPreview) throw error;
-  } finally {
-    if (number === lastPreview) byId('told').textContent = 'after';
-  }
-});
-
-function showImage(image, blob) {
-  URL.revokeObjectURL(image.src);
-  image.src = URL.createObjectURL(blob);
-  image.classList.remove('old');
+// Tries the filter on the first picture. An algorithm is not tried, since it may keep a worker busy for minutes.
+function updatePreview() {
+  const recipe = byId('recipe').value;
+  showError('');
+  byId('no-preview').hidden = !isAlgorithm(recipe);
+  showPreview(isAlgorithm(recipe) ? null : sample, recipe);
 }
 
 byId('start').addEventListener('click', eventHandler(async () => {
