@@ -66,6 +66,17 @@ services:
     command: [worker, --controller, "service:8480", --token-file, /var/lib/calotype-lab/token,
               --worker-name, unhealthy, --crash-after, "${LAB_CRASH_AFTER:-20s}"]
 
+  # Offers the algorithm `dream`. It needs a Stable Diffusion server, and starts only with: docker compose --profile diffusion up
+  diffusion:
+    <<: *worker
+    profiles: [diffusion]
+    build: { context: .., dockerfile: lab/Dockerfile, target: algorithms }
+    command: [worker, --controller, "service:8480", --token-file, /var/lib/calotype-lab/token,
+              --worker-name, diffusion, --jobs, "1", --algorithm,
+              "dream=python3 /usr/share/calotype/stable_diffusion.py ${LAB_DIFFUSION_ARGUMENTS:-http://host.docker.internal:1234}"]
+    # On Linux, a container knows the computer that runs it under this name only if it is told.
+    extra_hosts: ["host.docker.internal:host-gateway"]
+
 volumes:
   database:
   token:
