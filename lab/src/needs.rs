@@ -6,7 +6,7 @@
 //! | `gpu` | also by reporting a graphics processor |
 //! | `algorithm:NAME` | by `--algorithm` |
 //! | `separator:NAME` | by `--separator` |
-//! | [`FRAMES`], [`FFMPEG`] | by itself |
+//! | [`FRAMES`], [`SECTIONS`], [`FFMPEG`] | by itself |
 
 use jobs::queue::Needs;
 use lab_client::AlgorithmCall;
@@ -18,6 +18,8 @@ use crate::worker_list::WorkerInfo;
 
 /// The worker knows the jobs for pieces of clips and films, and the filter `background`. Those of the first release do not.
 pub const FRAMES: &str = "can:frames";
+/// The worker can give several blocks of a song to its separator at once. Those of earlier releases cannot.
+pub const SECTIONS: &str = "can:sections";
 /// The worker can read and write films.
 pub const FFMPEG: &str = "can:ffmpeg";
 const GPU: &str = "gpu";
@@ -96,7 +98,7 @@ pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) ->
         return None;
     }
     let describe = |tag: &String| match (tag.as_str(), tag.strip_prefix(ALGORITHM)) {
-        (FRAMES, _) => "this version of calotype-lab".to_owned(),
+        (FRAMES | SECTIONS, _) => "this version of calotype-lab".to_owned(),
         (FFMPEG, _) => "ffmpeg".to_owned(),
         (_, Some(name)) => format!("the algorithm {name}"),
         _ => match tag.strip_prefix(SEPARATOR) {
@@ -104,7 +106,9 @@ pub fn missing_worker(Needs { memory, tags }: &Needs, workers: &[WorkerInfo]) ->
             None => format!("the tag {tag}"),
         },
     };
-    let is_worth_naming = |tag: &&String| *tag != FRAMES || offers.iter().any(|offer| !offer.contains(tag));
+    let is_worth_naming = |tag: &&String| {
+        !matches!(tag.as_str(), FRAMES | SECTIONS) || offers.iter().any(|offer| !offer.contains(tag))
+    };
     let mut wanted: Vec<String> = tags.iter().filter(is_worth_naming).map(describe).collect();
     wanted.extend(most_memory.map(|_| format!("{} of memory for jobs", terminal::bytes(*memory))));
     Some(if wanted.is_empty() {

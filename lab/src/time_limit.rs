@@ -12,6 +12,11 @@ impl TimeLimit {
         Ok(TimeLimit((!time.is_zero()).then_some(time)))
     }
 
+    /// The limit for doing the work this many times.
+    pub fn times(self, count: u32) -> TimeLimit {
+        TimeLimit(self.0.map(|time| time.saturating_mul(count)))
+    }
+
     /// Waits until the time is over, and returns how long that was. Without a limit it waits for ever.
     pub async fn expired(self) -> Duration {
         let Some(time) = self.0 else { return std::future::pending().await };

@@ -192,6 +192,45 @@ def backgrounds(it: Browser, shots: str, folder: Path) -> None:
     it.width(1280, 800)
 
 
+def large_photo(it: Browser, shots: str, folder: Path) -> None:
+    photo = str(folder / "phone.jpg")
+    subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=4000x3000", "-frames", "1", photo], check=True)
+    it.eval("(it => { it.value = 'pixelate'; it.dispatchEvent(new Event('change')); })(document.querySelector('#filter'))")
+    it.choose("#files", [photo])
+    it.until("the example grows with the photo", "document.querySelector('#recipe').value === 'pixelate:64'")
+
+    pixels = """(image => {{
+      if (!image?.complete || image.naturalWidth !== 4000) return null;
+      const pen = new OffscreenCanvas(200, 150).getContext('2d');
+      pen.drawImage(image, 0, 0, 200, 150);
+      return String(pen.getImageData(0, 0, 200, 150).data);
+    }})({0})""".format
+    preview = pixels("document.querySelector('#after:not(.old)')")
+    it.until("the real photo is filtered for the preview", f"window.previewed = {preview}")
+    it.shoot(shots, "large-preview")
+
+    it.click("#start:enabled")
+    result = pixels(f"{ROW}.querySelector('.results img[alt^=phone]')")
+    it.until("its result comes", f"({ROW}.scrollIntoView(), {result})")
+    assert it.eval(f"{result} === window.previewed"), "the preview is not the result"
+
+    it.eval("document.querySelector('#recipe').value = 'pixelate:9'")
+    it.choose("#files", [str(folder / "wall.png")])
+    it.until("another picture has its preview", "document.querySelector('#after:not(.old)')?.naturalWidth === 96")
+    assert it.eval("document.querySelector('#recipe').value") == "pixelate:9", "a typed recipe must stay"
+
+
+def waiting_song(it: Browser, shots: str, lab: Lab) -> None:
+    worker = lab.worker("--worker-name", "studio", "--separator", "slow=sh -c 'sleep 600'")
+    it.until("a worker with a separator comes", "document.querySelector('#workers').innerText.startsWith('3 workers')")
+    it.choose("#files", [str(lab.folder / "tune.webm")])
+    it.until("its song is begun", "document.querySelector('#songs').innerText.includes('0 of 1 blocks done')")
+
+    worker.terminate()
+    it.until("a song says whom it waits for", "document.querySelector('#songs').innerText.includes('waiting for a worker with the separator slow')")
+    it.shoot(shots, "song-waiting")
+
+
 def lost_service(it: Browser, shots: str, lab: Lab) -> None:
     lab.service.kill()
     lab.service.wait()
@@ -219,7 +258,9 @@ def main(browser: str, program: str, work: str, shots: str, *pictures: str) -> N
         removing(it, shots)
         trying_again(it, shots, lab, list(pictures))
         backgrounds(it, shots, Path(work))
+        large_photo(it, shots, Path(work))
         webm_files(it, Path(work))
+        waiting_song(it, shots, lab)
         it.heard()
         lost_service(it, shots, lab)
         # The browser itself notes each request that fails.

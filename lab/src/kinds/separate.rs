@@ -4,12 +4,14 @@
 //! each block is a job, which runs neural networks (*models*) or an outside program on it. The service calls [`plan`] for the
 //! jobs of each stage, and workers call [`run_job`].
 //!
+//! An outside program may take seconds to start. So its jobs are *sections*: consecutive blocks that last about a minute together.
+//!
 //! No last job joins the blocks: where two of them overlap they are faded already, so they are only added up when somebody
 //! listens (`listening`).
 
 use std::time::Instant;
 
-use jobs::queue::Needs;
+use jobs::queue::{Job, Needs};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sound::{block_count, input_range};
@@ -17,6 +19,7 @@ use sound::{block_count, input_range};
 use super::cut_song::cut_song;
 use super::{JobContext, JobPosition, Kind, NextStage, SongTask, from_json, new_job, to_json};
 use crate::error::{Result, internal};
+use crate::needs::{SECTIONS, separator_tag};
 use crate::separator_choice::SeparatorChoice;
 use crate::studio::ModelChoice;
 
@@ -30,8 +33,10 @@ pub const KIND: Kind<SongTask, ()> = Kind {
 
 /// Memory that reading a song takes, in bytes.
 const CUT_MEMORY: u64 = 64 << 20;
-/// Memory that taking a block apart takes, in bytes.
+/// Memory that taking a block or a section apart takes, in bytes. What an outside program takes is not known.
 const BLOCK_MEMORY: u64 = 512 << 20;
+/// Most blocks of a section. These last 65 seconds, of which the next section repeats three.
+const SECTION_BLOCKS: usize = 7;
 /// Size of a frame of sound, in bytes: the left and the right sample of one moment, 32 bits each.
 pub(super) const FRAME_BYTES: usize = 8;
 
@@ -54,6 +59,8 @@ enum JobInput {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         program: Option<String>,
     },
+    /// Has an outside program take consecutive blocks apart in one run. The output is a list with the [`BlockResult`] of each.
+    Section { first_block: u64, frames: u64, sounds: Vec<String>, program: String },
 }
 
 /// The sound of a song, cut into blocks.
@@ -102,8 +109,9 @@ pub fn parse_cut_song(output: &Value) -> Result<CutSong> {
     }
 }
 
-pub fn parse_block_result(output: &Value) -> Result<BlockResult> {
-    from_json(output)
+/// Reads the output of the job for a block or for a section.
+pub fn parse_block_results(output: &Value) -> Result<Vec<BlockResult>> {
+    if output.is_array() { from_json(output) } else { Ok(vec![from_json(output)?]) }
 }
 
 fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>> {
@@ -117,6 +125,12 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
         (1, [output]) => {
             let CutSong { frames, blocks, .. } = parse_cut_song(output)?;
             let separator = task.separator.as_ref().ok_or_else(|| internal("the song has no separator"))?;
+            if let SeparatorChoice::Program { name } = separator
+                && task.has_sections
+            {
+                return Ok(NextStage::Jobs(section_jobs(task, stage, frames, &blocks, name)));
+            }
+
             let (models_tag, program) = match separator {
                 SeparatorChoice::BuiltIn => (None, None),
                 SeparatorChoice::OwnModels { tag } => (Some(tag), None),
@@ -142,27 +156,70 @@ fn plan(task: &SongTask, stage: i64, outputs: &[Value]) -> Result<NextStage<()>>
     }
 }
 
+/// `blocks` has the hash of each block's sound.
+fn section_jobs(task: &SongTask, stage: i64, frames: u64, blocks: &[String], program: &str) -> Vec<Job> {
+    let job_for = |(index, sounds): (usize, &[String])| {
+        let first_block = (index * SECTION_BLOCKS) as u64;
+        let input =
+            JobInput::Section { first_block, frames, sounds: sounds.to_vec(), program: program.to_owned() };
+        let needs = Needs { memory: BLOCK_MEMORY, tags: vec![separator_tag(program), SECTIONS.to_owned()] };
+
+        new_job(&task.id, KIND.name, JobPosition { stage, index }, needs, &input)
+    };
+    blocks.chunks(SECTION_BLOCKS).enumerate().map(job_for).collect()
+}
+
 async fn run_job(input: Value, context: JobContext) -> Result<Value> {
     match from_json(&input)? {
         JobInput::Cut { pieces } => cut_song(&pieces, &context).await.map(to_json),
-        JobInput::Separate { block, frames, sound, models_tag, program } => {
+        JobInput::Section { first_block, frames, sounds, program } => {
+            run_program(&program, first_block, frames, &sounds, &context).await.map(to_json)
+        }
+        JobInput::Separate { block, frames, sound, program: Some(program), .. } => {
+            let results = run_program(&program, block, frames, &[sound], &context).await?;
+            Ok(to_json(results.first()))
+        }
+        JobInput::Separate { block, frames, sound, models_tag, program: None } => {
             let started = Instant::now();
             let sound = context.load(&sound).await?;
-            let stems_bytes = if let Some(name) = program {
-                let separator = context.separator.as_ref().filter(|separator| separator.name() == name);
-                let separator =
-                    separator.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
-                separator.separate(&context.studio, context.program_time_limit, block, frames, sound).await?
-            } else {
-                let models = if models_tag.is_some() { ModelChoice::Own } else { ModelChoice::BuiltIn };
-                let stems_bytes = context.studio.separate(models, block, frames, &sound).await?;
-                drop(sound);
-                stems_bytes
-            };
+
+            let models = if models_tag.is_some() { ModelChoice::Own } else { ModelChoice::BuiltIn };
+            let stems_bytes = context.studio.separate(models, block, frames, &sound).await?;
+            drop(sound);
+
             let stems = context.store(&stems_bytes).await?;
             Ok(to_json(BlockResult { block, stems, seconds: started.elapsed().as_secs_f64().ceil() as u64 }))
         }
     }
+}
+
+/// Takes consecutive blocks apart with one run of the worker's program. `hashes` are those of their sounds.
+async fn run_program(
+    name: &str,
+    first_block: u64,
+    frames: u64,
+    hashes: &[String],
+    context: &JobContext,
+) -> Result<Vec<BlockResult>> {
+    let separator = context.separator.as_ref().filter(|separator| separator.name() == name);
+    let separator = separator.ok_or_else(|| internal(format!("this worker does not offer {name}")))?;
+
+    let started = Instant::now();
+    let mut sounds = Vec::new();
+    for hash in hashes {
+        sounds.push(context.load(hash).await?);
+    }
+
+    let time_limit = context.program_time_limit.times(hashes.len() as u32);
+    let stems_of_blocks =
+        separator.separate(&context.studio, time_limit, first_block, frames, sounds).await?;
+    let seconds = (started.elapsed().as_secs_f64() / hashes.len() as f64).ceil() as u64;
+
+    let mut results = Vec::new();
+    for (block, stems_bytes) in (first_block..).zip(stems_of_blocks) {
+        results.push(BlockResult { block, stems: context.store(&stems_bytes).await?, seconds });
+    }
+    Ok(results)
 }
 
 #[cfg(test)]
@@ -171,7 +228,7 @@ mod tests {
 
     #[test]
     fn a_song_is_done_only_after_its_blocks() {
-        let task = SongTask { id: "song".into(), pieces: Vec::new(), separator: None };
+        let task = SongTask { id: "song".into(), pieces: Vec::new(), separator: None, has_sections: false };
         assert!(plan(&task, 1, &[]).is_err());
         assert!(matches!(plan(&task, 2, &[]), Ok(NextStage::Done(()))));
     }

@@ -77,6 +77,15 @@ export async function sendRequest(path, options = {}) {
 /** @param {string} path */
 export const loadJson = async path => (await sendRequest(path)).json();
 
+/**
+ * The line that says how far a song or a workload is, and what holds it up.
+ * @param {{waiting_for: string | null, retrying_after: string | null}} work
+ * @param {unknown[]} facts Those that are empty or false are left out.
+ */
+export function statusLine({ waiting_for: worker, retrying_after: error }, facts) {
+  return [...facts, worker && `waiting for ${worker}`, error && `will try again: ${error}`].filter(Boolean).join(' · ');
+}
+
 /** Has the page show the current state. */
 export const askForRefresh = () => pageEvents.dispatchEvent(new Event('refresh'));
 

@@ -1,6 +1,6 @@
 // Songs on the page: uploading, progress, and playing and mixing their stems: vocals, drums, bass and the rest.
 
-import { askForRefresh, byId, eventHandler, makeElement, refusalText, reportError, requestButton, sendRequest, showRefusal } from './common.js';
+import { askForRefresh, byId, eventHandler, makeElement, refusalText, reportError, requestButton, sendRequest, showRefusal, statusLine } from './common.js';
 import { guardUpload } from './uploads.js';
 
 const STEMS = ['vocals', 'drums', 'bass', 'other'];
@@ -33,7 +33,7 @@ const formatTime = seconds => `${Math.floor(seconds / 60)}:${String(Math.floor(s
 
 // Uploads a song, shows the progress, and has the song taken apart.
 export async function uploadSong(file) {
-  const bar = makeElement('progress', { max: 100, value: 0 });
+  const bar = makeElement('progress', { ariaLabel: 'Progress', max: 100, value: 0 });
   const line = makeElement('p', { textContent: 'uploading' });
   const item = makeElement('li', {}, makeElement('div', { className: 'head' }, makeElement('h2', { textContent: file.name }), line), bar);
   byId('uploads').prepend(item);
@@ -99,12 +99,12 @@ function describeState(song) {
 
 function drawSong(item, song) {
   const button = (text, method, query = '', question = '') => requestButton(text, method, `music/${song.music_id}${query}`, question);
-  const about = [song.band, describeState(song)].filter(Boolean).join(' · ');
+  const about = statusLine(song, [song.band, describeState(song)]);
   const head = makeElement('div', { className: 'head' }, makeElement('h2', { textContent: song.name || 'untitled song' }), makeElement('p', { textContent: about }));
   const parts = [head];
   if (song.status === 'running') {
     head.append(button('Cancel', 'DELETE'));
-    parts.push(makeElement('progress', { max: 100, value: song.progress }));
+    parts.push(makeElement('progress', { ariaLabel: 'Progress', max: 100, value: song.progress }));
   } else {
     if (song.status !== 'done') head.append(button(song.status === 'new' ? 'Take apart' : 'Try again', 'POST'));
     head.append(button('Remove', 'DELETE', '?forget=true', `Remove “${song.name || 'untitled song'}” with its parts?`));

@@ -1,7 +1,7 @@
 // The list of workloads: how far each is, its results, and the frames of a film while they are painted. The page asks for counts, and
 // for files only when a count has changed.
 
-import { byId, loadJson, makeElement, requestButton } from './common.js';
+import { byId, loadJson, makeElement, requestButton, statusLine } from './common.js';
 import { expectedCount, stopUploads, uploadingWorkloads } from './uploads.js';
 
 /**
@@ -58,7 +58,7 @@ const isAtWork = workload => workload.images > 0 && (workload.status === 'runnin
 class Row {
   text = makeElement('p');
   actions = makeElement('span', { className: 'actions' });
-  bar = makeElement('progress', { max: 1 });
+  bar = makeElement('progress', { ariaLabel: 'Progress', max: 1 });
   films = makeElement('div');
   failures = makeElement('div', { className: 'failures' });
   results = makeElement('div', { className: 'results' });
@@ -81,7 +81,7 @@ class Row {
    * @param {boolean} isUploading whether this page is sending files for it
    */
   async show(workload, isUploading) {
-    const { done, failed, images, frames, frames_done: framesDone, status, waiting_for: waitingFor } = workload;
+    const { done, failed, images, frames, frames_done: framesDone, status } = workload;
     const path = `workloads/${workload.workload_id}`;
     if (status === 'cancelled') stopUploads(workload.workload_id);
 
@@ -91,15 +91,13 @@ class Row {
     const hasDownload = done > 0 && !isUploading;
 
     this.title.textContent = workload.workload_name;
-    this.text.textContent = [
+    this.text.textContent = statusLine(workload, [
       workload.filter,
       total ? `${done} of ${total} done${failed ? `, ${failed} failed` : ''}` : 'no files yet',
       total > images && `${total - images} ${isUploading ? 'still uploading' : 'not uploaded'}`,
       frames && `${framesDone} of ${frames} frames`,
       status === 'cancelled' && 'cancelled',
-      waitingFor && `waiting for ${waitingFor}`,
-      workload.retrying_after && `will try again: ${workload.retrying_after}`,
-    ].filter(Boolean).join(' · ');
+    ]);
     this.bar.hidden = !isBusy;
     this.bar.value = (done + failed + framesDone / (frames || 1)) / (total || 1);
     this.more.textContent = done > SHOWN_MAX ? `and ${done - SHOWN_MAX} more, which “Download all” has too` : '';

@@ -10,7 +10,7 @@ use jobs::{Row, Sql};
 use messages::Code;
 use sound::STEMS;
 
-use super::work::missing_worker;
+use super::work::{error_before_retry, missing_worker};
 use crate::error::{self, Error, Result};
 
 /// Most songs in a list.
@@ -38,6 +38,8 @@ pub struct SongInfo {
     pub separator: Option<String>,
     /// The worker that it needs, if no such worker is connected.
     pub waiting_for: Option<String>,
+    /// The error of a job that waits for another attempt.
+    pub retrying_after: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -115,8 +117,13 @@ fn song_from_row(sql: &mut dyn Sql, row: &Row) -> Result<SongInfo> {
         blocks: row.int(9)?,
         blocks_done: row.int(10)?,
         waiting_for: None,
+        retrying_after: None,
     };
-    Ok(SongInfo { waiting_for: missing_worker(sql, &song)?, ..song })
+    Ok(SongInfo {
+        waiting_for: missing_worker(sql, &song)?,
+        retrying_after: error_before_retry(sql, &song)?,
+        ..song
+    })
 }
 
 /// The error for a song that does not exist, or belongs to another account.

@@ -1,7 +1,7 @@
 //! The records of songs. Users upload a song to have it taken apart: into vocals, drums, bass and the rest.
 //!
 //! * A *stem* is one of these four voices of a song ([`sound::STEMS`]). The HTTP interface calls it a track.
-//! * A *block* is a stretch of a song, some twelve seconds long. Each block is taken apart by a job of its own.
+//! * A *block* is a stretch of a song, some twelve seconds long. A job takes one block apart, or a few.
 //! * A *piece* is an entry in the store of bytes: a stretch of the song's file, or the four stems of one block. So nobody ever
 //!   holds a whole song in memory.
 //!

@@ -2,7 +2,7 @@
 //! Each function runs in the caller's transaction, together with the changes to the job queue.
 //!
 //! 1. [`start_work`] queues one job, which reads the song's file and cuts its sound into *blocks* of some twelve seconds.
-//! 2. [`accept_output`] records these blocks, decides what takes them apart, and queues a job for each.
+//! 2. [`accept_output`] records these blocks, decides what takes them apart, and queues the jobs for that.
 //! 3. [`accept_output`] records the stems of each block. After the last one the song is done.
 //!
 //! All these jobs are one *task* of the queue. A song that has failed or was cancelled can be started again; each such
@@ -25,7 +25,7 @@ use crate::{needs, worker_list};
 const FIRST_PIECE: i64 = 0;
 /// The first stage of the work on a song: one job reads the file and cuts it into blocks.
 const CUT_STAGE: i64 = 0;
-/// The second and last stage: a job for each block takes it apart.
+/// The second and last stage: each job takes one block apart, or a few.
 const BLOCKS_STAGE: i64 = 1;
 /// The priority of songs in the queue: after the pictures that somebody is waiting for, which have 0.
 const RANK: i64 = 1;
@@ -60,7 +60,7 @@ pub fn start_work(
     sql.execute(set_running, &[id.into(), run.into(), separator_name])?;
 
     let pieces = piece_hashes(sql, id, SONG_FILE, FIRST_PIECE)?;
-    let task = SongTask { id: task_id(id, run), pieces, separator: None };
+    let task = SongTask { id: task_id(id, run), pieces, separator: None, has_sections: false };
     add_stage(sql, account, &task, CUT_STAGE, &[])
 }
 
@@ -85,6 +85,15 @@ pub(super) fn missing_worker(sql: &mut dyn Sql, song: &SongInfo) -> Result<Optio
     Ok(wanted.iter().find_map(|wanted| needs::missing_worker(wanted, &workers)))
 }
 
+/// The error of a running song's job that waits for another attempt.
+pub(super) fn error_before_retry(sql: &mut dyn Sql, song: &SongInfo) -> Result<Option<String>> {
+    if song.status != Status::Running {
+        return Ok(None);
+    }
+
+    Ok(queue::error_before_retry(sql, &task_id(song.id, song.run))?)
+}
+
 /// Takes the output of a job. Returns whether the work on the song has ended, as it also has if the song was removed.
 ///
 /// The job is always one of the song's last run: when a run is cancelled, its jobs are deleted, and the queue refuses
@@ -97,18 +106,23 @@ pub fn accept_output(sql: &mut dyn Sql, id: i64, lease: &Lease, output: &serde_j
     let account = row.text(0)?;
     if lease.stage == CUT_STAGE {
         let cut_song = separate::parse_cut_song(output)?;
+        let workers = worker_list::list(sql)?;
         let separator = match row.text(1)?.as_str() {
-            "" => SeparatorChoice::by_default(&worker_list::list(sql)?, cut_song.models_tag.clone()),
+            "" => SeparatorChoice::by_default(&workers, cut_song.models_tag.clone()),
             asked_for => SeparatorChoice::from_name(asked_for),
         };
         record_blocks(sql, id, &cut_song, &separator)?;
 
+        let has_sections = separator.takes_sections(&workers);
         // The file's pieces are needed only in the first stage.
-        let task = SongTask { id: lease.task.clone(), pieces: Vec::new(), separator: Some(separator) };
+        let task =
+            SongTask { id: lease.task.clone(), pieces: Vec::new(), separator: Some(separator), has_sections };
         add_stage(sql, &account, &task, BLOCKS_STAGE, std::slice::from_ref(output))?;
         return Ok(false);
     }
-    record_stems(sql, id, &lease.task, output)?;
+    for result in separate::parse_block_results(output)? {
+        record_stems(sql, id, &lease.task, &result)?;
+    }
     if stage_is_done {
         sql.execute("UPDATE song SET state = 'done' WHERE id = $1", &[id.into()])?;
         delete_task_data(sql, &lease.task)?;
@@ -135,9 +149,8 @@ fn record_blocks(
     Ok(())
 }
 
-/// Records the output of the job for one block, if the worker has really stored the stems that it names.
-fn record_stems(sql: &mut dyn Sql, id: i64, task: &str, output: &serde_json::Value) -> Result<()> {
-    let result = separate::parse_block_result(output)?;
+/// Records the result of one block, if the worker has really stored the stems that it names.
+fn record_stems(sql: &mut dyn Sql, id: i64, task: &str, result: &separate::BlockResult) -> Result<()> {
     let position = result.block as i64;
     let select_stored = "SELECT 1 FROM part WHERE task = $1 AND hash = $2";
     if sql.query(select_stored, &[task.into(), Value::from(&result.stems)])?.is_empty() {

@@ -90,7 +90,7 @@ impl Worker {
             load,
             machine_name: machine::host_name(),
             algorithms: context.algorithms.names(),
-            abilities: [needs::FRAMES]
+            abilities: [needs::FRAMES, needs::SECTIONS]
                 .into_iter()
                 .chain(ffmpeg)
                 .map(str::to_owned)

@@ -85,7 +85,7 @@ pub struct Worker {
     /// seconds of a song, and {output} the folder for vocals.wav, drums.wav, bass.wav and other.wav. No shell runs it
     #[arg(long, value_name = "NAME=COMMAND", value_parser = Separator::parse)]
     separator: Option<Separator>,
-    /// How long the program of an algorithm may take for a picture, and that of a separator for its part of a song (0: no limit)
+    /// How long the program of an algorithm may take for a picture, and that of a separator for each block of a song (0: no limit)
     #[arg(long, value_name = "TIME", value_parser = TimeLimit::parse, default_value = "10m")]
     algorithm_timeout: TimeLimit,
     /// Crash on purpose after this time, to see how other workers take over its jobs (0: never)

@@ -14,8 +14,8 @@ use crate::readers::are_installed;
 use crate::service::{Running, Service, bytes, json, until, workers_are};
 
 const STAND_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suite/stand_in_separator.py");
-/// A song of this many frames has three blocks.
-const THREE_BLOCKS: u64 = 900 * 1024 + 7;
+/// A song of this many frames has nine blocks. The program gets the first seven in one run, and the others in a second.
+const NINE_BLOCKS: u64 = 3204 * 1024 + 7;
 
 /// A worker whose separator is named after the stand-in's behaviour.
 fn stand_in_worker(service: &Service, behaviour: &str) -> Running {
@@ -71,11 +71,11 @@ async fn all_blocks_go_to_the_program_and_its_stems_come_back_without_seams() {
     let _worker = stand_in_worker(&service, "known");
     workers_are(&ann, 2).await;
 
-    let song = noise(THREE_BLOCKS);
+    let song = noise(NINE_BLOCKS);
     let (id, done) = separate(&ann, &song, "").await;
     assert_eq!(
         [&done["status"], &done["separator"], &done["blocks"]],
-        [&json!("done"), &json!("known"), &json!(3)]
+        [&json!("done"), &json!("known"), &json!(9)]
     );
 
     // The stand-in's fourth stem is silent. The lab's is what the other three leave of the song.
@@ -93,6 +93,28 @@ async fn all_blocks_go_to_the_program_and_its_stems_come_back_without_seams() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_program_is_started_once_for_each_minute() {
+    if !are_installed(&["python3"]) {
+        return;
+    }
+    let service = Service::start(0, &[]);
+    let ann = service.login("ann").await;
+
+    let starts = service.path().join("starts");
+    let script =
+        format!(r#"echo >> "{}"; exec python3 "{STAND_IN}" known {{input}} {{output}}"#, starts.display());
+    let _worker = service.worker("counting", &[&format!("--separator=known=sh -c '{script}'")]);
+
+    for (minutes, blocks) in [(1, 7), (2, 14)] {
+        std::fs::write(&starts, "").unwrap();
+        let (_, done) = separate(&ann, &noise(minutes * 60 * 44_100), "").await;
+
+        assert_eq!([&done["status"], &done["blocks_done"]], [&json!("done"), &json!(blocks)]);
+        assert_eq!(std::fs::read_to_string(&starts).unwrap().lines().count() as u64, minutes);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn blocks_that_disagree_fade_into_each_other() {
     if !are_installed(&["python3"]) {
         return;
@@ -101,16 +123,16 @@ async fn blocks_that_disagree_fade_into_each_other() {
     let ann = service.login("ann").await;
     let _worker = stand_in_worker(&service, "undecided");
 
-    // The song is constant, but for the frame by which the stand-in takes the second block for drums.
-    let mut song = vec![[20_000; 2]; THREE_BLOCKS as usize];
-    let marked_frame = input_range(1, THREE_BLOCKS).start as usize;
+    // The song is constant, but for the frame by which the stand-in takes the second run for drums.
+    let mut song = vec![[20_000; 2]; NINE_BLOCKS as usize];
+    let marked_frame = input_range(7, NINE_BLOCKS).start as usize;
     song[marked_frame] = [-1; 2];
     let (id, _) = separate(&ann, &song, "").await;
 
     let vocals = stem(&ann, id, "vocals").await;
     let vocals = &vocals[marked_frame + 1..];
-    assert_eq!([vocals[0], vocals[vocals.len() - 1]], [[20_000; 2]; 2]);
-    assert!(vocals.contains(&[0; 2]), "the second block has no vocals");
+    assert_eq!(vocals[0], [20_000; 2]);
+    assert_eq!(vocals[vocals.len() - 1], [0; 2], "the second run has no vocals");
     assert_eq!(largest_difference(&vocals[1..], &vocals[..vocals.len() - 1]), 1);
 }
 
@@ -200,7 +222,7 @@ async fn a_song_waits_for_its_separator_and_says_so() {
 
 /// The command of docs/sound.md, with a model that has random weights and needs no download.
 const DEMUCS: &str = "demucs -n demucs_unittest --float32 --clip-mode none -o {output} {input}";
-/// PyTorch is slow to start, and starts for each block.
+/// PyTorch is slow to start, and its models are slow without a graphics processor.
 const DEMUCS_PATIENCE: Duration = Duration::from_secs(900);
 
 /// The nightly group `demucs` runs this.
@@ -212,7 +234,7 @@ async fn real_demucs_gets_each_block_and_its_stems_reach_the_listener() {
     let service = Service::start(0, &[]);
     let ann = service.login("ann").await;
 
-    // The weights differ in each run. So the output of the first block is kept, for comparison.
+    // The weights differ in each run. So the output of the first run is kept, for comparison.
     let kept = service.path().join("kept");
     let script = format!("{DEMUCS} && {{ [ -e {0} ] || command -p cp -R {{output}} {0}; }}", kept.display());
     let _worker = service.worker("studio", &["--jobs=1", &format!("--separator=demucs=sh -c '{script}'")]);

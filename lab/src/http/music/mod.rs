@@ -183,6 +183,7 @@ fn progress(song: &SongInfo, headers: &HeaderMap) -> Value {
         "error": song.note,
         "separator": song.separator,
         "waiting_for": song.waiting_for,
+        "retrying_after": song.retrying_after,
     })
 }
 

@@ -1,17 +1,19 @@
-//! The program that a worker offers by `--separator NAME=COMMAND`, such as Demucs, and how it takes a *block* of a song apart.
+//! The program that a worker offers by `--separator NAME=COMMAND`, such as Demucs, and how it takes *blocks* of a song apart.
 //!
-//! The program gets the block as a WAV file, and writes a file for each *stem*: vocals, drums, bass and the rest
-//! (`stem_files.rs`). It knows nothing of the other blocks. Its stems are faded here like those of the built-in networks, so the
-//! service joins both kinds in the same way. A *frame* is the left and the right sample of one moment.
+//! The program gets a few consecutive blocks as one WAV file, and writes a file for each *stem*: vocals, drums, bass and the rest
+//! (`stem_files.rs`). It knows nothing of the rest of the song. Its stems are cut into blocks again, and faded like those of the
+//! built-in networks, so the service joins both kinds in the same way. A *frame* is the left and the right sample of one moment.
 
 mod stem_files;
 
+use std::ops::Range;
+
 use lab_client::AlgorithmCall;
 use messages::Code;
-use sound::Stems;
+use sound::{Stems, input_range};
 
 use super::program::{INPUT, OUTPUT, Program, temporary_folder};
-use crate::error::{self, Result};
+use crate::error::{self, Result, internal};
 use crate::listening::wav_header;
 use crate::separator_choice::SeparatorChoice;
 use crate::state::blocking;
@@ -56,16 +58,18 @@ impl Separator {
         &self.program.name
     }
 
-    /// As [`Studio::separate`], which has the arguments and the result. If this is dropped, the program is killed.
+    /// As [`Studio::separate`], for the blocks from `first_block` on, each with its sound. Returns the stems of each block. If this
+    /// is dropped, the program is killed.
     pub async fn separate(
         &self,
         studio: &Studio,
         time_limit: TimeLimit,
-        block: u64,
+        first_block: u64,
         frames: u64,
-        sound: Vec<u8>,
-    ) -> Result<Vec<u8>> {
-        let input = blocking(move || sound::frames_from_bytes(&sound)).await?;
+        sounds: Vec<Vec<u8>>,
+    ) -> Result<Vec<Vec<u8>>> {
+        let blocks = first_block..first_block + sounds.len() as u64;
+        let input = blocking(move || join_sounds(first_block, frames, &sounds)).await??;
 
         // Programs divide the sound by its loudness, which some cannot do for silence. The stems of silence are known anyway.
         let is_silence = input.iter().all(|frame| *frame == [0.0; 2]);
@@ -82,9 +86,15 @@ impl Separator {
                 return Err(error::new(Code::Damaged, why, ""));
             }
 
-            // The fourth stem becomes whatever the first three leave of the song, so that the four add up to it.
-            let first_three = [0, 1, 2].map(|stem| stems[stem].as_slice());
-            Ok(Stems::from_separated(block, frames, &input, first_three)?.to_bytes())
+            let mut stems_of_blocks = Vec::new();
+            for block in blocks {
+                // The fourth stem becomes whatever the first three leave of the song, so that the four add up to it.
+                let range = range_in_section(first_block, block, frames);
+                let first_three = [0, 1, 2].map(|stem| &stems[stem][range.clone()]);
+                stems_of_blocks
+                    .push(Stems::from_separated(block, frames, &input[range], first_three)?.to_bytes());
+            }
+            Ok(stems_of_blocks)
         };
         blocking(fade).await?
     }
@@ -109,6 +119,31 @@ impl Separator {
         }
         Ok(stems)
     }
+}
+
+/// Joins the sounds of consecutive blocks, which overlap.
+fn join_sounds(first_block: u64, frames: u64, sounds: &[Vec<u8>]) -> Result<Sound> {
+    let mut joined = Sound::new();
+
+    for (block, bytes) in (first_block..).zip(sounds) {
+        let sound = sound::frames_from_bytes(bytes);
+        let range = range_in_section(first_block, block, frames);
+        if sound.len() != range.len() {
+            return Err(internal(format!("the sound of block {block} has the wrong length")));
+        }
+
+        joined.truncate(range.start);
+        joined.extend(sound);
+    }
+    Ok(joined)
+}
+
+/// Where a block's input lies in the joined sound of the blocks from `first_block` on.
+fn range_in_section(first_block: u64, block: u64, frames: u64) -> Range<usize> {
+    let section_start = input_range(first_block, frames).start;
+    let input = input_range(block, frames);
+
+    (input.start - section_start) as usize..(input.end - section_start) as usize
 }
 
 /// A WAV file with 16 bits, which is the kind that every program can read.
