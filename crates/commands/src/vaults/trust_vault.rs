@@ -50,6 +50,8 @@ impl Command for TrustVault {
 }
 
 fn no_second_copy(name: &str) -> Failure {
-    let message = format!("the vault {name} is on the same disk as this home, so it is no second copy");
+    let message = format!(
+        "the vault {name} is on the same disk as this home, or in the temporary folder, so it is no second copy"
+    );
     Failure::new(Code::Denied, message, "use a vault on another disk, in a bucket or on a share")
 }

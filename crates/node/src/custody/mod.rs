@@ -28,6 +28,8 @@ use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
 use vault::Survey;
 
+use platform::disk::{disk_number, may_share_disk};
+
 pub use archives::{Archives, not_taken_over};
 pub(crate) use housemates::Housemates;
 pub use housemates::is_housemate;
@@ -158,12 +160,31 @@ pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     album_says_so || node.uninvited(album).is_some() || vault_says_so()
 }
 
-/// Whether a copy is on the disk of the home, or on that of the home's originals, which may be linked to another disk.
-/// `is_on_disk_of` compares the copy's disk with that of a folder. Blocks.
-pub(crate) fn shares_disk_with_home(home: &Path, is_on_disk_of: impl Fn(&Path) -> bool) -> bool {
+/// Whether a copy in this folder may be lost with the home or before it. That is so on the disk of the home, on that of the home's
+/// originals, which may be linked to another disk, and in the temporary folder. Blocks.
+pub(crate) fn is_no_second_disk(folder: &Path, home: &Path) -> bool {
     let originals = home.join("blobs");
 
-    is_on_disk_of(home) || (originals.exists() && is_on_disk_of(&originals))
+    may_share_disk(folder, home)
+        || (originals.exists() && may_share_disk(folder, &originals))
+        || is_temporary(folder)
+}
+
+/// The system empties its temporary folder, often at each start, even where that is a file system of its own. A disk that is mounted
+/// inside it is not emptied.
+fn is_temporary(folder: &Path) -> bool {
+    let Ok(folder) = platform::dirs::canonical(folder) else { return false };
+
+    let temporary_folders = [std::env::temp_dir(), "/tmp".into(), "/var/tmp".into()];
+    let mut temporary_folders =
+        temporary_folders.iter().filter_map(|path| platform::dirs::canonical(path).ok());
+    temporary_folders
+        .any(|temporary| folder.starts_with(&temporary) && disk_number(&folder) == disk_number(&temporary))
+}
+
+/// As [`is_no_second_disk`], for the address of a vault.
+pub(crate) fn is_vault_no_second_disk(address: &remote::Address, home: &Path) -> bool {
+    matches!(address, remote::Address::Folder(folder) if is_no_second_disk(folder, home))
 }
 
 fn vault_places(

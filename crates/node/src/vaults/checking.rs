@@ -252,10 +252,10 @@ impl Vault {
         Ok(())
     }
 
-    /// A folder on the home's own disk is no second copy, and proves no upload.
+    /// A folder on the home's own disk, or in the temporary folder, is no second copy, and proves no upload.
     pub async fn is_on_own_disk(&self) -> Result<bool> {
         let (store, home) = (self.store()?, self.handle.with(|node| node.home.path().to_owned()).await?);
-        let compare = move || crate::custody::shares_disk_with_home(&home, |own| store.is_on_disk_of(own));
+        let compare = move || crate::custody::is_vault_no_second_disk(store.address(), &home);
         Ok(crate::common::blocking(compare).await)
     }
 
@@ -282,7 +282,7 @@ impl Vault {
             return Ok(());
         }
         if self.is_on_own_disk().await? {
-            reasons.push("is on the same disk as this home");
+            reasons.push("is on the same disk as this home, or in the temporary folder");
             return Ok(());
         }
 

@@ -75,7 +75,7 @@ impl Library {
 
         let store = self.place.open()?;
         let home = handle.with(|node| node.home.path().to_owned()).await?;
-        let compare = move || crate::custody::shares_disk_with_home(&home, |own| store.is_on_disk_of(own));
+        let compare = move || crate::custody::is_vault_no_second_disk(store.address(), &home);
         Ok(blocking(compare).await)
     }
 }

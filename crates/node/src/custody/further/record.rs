@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use platform::disk::{is_unmounted, may_share_disk, mount_point};
+use platform::disk::{is_unmounted, mount_point};
 use serde::{Deserialize, Serialize};
 
 use super::folder_id;
-use crate::custody::{SILENT_DAYS, shares_disk_with_home};
+use crate::custody::{SILENT_DAYS, is_no_second_disk};
 use crate::jobs::DAY_MS;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -146,7 +146,7 @@ pub(super) fn has_bytes(path: &Path) -> bool {
 
 /// Whether a copy in an existing folder would outlast the home's disk. Blocks.
 pub fn is_on_other_disk(folder: &Path, home: &Path) -> bool {
-    !shares_disk_with_home(home, |own| may_share_disk(folder, own))
+    !is_no_second_disk(folder, home)
 }
 
 #[cfg(test)]
