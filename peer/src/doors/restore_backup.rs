@@ -35,7 +35,8 @@ pub fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
             }
         };
         let was_stopped = report.stopped;
-        let reply = run_blocking(move || RestoreBackup::reply_for(report)).await?;
+        let settings = invocation.settings.clone();
+        let reply = run_blocking(move || RestoreBackup::reply_for(report, &settings)).await?;
         let code = exit_code_of_output(ui.print_reply(&fail_if_incomplete(reply)?));
         Ok(if was_stopped { CANCELLED } else { code })
     })

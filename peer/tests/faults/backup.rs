@@ -376,6 +376,24 @@ fn settings_and_the_built_in_central_come_back_but_replace_nothing() {
     assert!(told["other_central"].is_string() && fs::read(&key).unwrap() == carols_key);
     assert_eq!(fs::read_to_string(told["unused_settings"].as_str().unwrap()).unwrap(), "strip_gps = true\n");
     assert_eq!(fs::read_to_string(&settings).unwrap(), "verify = false\n");
+    assert_eq!(told["protections_off"][0], "strip_gps true");
+}
+
+#[test]
+fn a_watched_folder_does_not_keep_the_other_settings_from_being_restored() {
+    let world = World::new();
+    let alice = crate::world::album(&world);
+    let settings = world.path(".config/calotype/config.toml");
+    fs::create_dir_all(settings.parent().unwrap()).unwrap();
+    fs::write(&settings, "strip_gps = true\nwatch_folder = '/media/card'\n").unwrap();
+    alice.ok(&["backup", "stick"]);
+    fs::remove_file(&settings).unwrap();
+
+    let told = world.home("new").json(&["restore-backup", "stick"]);
+
+    assert_eq!(fs::read_to_string(&settings).unwrap().trim(), "strip_gps = true");
+    assert_eq!(told["settings_left_out"][0], "watch_folder");
+    assert!(told["protections_off"].is_null());
 }
 
 #[cfg(target_os = "linux")]

@@ -3,6 +3,7 @@
 
 use std::ffi::OsString;
 use std::fs;
+use std::io::Write as _;
 use std::path::Path;
 
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
@@ -10,7 +11,7 @@ use node::shut_out::Recipients;
 
 use crate::common::covering;
 use crate::prelude::*;
-use crate::settings::{Settings, fits_any_machine};
+use crate::settings::{Settings, restoring};
 
 /// Restore a backup into an empty home (data directory)
 ///
@@ -41,7 +42,13 @@ impl RestoreBackup {
         let mut report = node::backup::restore(dir, home, &settings.central_dir.value, progress)?;
         let restored = home.join(SETTINGS_IN_HOME);
         if !report.stopped && restored.exists() {
-            if put_in_place(&restored, &settings.file) {
+            let text = fs::read_to_string(&restored).unwrap_or_default();
+            if restoring::for_any_computer(&text).is_some_and(|rest| put_in_place(&rest, &settings.file)) {
+                report.settings = Some(settings.file.display().to_string());
+            }
+
+            // The whole file stays in the home if some of it is not in force.
+            if fs::read_to_string(&settings.file).is_ok_and(|present| present == text) {
                 let _ = platform::scratch::remove_file(&restored);
                 report.settings = Some(settings.file.display().to_string());
             } else {
@@ -53,22 +60,36 @@ impl RestoreBackup {
 
     /// The reply to a restore. It also names who will get the new photos of that home. Blocks.
     #[doc(hidden)]
-    pub fn reply_for(report: RestoreReport) -> Reply {
+    pub fn reply_for(report: RestoreReport, settings: &Settings) -> Reply {
         let home = Path::new(&report.home);
         let recipients =
             if report.stopped { Recipients::default() } else { node::backup::recipients_of(home) };
 
-        Reply::RestoredBackup(report).with_keys(&RestoreKeys { recipients })
+        let mut keys = RestoreKeys { recipients, ..RestoreKeys::default() };
+        if let Some(unused) = &report.unused_settings {
+            let earlier = fs::read_to_string(unused).unwrap_or_default();
+            let present = fs::read_to_string(&settings.file).unwrap_or_default();
+
+            keys.settings_left_out = restoring::keys_missing_in(&earlier, &present);
+            keys.protections_off = restoring::lost_protections(&earlier, &present);
+        }
+        Reply::RestoredBackup(report).with_keys(&keys)
     }
 }
 
-/// The added key of `restore-backup`.
+/// The added keys of `restore-backup`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct RestoreKeys {
     /// The members and computers that the backup names.
     #[serde(skip_serializing_if = "Recipients::is_empty")]
     pub(crate) recipients: Recipients,
+    /// The keys of the backup's settings that this computer's file does not have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    settings_left_out: Vec<String>,
+    /// The backup's settings for privacy that are not in force, each with its value.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    protections_off: Vec<String>,
 }
 
 impl ReplyKeys for RestoreKeys {}
@@ -93,19 +114,19 @@ pub(crate) fn recipients_text(recipients: &Recipients) -> String {
     format!("new photos go to {}", parts.join(", "))
 }
 
-/// Returns whether `file` has the restored settings now. All homes of this user read it, so an existing one stays.
-fn put_in_place(restored: &Path, file: &Path) -> bool {
-    if file.symlink_metadata().is_ok() {
-        return fs::read(file).is_ok_and(|own| fs::read(restored).is_ok_and(|restored| restored == own));
-    }
+/// Returns whether it has written the settings. All homes of this user read the file, so an existing one stays.
+fn put_in_place(text: &str, file: &Path) -> bool {
     let temp = file.with_extension("restored");
-    let copy = || {
+    let write = || {
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
-        fs::copy(restored, &temp)?;
-        platform::disk::sync(&fs::File::options().write(true).open(&temp)?)?;
+
+        // The settings may have the secret address of a service for notifications.
+        let mut new_file = platform::private::file().create(true).truncate(true).open(&temp)?;
+        new_file.write_all(text.as_bytes())?;
+        platform::disk::sync(&new_file)?;
         platform::disk::rename(&temp, file)
     };
-    fits_any_machine(restored) && copy().is_ok()
+    file.symlink_metadata().is_err() && write().is_ok()
 }
 
 const DAMAGED_LIST_HINT: &str =
@@ -152,7 +173,12 @@ impl Show for RestoreReport {
             );
         }
         if let Some(file) = &self.unused_settings {
-            notes += &format!("this machine's settings stay; take what you need from {}\n", path(file));
+            let state = if self.settings.is_some() {
+                "not all settings fit this computer"
+            } else {
+                "this computer's settings stay"
+            };
+            notes += &format!("{state}; take what you need from {}\n", path(file));
         }
         if !self.damaged.is_empty() {
             notes += &format!("damaged in the backup: {}\n", human::list_names(&self.damaged, 10));
@@ -169,8 +195,19 @@ impl Show for RestoreReport {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let RestoreKeys { recipients } = keys.read()?;
+        let RestoreKeys { recipients, settings_left_out, protections_off } = keys.read()?;
         let mut page = self.page(paint, columns);
+
+        if !settings_left_out.is_empty() {
+            page.notes +=
+                &format!("settings that are not restored: {}\n", human::list_names(&settings_left_out, 30));
+        }
+        for setting in protections_off {
+            let setting = clean(&setting);
+            page.notes += &format!(
+                "warning: a setting that protected your privacy is off; /config set {setting} turns it on\n"
+            );
+        }
 
         if !recipients.is_empty() {
             page.notes += &format!(

@@ -94,18 +94,6 @@ pub(super) fn read_text(path: &Path) -> Result<String> {
     }
 }
 
-/// Whether a file with settings is understood, and names no folder or address of one certain machine.
-pub(crate) fn fits_any_machine(path: &Path) -> bool {
-    ConfigFile::read(path).is_ok_and(|file| {
-        let has_address = file.listen.is_some_and(|address| !address.ip().is_unspecified());
-        !has_address
-            && file.forwarded_port.is_none()
-            && [file.home, file.central_dir, file.watch_folder, file.export_folder]
-                .iter()
-                .all(Option::is_none)
-    })
-}
-
 fn not_utf_8(path: &Path) -> Failure {
     Failure::new(Code::Usage, format!("{} is not UTF-8", path.display()), "save it as UTF-8")
 }

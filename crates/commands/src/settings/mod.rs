@@ -11,6 +11,7 @@ mod folder_binding;
 mod origin;
 mod rates;
 mod read;
+pub(crate) mod restoring;
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU64;
@@ -25,7 +26,6 @@ use serde::Serialize;
 use terminal::Color;
 
 pub use self::change::{ChangedSetting, SettingChange};
-pub(crate) use self::file::fits_any_machine;
 pub(crate) use self::folder_binding::FolderBinding;
 pub use self::origin::{Origin, WithOrigin};
 use crate::arguments::flags::Replication;
