@@ -16,7 +16,7 @@ runs:
       with:
         shared-key: ${{ inputs.cache }}
         cache-on-failure: true
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
     # Within a test's user namespace, root has no special right to the files of other users.
     - shell: bash
       run: sudo chmod o+x "$HOME" && sudo chown -R 0:0 .
