@@ -118,7 +118,7 @@ pub use arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 pub use cli::parse::{parse_interactive_line, parse_line_with_flags, parse_shell_with_flags};
 pub use cli::parse::{parse_line, parse_shell, prompt_command, prompt_commands, prompt_parser, shell_parser};
 #[doc(hidden)]
-pub use cli::properties::commands_asking_for_password;
+pub use cli::properties::{commands_asking_for_password, commands_taking_images};
 pub use cli::{Cli, PromptCommand, PromptLine, ShellCommand};
 pub use registry::door_task::Newcomer;
 pub use registry::{CommonCommand, DoorTask, LocalAnswer, PasswordCommand, start};

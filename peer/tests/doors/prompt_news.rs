@@ -75,7 +75,8 @@ fn a_shared_name_is_refused_at_the_prompt_and_each_photo_can_be_named() {
 
     // Whichever of the two has the plain name, a removal that is typed twice takes only one.
     person.does(&format!("/removeImage {his}"), "removed IMG_0001.bmp");
-    person.does(&format!("/removeImage {his}"), "no image");
+    person.does(&format!("/removeImage {his}"), "you removed it");
+    assert!(alice.ok(&["trash"]).contains(&his));
     person.does(&format!("/rateImage {hers} 5"), "rated IMG_0001.bmp 5 stars");
 
     let log = alice.ok(&["log"]);
@@ -83,6 +84,12 @@ fn a_shared_name_is_refused_at_the_prompt_and_each_photo_can_be_named() {
     assert_eq!(alice.json(&["get-images"])["images"][0]["author"], "alice");
     alice.ok(&["restore", &his]);
     assert_eq!(alice.names().len(), 2);
+
+    // Bob's photo gets the plain name when hers is removed, and that name must not take it too.
+    person.blank();
+    person.does(&format!("/removeImage {hers}"), "removed IMG_0001.bmp");
+    person.does(&format!("/removeImage {PHOTO}"), "in the trash");
+    assert_eq!(alice.names().len(), 1);
 }
 
 #[test]
@@ -169,6 +176,28 @@ fn catching_up_takes_a_line_for_the_member_and_the_last_chat_lines() {
 }
 
 #[test]
+fn going_online_takes_few_lines_whatever_has_happened() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let mut alice = sit(&world, "alice");
+    alice.types("/offline\r");
+    wait_for_prompt(&mut alice, "alice@trip (offline)");
+    for user in ["alice", "bob"] {
+        assert_eq!(world.home(user).run(&[], &busy_day(&world, 20)).code, 0);
+    }
+
+    alice.types("/online\r");
+    alice.above("/chat shows the whole chat");
+
+    let lines = lines_after(&alice, "> /online");
+    assert!(
+        lines.iter().any(|line| line.contains("came  bob added 20 images, rated 20 images")),
+        "{lines:#?}"
+    );
+    assert!(lines.len() <= 15, "{lines:#?}");
+}
+
+#[test]
 fn a_guess_is_answered_only_if_it_reads() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);
@@ -186,6 +215,7 @@ fn a_guess_is_answered_only_if_it_reads() {
         assert!(alice.screen.has(answer) && !alice.screen.has("error"), "{guess}");
     }
 
+    alice.does("/msg bob secret", "did you mean /say TEXT-FOR-ALL-MEMBERS?");
     alice.does("/star a.bmp 5", "did you mean /rateImage a.bmp 5");
     assert_eq!(world.home("alice").json(&["get-images"])["images"][0]["rating"]["count"], 0);
     assert_eq!(world.home("alice").run(&[], "/who\n").code, 2, "a script has to spell its commands");

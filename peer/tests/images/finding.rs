@@ -238,7 +238,7 @@ fn who_comes_back_is_told_what_happened_and_reads_a_page_at_a_time() {
     // Over a restart of her node as well.
     assert_eq!(peers.remove(0).end(), 0);
     let mut person = Person::sit(&world, "alice");
-    person.above("bob sent 1 chat line");
+    person.above("bob: gone again?");
     person.line("");
     person.types("\x04");
     assert_eq!(person.ends(), 0);

@@ -1,6 +1,8 @@
 //! Sums up what members did in an album, in one line for each. The prompt prints this for what a person has missed, and for news that
 //! comes in a flood. However much has happened, it takes at most nine lines.
 
+use crdt::note::Field;
+
 use crate::prelude::*;
 
 /// Most members who get a line. One further line counts the others.
@@ -57,7 +59,54 @@ impl ChangeCounts {
     }
 }
 
+/// The entries that others have removed in the ops after the first `op_count`, each with who did it.
+pub(crate) fn removals_by_others(
+    node: &Snapshot,
+    album: &Album,
+    op_count: u64,
+) -> Vec<(UserId, crdt::FactId)> {
+    // An image stays if somebody has added it apart from the removal.
+    let still_shows = |image: crdt::fact::Image| {
+        album.images_of_blob(&image.hash).iter().any(|view| view.image.name == image.name)
+    };
+
+    let removals = album.images_removed_after(op_count);
+    removals
+        .filter(|(user, id)| Some(*user) != node.user() && !album.entry_now(id).is_some_and(still_shows))
+        .collect()
+}
+
 impl Activity {
+    /// What others did in the ops after the first `op_count`, as far as it still has an effect.
+    pub(crate) fn since(node: &Snapshot, album: &Album, op_count: u64) -> Self {
+        let mut activity = Activity::default();
+
+        for (user, element) in album.live_after(op_count) {
+            match album.guest_of(&element.fact, user) {
+                Some(guest) => activity.count_fact(&guest.signature(), &element.fact),
+                None if Some(user) != node.user() => activity.count_fact(&node.name_of(&user), &element.fact),
+                None => {}
+            }
+        }
+        for (user, _) in removals_by_others(node, album, op_count) {
+            activity.counts_of(&node.name_of(&user)).removed += 1;
+        }
+        activity
+    }
+
+    fn count_fact(&mut self, author: &str, fact: &Fact) {
+        match fact {
+            Fact::Image(_) => self.counts_of(author).added += 1,
+            Fact::Rating { .. } => self.counts_of(author).rated += 1,
+            Fact::Chat { text, .. } => self.add_chat_line(author, text),
+            Fact::Note(note) if note.field == Field::Comment => self.counts_of(author).comments += 1,
+            // A source is written beside an image, and is no change of its own.
+            Fact::Note(note) if note.field != Field::Source => self.counts_of(author).other += 1,
+            Fact::Role { .. } => self.counts_of(author).other += 1,
+            _ => {}
+        }
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.members.is_empty()
     }
@@ -75,8 +124,22 @@ impl Activity {
         }
     }
 
-    /// The members who did most come first, and the last chat lines follow.
+    /// What the members did, and then the last chat lines. A chat alone needs no line that counts it.
     pub(crate) fn lines(&self) -> Vec<String> {
+        let mut lines = if self.is_only_chat() { Vec::new() } else { self.member_lines() };
+
+        for (name, text) in &self.last_chat {
+            lines.push(shorten(&format!("{}: {text}", shorten(name, USER_NAME_COLUMNS)), CHAT_COLUMNS));
+        }
+        lines
+    }
+
+    fn is_only_chat(&self) -> bool {
+        self.members.values().all(|counts| counts.total() == counts.chat_lines)
+    }
+
+    /// The members who did most come first.
+    pub(crate) fn member_lines(&self) -> Vec<String> {
         let mut members: Vec<(&String, &ChangeCounts)> = self.members.iter().collect();
         members.sort_by_key(|(_, counts)| std::cmp::Reverse(counts.total()));
 
@@ -92,19 +155,15 @@ impl Activity {
             let total = others.iter().map(|(_, counts)| counts.total()).fold(0, u64::saturating_add);
             lines.push(format!("{} more members made {} changes", others.len(), human::group_digits(total)));
         }
-
-        for (name, text) in &self.last_chat {
-            lines.push(shorten(&format!("{}: {text}", shorten(name, USER_NAME_COLUMNS)), CHAT_COLUMNS));
-        }
         lines
     }
 
     /// How to see what [`Activity::lines`] leaves out.
     pub(crate) fn way_to_the_rest(&self) -> &'static str {
-        if self.last_chat.is_empty() {
-            "/log shows each change"
-        } else {
-            "/log shows each change, and /chat the whole chat"
+        match (self.last_chat.is_empty(), self.is_only_chat()) {
+            (true, _) => "/log shows each change",
+            (false, true) => "/chat shows the whole chat",
+            (false, false) => "/log shows each change, and /chat the whole chat",
         }
     }
 }

@@ -57,6 +57,18 @@ pub(crate) fn signature(name: &str) -> Option<Signature> {
     command.arguments.filter(|signature| signature.subcommand == words.next())
 }
 
+/// The commands whose arguments name images, in kebab-case and with their subcommands. Tests check that they cover all of them.
+#[doc(hidden)]
+pub fn commands_taking_images() -> Vec<String> {
+    let name_if_taking = |command: &TypedProperties| {
+        let signature = command.arguments?;
+        let words = std::iter::once(command.name()).chain(signature.subcommand.map(str::to_owned));
+
+        signature.slots.iter().any(|slot| slot.thing().is_image()).then(|| Vec::from_iter(words).join(" "))
+    };
+    TYPED_COMMANDS.iter().filter_map(name_if_taking).collect()
+}
+
 /// The names of the commands that may ask for a password, in kebab-case.
 pub fn commands_asking_for_password() -> Vec<String> {
     let asking = TYPED_COMMANDS.iter().filter(|command| command.may_ask_for_password);

@@ -6,7 +6,7 @@
 //! not change it. If a prompt is killed, the number is that of the last typed line; so something may be reported twice,
 //! but nothing is left out.
 
-use crate::changes::activity::Activity;
+use crate::changes::activity::{Activity, removals_by_others};
 use crate::prelude::*;
 
 /// Notes that a person at a prompt has seen the album as it is now, and asks what others did since the last time.
@@ -72,8 +72,6 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (M
             continue;
         }
 
-        let author = guest.map_or_else(|| node.name_of(&user), crdt::note::Guest::signature);
-        count_fact(&mut keys.activity, &author, &element.fact);
         match element.fact {
             Fact::Image(_) => {
                 changes.images += 1;
@@ -91,15 +89,7 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (M
         }
     }
 
-    // An image stays if somebody has added it apart from the removal.
-    let still_shows = |image: crdt::fact::Image| {
-        album.images_of_blob(&image.hash).iter().any(|view| view.image.name == image.name)
-    };
-    let removed_images = album
-        .images_removed_after(seen_op_count)
-        .filter(|(_, id)| !album.entry_now(id).is_some_and(still_shows));
-    for (user, id) in removed_images.filter(|(user, _)| Some(*user) != me) {
-        keys.activity.counts_of(&node.name_of(&user)).removed += 1;
+    for (user, id) in removals_by_others(node, album, seen_op_count) {
         changed_entries.insert(id);
         changes.removed += 1;
         removers.insert(user);
@@ -114,23 +104,9 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> (M
     changes.members.sort();
     changes.members.dedup();
 
+    keys.activity = Activity::since(node, album, seen_op_count);
     keys.changed_names = node::news::changed_names_text(node, album, &changed_entries);
     (changes, keys)
-}
-
-fn count_fact(activity: &mut Activity, author: &str, fact: &Fact) {
-    use crdt::note::Field;
-
-    match fact {
-        Fact::Image(_) => activity.counts_of(author).added += 1,
-        Fact::Rating { .. } => activity.counts_of(author).rated += 1,
-        Fact::Chat { text, .. } => activity.add_chat_line(author, text),
-        Fact::Note(note) if note.field == Field::Comment => activity.counts_of(author).comments += 1,
-        // A source is written beside an image, and is no change of its own.
-        Fact::Note(note) if note.field != Field::Source => activity.counts_of(author).other += 1,
-        Fact::Role { .. } => activity.counts_of(author).other += 1,
-        _ => {}
-    }
 }
 
 /// The added keys of what a prompt says when it opens.

@@ -75,11 +75,6 @@ impl SetTopKeys {
 impl Command for SetTop {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        // Flags alone skip each photo that would lose a cut.
-        if request.names.is_empty() {
-            return Ok(Vec::new());
-        }
-
         let album = node.album(request.album.as_deref())?;
         let stacks = stacks::current(node, album);
         let edits = Edits::of(album);

@@ -69,6 +69,7 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<Reply> {
     let mut members: Vec<_> = album
         .members()
         .filter(|member| member.role > Role::None && !node.is_paused(album.id(), member.user))
+        .filter(|member| Some(member.user) != me || rights::shown_role(node, album) > Role::None)
         .map(|member| {
             let is_owner = Some(member.user) == owner;
             // There is no admission for somebody who was only given a role, and never let in.

@@ -139,7 +139,7 @@ impl Trash {
             let (version_of, recipe) =
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
             TrashEntry {
-                name: view.name,
+                name: crate::selection::image_choice::shown_name_of_removed(album, &view),
                 hash: view.image.hash.hex(),
                 size: view.image.size,
                 author: node.name_of(&view.added_by),

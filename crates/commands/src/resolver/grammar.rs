@@ -24,7 +24,7 @@ impl Thing {
         }
     }
 
-    pub(super) fn is_image(self) -> bool {
+    pub(crate) fn is_image(self) -> bool {
         matches!(self, Image | Removed | ImageOrRemoved)
     }
 
@@ -35,7 +35,7 @@ impl Thing {
 }
 
 impl Slot {
-    pub(super) fn thing(self) -> Thing {
+    pub(crate) fn thing(self) -> Thing {
         match self {
             One(thing) | Many(thing) | Slot::Any(thing) => thing,
         }

@@ -178,6 +178,12 @@ pub fn removed_image_named<'a>(gone: &'a [GoneView], name: &str) -> Found<&'a Go
     }
 }
 
+/// What lists call a removed image. It has its digits if another image has its name in the album or in the trash.
+pub(crate) fn shown_name_of_removed(album: &Album, gone: &GoneView) -> String {
+    let has_digits = gone.name != gone.image.name;
+    album.shown_name(&gone.id).filter(|_| !has_digits).unwrap_or_else(|| gone.name.clone())
+}
+
 /// Describes a removed image like one that is in the album.
 pub fn view_of_removed(gone: &GoneView) -> ImageView {
     let GoneView { id, name, image, user, added_by, lamport, .. } = gone.clone();

@@ -4,6 +4,8 @@
 //! changes something, it asks [`SharedNames`], which refuses the name and lists the images. For a script the name keeps its meaning,
 //! and the reply says whose image that was.
 
+use std::cell::LazyCell;
+
 use crdt::{Found, ImageView};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -21,6 +23,7 @@ pub struct SharedNames {
     album: Option<String>,
     names: Vec<String>,
     among: Among,
+    are_for_deletion: bool,
 }
 
 /// The added key of each command that has changed an image by a shared name.
@@ -47,6 +50,7 @@ struct Namesake {
     author: String,
     /// When it was taken, or else when it was added.
     date: String,
+    in_trash: bool,
 }
 
 impl SharedNames {
@@ -56,21 +60,35 @@ impl SharedNames {
         let typed = request.typed_names().filter(|typed| changes || typed.are_for_deletion)?;
         let names: Vec<String> = typed.names.iter().map(|name| name.nfc().collect()).collect();
 
-        (!names.is_empty()).then(|| SharedNames { album: typed.album.clone(), names, among: typed.among })
+        let TypedNames { album, among, are_for_deletion, .. } = typed;
+        (!names.is_empty()).then(|| SharedNames { album: album.clone(), names, among, are_for_deletion })
     }
 
     /// What is wrong with the album is for the request itself to say.
     pub(crate) async fn find(self, node: &Handle) -> Result<SharedNameKeys> {
         let read_names = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref()).ok()?;
-            let trash = if self.among == Among::Album { Vec::new() } else { album.gone() };
+            let trash = LazyCell::new(|| album.gone());
+            let removed_as = |name: &str| {
+                let named = trash.iter().filter(|gone| gone.image.name == name);
+                let mut views: Vec<ImageView> = named.map(view_of_removed).collect();
+                views.sort_by_key(|view| view.name != name);
+                views
+            };
 
             let shared = self.names.into_iter().filter_map(|name| {
                 let mut views = if self.among == Among::Trash { Vec::new() } else { album.namesakes(&name) };
-                if views.is_empty() {
-                    views =
-                        trash.iter().filter(|gone| gone.image.name == name).map(view_of_removed).collect();
-                    views.sort_by_key(|view| view.name != name);
+                match &views[..] {
+                    [] if self.among != Among::Album => views = removed_as(&name),
+                    // Another member's image may have got the name only when its namesake was removed.
+                    [view] if self.are_for_deletion && Some(view.added_by) != node.user() => {
+                        let (author, file) = (view.added_by, view.image.hash);
+                        let removed = removed_as(&name).into_iter();
+                        views.extend(
+                            removed.filter(|other| other.added_by != author && other.image.hash != file),
+                        );
+                    }
+                    _ => {}
                 }
 
                 let describe = |view| Namesake::of(node, album, view);
@@ -112,14 +130,20 @@ impl Namesake {
         }
 
         let date = view.image.taken.clone().unwrap_or_else(|| rfc3339(view.image.at));
-        Namesake { name, author: node.name_of(&view.added_by), date }
+        Namesake {
+            name,
+            author: node.name_of(&view.added_by),
+            date,
+            in_trash: album.image(&view.id).is_none(),
+        }
     }
 
     /// `IMG_0001.JPG~7922d7 (bob, 2026-07-14)`
     fn text(&self) -> String {
         let day = self.date.split('T').next().unwrap_or_default();
         let (author, day) = (shorten(&self.author, USER_NAME_COLUMNS), clean(day));
-        format!("{} ({author}, {day})", clean(&quote_if_needed(&self.name)))
+        let place = if self.in_trash { ", in the trash" } else { "" };
+        format!("{} ({author}, {day}{place})", clean(&quote_if_needed(&self.name)))
     }
 }
 

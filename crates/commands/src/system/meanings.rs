@@ -166,11 +166,17 @@ fn find_removed_images(node: &Snapshot, album: &Album, texts: &BTreeSet<String>)
     let mut meanings = Vec::new();
     for text in texts {
         let name = normal_form(text);
-        let Some(&image) = by_name.get(name.as_str()) else { continue };
+        let with_digits = || {
+            let (plain_name, _) = name.rsplit_once('~')?;
+            by_name
+                .get(plain_name)
+                .filter(|image| crdt::name_with_digits(plain_name, &image.image.hash) == name)
+        };
+        let Some(&image) = by_name.get(name.as_str()).or_else(with_digits) else { continue };
 
         let is_own_removal = node.user() == Some(image.removed_by);
         meanings.push(WordMeaning {
-            whole_name: (image.name != name).then(|| image.name.clone()),
+            whole_name: (!name.starts_with(&image.name)).then(|| image.name.clone()),
             removed_by: Some(if is_own_removal { "you".to_owned() } else { node.name_of(&image.removed_by) }),
             hint: Some(restore_hint(node, album, image)),
             ..WordMeaning::new(text, NamedKind::Removed)
@@ -180,7 +186,8 @@ fn find_removed_images(node: &Snapshot, album: &Album, texts: &BTreeSet<String>)
 }
 
 fn restore_hint(node: &Snapshot, album: &Album, image: &GoneView) -> String {
-    let restore = format!("/restore {} brings it back", as_argument(&image.name));
+    let name = crate::selection::image_choice::shown_name_of_removed(album, image);
+    let restore = format!("/restore {} brings it back", as_argument(&name));
 
     if rights::require_role(node, album, Role::Contributor).is_ok() && rights::may_restore(node, album, image)
     {

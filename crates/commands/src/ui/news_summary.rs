@@ -13,7 +13,7 @@ use crate::cli::names::Spelling;
 /// Most changes to photos that get a line each. The same goes for changes to the members, and for members who come online.
 const SINGLE_CHANGES_MAX: usize = 3;
 /// Most chat lines that are all shown.
-const SINGLE_CHAT_LINES_MAX: usize = 6;
+const SINGLE_CHAT_LINES_MAX: usize = 4;
 
 /// The kinds of news that come in floods.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -184,7 +184,7 @@ impl<'a> AlbumTrash<'a> {
             let source = view.image.version.as_ref().map(|version| version.source);
             let photo = TrashedPhoto {
                 album_id: album.id().hex(),
-                name: view.name.clone(),
+                name: crate::selection::image_choice::shown_name_of_removed(album, view),
                 is_edit: source.is_some(),
                 edit_of: source.and_then(|source| name_of_original(album, &in_trash, source)),
                 removed_by: removers.name(view),

@@ -22,7 +22,7 @@ pub(crate) use album_changes::Flood;
 pub use album_changes::report_changes;
 pub use held::why_held;
 pub use roles::ToldMembership;
-pub use shared_names::changed_names_text;
+pub use shared_names::{changed_names_text, is_about_changed_names};
 
 /// Shows news about an album, or about no certain one, to everybody who watches.
 pub fn report(node: &Node, album: Option<String>, news: News) {

@@ -10,6 +10,9 @@ use terminal::{human, quote_if_needed};
 
 use crate::run::Snapshot;
 
+const WITH_DIGITS: &str = "because another image has the same name";
+const WITHOUT_DIGITS: &str = "because an earlier image of that name was removed";
+
 /// The sentence for the user, if these facts have changed the name of a photo of theirs by coming or going.
 #[doc(hidden)]
 pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<FactId>) -> Option<String> {
@@ -22,9 +25,9 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
     let first = renamed.first()?;
     let (name, shown_name) = (quote_if_needed(&first.image.name), quote_if_needed(&first.name));
     let mut text = if name == shown_name {
-        format!("your {name} is shown without digits again, because the other image of that name has left")
+        format!("your {name} is shown without digits, {WITHOUT_DIGITS}")
     } else {
-        format!("your {name} is now shown as {shown_name}, because another image has the same name")
+        format!("your {name} is now shown as {shown_name}, {WITH_DIGITS}")
     };
 
     if renamed.len() > 1 {
@@ -32,6 +35,12 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
         text += &format!("; the shown name has also changed for {others} of yours");
     }
     Some(text)
+}
+
+/// Whether a warning is one of [`changed_names_text`].
+#[doc(hidden)]
+pub fn is_about_changed_names(text: &str) -> bool {
+    text.starts_with("your ") && [WITH_DIGITS, WITHOUT_DIGITS].iter().any(|reason| text.contains(reason))
 }
 
 /// The image that has the name of this entry whenever the entry is not in the album.

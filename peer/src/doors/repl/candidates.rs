@@ -34,12 +34,12 @@ pub fn names_for(typed: &str, names: impl IntoIterator<Item = String>) -> Vec<Ca
     candidates
 }
 
-/// The commands that begin with what is typed. After a bare slash, only those on the first page of the help.
+/// The commands that begin with what is typed. After a bare slash, only the everyday ones.
 pub fn commands_for(typed: &str) -> Vec<Candidate> {
     let mut candidates = command_names_for(typed, "/");
 
     if typed.is_empty() {
-        let everyday = commands::ui::help::everyday_commands().chain(["help", "quit"]);
+        let everyday = commands::ui::help::everyday_commands().chain(["members", "status", "help", "quit"]);
         let everyday: Vec<String> = everyday.map(|name| format!("/{}", names::to_camel_case(name))).collect();
         candidates.retain(|candidate| everyday.contains(&candidate.shown));
     }

@@ -25,7 +25,7 @@ use self::recent_changes::RecentChanges;
 use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
-use commands::api::{Code, Failure, Notice, PromptFacts, Reply, Request, Result, Seen};
+use commands::api::{Code, Failure, News, Notice, PromptFacts, Reply, Request, Result, Seen};
 use commands::control::suspended_failure;
 use commands::extension::ParsedLine;
 use commands::host::Host;
@@ -260,7 +260,11 @@ impl<'a> Prompt<'a> {
             self.print_missed_changes().await;
 
             // What has come since that look is in the second one.
-            let is_told = |notice: &Notice| notice.album == facts.album && notice::is_in_history(notice);
+            let is_told = |notice: &Notice| match &notice.news {
+                _ if notice.album != facts.album => false,
+                News::Warning { text } => node::news::is_about_changed_names(text),
+                _ => notice::is_in_history(notice),
+            };
             if !self.ui.json && self.news.feed.drop_held(is_told).await {
                 self.print_missed_changes().await;
             }

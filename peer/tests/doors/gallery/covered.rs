@@ -259,10 +259,9 @@ fn files_below(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
 fn the_tables_have_every_command_and_route_that_takes_a_photo() {
     let mut missing = Vec::new();
 
-    // The resolver knows the commands that take names of images, and the others select images by flags.
-    let grammar = include_str!("../../../../crates/commands/src/resolver/grammar.rs");
-    let with_names = grammar.lines().filter(|line| line.contains("(Image") || line.contains("(Removed)"));
-    let mut typed: Vec<&str> = with_names.flat_map(|line| line.split('"').skip(1).step_by(2)).collect();
+    // Commands declare that they take names of images, and the others select images by flags.
+    let with_names = commands::commands_taking_images();
+    let mut typed: Vec<&str> = with_names.iter().map(String::as_str).collect();
     let parser = commands::shell_parser();
     let selects = |command: &&clap::Command| {
         command.get_arguments().any(|argument| argument.get_long() == Some("min-rating"))

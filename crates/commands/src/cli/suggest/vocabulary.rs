@@ -58,12 +58,13 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     // Other people.
     ("share", &["invite", "guest-link", "publish"]),
     ("clone accept joinalbum", &["join CODE", "enter-album"]),
-    ("send", &["say", "add-image", "invite"]),
+    ("send", &["say TEXT-FOR-ALL-MEMBERS", "add-image", "invite"]),
     ("television cast chromecast airplay dlna", &["tv"]),
     ("who users friends", &["members"]),
     ("uninvite unshare kick ban", &["remove-user", "invite --cancel NUMBER"]),
     ("promote demote admin op permissions rights", &["set-role USER ROLE"]),
-    ("msg message tell", &["say"]),
+    // Elsewhere these write to one person, so what follows them is never put into a line for the chat.
+    ("msg message tell dm whisper", &["say TEXT-FOR-ALL-MEMBERS"]),
     ("messages", &["chat"]),
     // The account and this computer.
     ("signup", &["register"]),

@@ -72,8 +72,8 @@ impl Command for Online {
             Box::pin(keeper::catch_up(node, album, time_left, progress_sender)).await?;
         }
 
-        let (albums, keys) = node.read_snapshot(move |node| before.compare(node, &vaults)).await?;
-        Ok(Reply::Online(OnlineReport { was_offline: true, albums }).with_keys(&keys))
+        let (albums, keys, activity) = node.read_snapshot(move |node| before.compare(node, &vaults)).await?;
+        Ok(Reply::Online(OnlineReport { was_offline: true, albums }).with_keys(&keys).with_keys(&activity))
     }
 }
 

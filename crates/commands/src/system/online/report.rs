@@ -4,6 +4,7 @@ use crdt::history;
 use engine::Standing;
 use node::vaults::{VaultState, VaultStatus};
 
+use crate::changes::activity::Activity;
 use crate::changes::effects::LogEntry;
 use crate::changes::history_reader::HistoryReader;
 use crate::changes::overruled::{OverruledKeys, OverruledWork};
@@ -14,7 +15,9 @@ use crate::system::offline::Marks;
 /// Most commands that are listed for one album and direction.
 const LISTED_MAX: usize = 5;
 /// Most of those that people are shown, so that the whole report has room on a small screen.
-const SHOWN_MAX: usize = 3;
+const SHOWN_MAX: usize = 2;
+/// Most effects that are told of one command. A script's lines may have become one command with hundreds.
+const EFFECTS_MAX: usize = 2;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -87,7 +90,9 @@ impl ChangeList {
     fn lines(&self, overruled: &[OverruledWork]) -> Vec<String> {
         let mut lines = Vec::new();
 
-        let shown = &self.entries[self.entries.len().saturating_sub(SHOWN_MAX)..];
+        // One command too many gets the line that would count it.
+        let shown_count = if self.count > SHOWN_MAX as u64 + 1 { SHOWN_MAX } else { SHOWN_MAX + 1 };
+        let shown = &self.entries[self.entries.len().saturating_sub(shown_count)..];
         let unlisted = self.count.saturating_sub(shown.len() as u64);
         if unlisted > 0 {
             lines.push(human::count(unlisted, "earlier change", "earlier changes"));
@@ -95,7 +100,7 @@ impl ChangeList {
         for entry in shown {
             let work = overruled.iter().find(|work| work.command == entry.id);
             let mark = work.map(|work| format!(" ({})", work.mark())).unwrap_or_default();
-            lines.push(entry_text(entry) + &mark);
+            lines.push(brief_text(entry) + &mark);
         }
         if self.chat_lines > 0 {
             lines.push(human::count(self.chat_lines, "chat line", "chat lines"));
@@ -103,6 +108,26 @@ impl ChangeList {
         lines
     }
 }
+
+fn brief_text(entry: &LogEntry) -> String {
+    if entry.did.len() <= EFFECTS_MAX {
+        return entry_text(entry);
+    }
+
+    let first_effect = LogEntry { did: entry.did[..1].to_vec(), ..entry.clone() };
+    format!("{}, and made {} more changes", entry_text(&first_effect), entry.did.len() - 1)
+}
+
+/// The added key of `online`, besides those about conflicts.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct ActivityKeys {
+    /// By album, what each member did, if more has come than is shown.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    activity: BTreeMap<String, Activity>,
+}
+
+impl ReplyKeys for ActivityKeys {}
 
 /// The albums just before this peer goes online.
 pub(super) struct BeforeSync(BTreeMap<AlbumId, AlbumBefore>);
@@ -141,9 +166,10 @@ impl BeforeSync {
         mut self,
         node: &Snapshot,
         vaults: &BTreeMap<AlbumId, Vec<VaultStatus>>,
-    ) -> (Vec<AlbumExchange>, OverruledKeys) {
+    ) -> (Vec<AlbumExchange>, OverruledKeys, ActivityKeys) {
         let mut exchanges = Vec::new();
         let mut keys = OverruledKeys::default();
+        let mut activity = BTreeMap::new();
 
         for album in node.engine.albums() {
             let before = self.0.remove(&album.id()).unwrap_or_default();
@@ -153,6 +179,10 @@ impl BeforeSync {
             let came = ChangeList::read(node, album, before.op_count, has_come);
             if came.is_empty() && before.done_offline.is_empty() {
                 continue;
+            }
+
+            if came.count > SHOWN_MAX as u64 + 1 {
+                activity.insert(album.name().to_owned(), Activity::since(node, album, before.op_count));
             }
 
             let listed = came.entries.iter().chain(&before.done_offline.entries);
@@ -178,7 +208,7 @@ impl BeforeSync {
         }
 
         exchanges.sort_by(|one, other| one.album.cmp(&other.album));
-        (exchanges, keys)
+        (exchanges, keys, ActivityKeys { activity })
     }
 }
 
@@ -206,16 +236,16 @@ fn members_in_sync(node: &Snapshot, album: &Album) -> Vec<String> {
 
 impl Show for OnlineReport {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        self.render(&OverruledKeys::default(), paint)
+        self.render(&OverruledKeys::default(), &ActivityKeys::default(), paint)
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, _columns: Option<usize>) -> Result<Page> {
-        Ok(self.render(&keys.read()?, paint))
+        Ok(self.render(&keys.read()?, &keys.read()?, paint))
     }
 }
 
 impl OnlineReport {
-    fn render(&self, keys: &OverruledKeys, paint: Paint) -> Page {
+    fn render(&self, keys: &OverruledKeys, summaries: &ActivityKeys, paint: Paint) -> Page {
         if !self.was_offline {
             return page_with_next("this peer is online already".to_owned(), "/peers shows who else is");
         }
@@ -234,7 +264,9 @@ impl OnlineReport {
 
             let lists = [("came", &exchange.came), ("went", &exchange.went), ("waits", &exchange.waiting)];
             for (label, list) in lists {
-                for line in list.lines(&keys.overruled) {
+                let summary =
+                    summaries.activity.get(&exchange.album).filter(|it| label == "came" && !it.is_empty());
+                for line in summary.map_or_else(|| list.lines(&keys.overruled), Activity::member_lines) {
                     out.push_str(&format!("  {}  {}\n", paint.dim(label), clean(&line)));
                 }
             }
