@@ -136,10 +136,11 @@ impl Trash {
                 inherited.insert(view.removal.hex());
             }
 
+            let name = crate::selection::image_choice::shown_name_of_removed(album, &view);
             let (version_of, recipe) =
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
             TrashEntry {
-                name: crate::selection::image_choice::shown_name_of_removed(album, &view),
+                name,
                 hash: view.image.hash.hex(),
                 size: view.image.size,
                 author: node.name_of(&view.added_by),

@@ -106,7 +106,7 @@ impl AccessReport {
                 "{by} has removed {user} from {album}, so they get nothing; that change has not arrived here"
             );
             let advice = format!(
-                "if it never does, a curator types /removeUser {arguments}, or /addUser {arguments} to let them in"
+                "if it never does, a curator types /removeUser {arguments}, or lets them in with /addUser {arguments}"
             );
             add("warning", text, advice);
         }
@@ -117,7 +117,7 @@ impl AccessReport {
             let text = format!(
                 "the revocation of {computer} is not recorded in {albums}, so members with an older calotype may accept it"
             );
-            add("warning", text, format!("/revokeDevice {} records it", human::short_id(device)));
+            add("warning", text, format!("to record it, type /revokeDevice {}", human::short_id(device)));
         }
 
         if !self.by_backup.is_empty() {
