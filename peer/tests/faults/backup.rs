@@ -382,7 +382,7 @@ fn settings_and_the_built_in_central_come_back_but_replace_nothing() {
 #[test]
 fn a_watched_folder_does_not_keep_the_other_settings_from_being_restored() {
     let world = World::new();
-    let alice = crate::world::album(&world);
+    let alice = crate::world::set_ups::album(&world);
     let settings = world.path(".config/calotype/config.toml");
     fs::create_dir_all(settings.parent().unwrap()).unwrap();
     fs::write(&settings, "strip_gps = true\nwatch_folder = '/media/card'\n").unwrap();

@@ -289,7 +289,7 @@ fn fsck_names_a_vanished_original_although_the_vault_has_it() {
 fn the_temporary_folder_is_no_second_disk_even_where_it_is_in_memory() {
     let world = World::new();
     let temporary = tempfile::tempdir_in("/dev/shm").unwrap();
-    let alice = crate::world::album(&world);
+    let alice = crate::world::set_ups::album(&world);
     let _peer = alice.up_with(&[], &[("TMPDIR", temporary.path().to_str().unwrap())]);
 
     alice.ok(&["add-vault", temporary.path().join("vault").to_str().unwrap()]);
