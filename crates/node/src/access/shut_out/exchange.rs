@@ -11,12 +11,12 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 use net::{Net, Responder};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use super::Subject;
 use super::proofs::{OPENING, PROOFS_MAX, Proof, Removal, Verdict, decode_proofs, encode_proofs};
 use crate::access::gate::Gate;
-use crate::run::{Handle, Input, Node, Snapshot};
+use crate::run::{Input, Node, Snapshot};
 
 /// The linked devices that know the request.
 #[derive(Default)]
@@ -277,16 +277,16 @@ pub(crate) fn answer(node: &mut Node, peer: PublicKey, body: &[u8], mut responde
 }
 
 /// The gate as the network layer gets it: it also tells a refused device why, and takes in what this one is told.
+///
+/// It has no `Handle`, because a handle keeps the home locked, and the network layer can outlive the node.
 pub(crate) struct GateWithFarewells {
     gate: Arc<Gate>,
-    handle: Handle,
     peer_inputs: mpsc::Sender<Input>,
 }
 
 impl GateWithFarewells {
     pub(crate) fn of(node: &Node) -> Arc<Self> {
-        let (gate, handle, peer_inputs) = (node.gate.clone(), node.handle.clone(), node.peer_inputs.clone());
-        Arc::new(GateWithFarewells { gate, handle, peer_inputs })
+        Arc::new(GateWithFarewells { gate: node.gate.clone(), peer_inputs: node.peer_inputs.clone() })
     }
 }
 
@@ -305,8 +305,14 @@ impl net::Policy for GateWithFarewells {
             return Box::pin(std::future::ready(None));
         }
 
-        let (handle, certificate) = (self.handle.clone(), certificate.clone());
-        Box::pin(async move { handle.with(move |node| node.farewell_for(&certificate)).await.ok()? })
+        let (peer_inputs, certificate) = (self.peer_inputs.clone(), certificate.clone());
+        let (answer, answered) = oneshot::channel();
+        let ask = move |node: &mut Node| drop(answer.send(node.farewell_for(&certificate)));
+
+        Box::pin(async move {
+            peer_inputs.send(Input::Closure(Box::new(ask))).await.ok()?;
+            answered.await.ok()?
+        })
     }
 
     fn take_farewell(&self, peer: PublicKey, farewell: Vec<u8>) {
