@@ -60,6 +60,7 @@ const LINES: &[(&str, &str)] = &[
     ("add-image {}", FOLDER),
     ("export {}", FOLDER),
     ("add-vault {}", "My Stick"),
+    ("rehearse {}", "My Stick"),
     ("watch-folder {} --album nowhere", FOLDER),
     ("enter-album {}", ALBUM),
     ("invite {} --link", ALBUM),

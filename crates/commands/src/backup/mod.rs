@@ -1,10 +1,13 @@
-//! `backup`: copies calotype's data folder (the home) into a folder, while calotype runs. `restore.rs` has the way back, and
+//! `backup`: copies calotype's data folder (the home) into a folder, while calotype runs. `restore.rs` and `merge.rs` have the way back, and
 //! `node::backup` does the work.
 
 pub(crate) mod first_start;
+mod merge;
 mod moving_out;
 pub(crate) mod restore;
+mod revoked_work;
 
+pub use merge::MergeBackup;
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
 pub use restore::RestoreBackup;
 
@@ -19,6 +22,8 @@ use crate::prelude::*;
 const NAMES_SHOWN: usize = 10;
 
 /// Back up your account, albums and images to a folder
+///
+/// For most people a vault is the better copy, because it is encrypted and updates itself: see /addVault.
 ///
 /// You can make a backup while calotype is running. The folder must be new or empty, or contain an earlier backup of this
 /// home. In an earlier backup, only new images are copied, and no image is deleted. The backup includes the homes of your

@@ -81,7 +81,7 @@ use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_tal
 use crate::history::{get_or_set, last_change, log, seen, undo, why};
 use crate::images::{
     add_image, export, export_follow, export_shown, export_tree, export_web, get_images, get_metadata, info,
-    rate_image, remove_image, save, watch_folder, watched_album,
+    rate_image, remove_image, save, watch_folder, watched_album, watched_notes, watched_status,
 };
 use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
 use crate::notes::naming::{
@@ -105,7 +105,7 @@ use crate::system::{
     online, peers, prompt, replicas, send_to_vaults, shutdown, status, sync, unblock, uncovers, unsent,
 };
 use crate::ui::json;
-use crate::vaults::{add_library, add_vault, for_household, list_vaults, remove_vault, trust_vault};
+use crate::vaults::{add_library, add_vault, for_household, list_vaults, rehearse, remove_vault, trust_vault};
 use crate::viewing::{browse_album, compare, open, picture_of, preview, show};
 use crate::web::{
     add_uploads, browse, gallery, gallery_acts, page_find, set_aside, stored_files, unread, whole_trash,
@@ -155,6 +155,8 @@ commands! {
     add_image: typed AddImage(Arguments) changes AddClassic changes AddClassics changes AddImage answers Added(AddedImages);
     watch_folder: typed WatchFolder(Arguments) changes Appeared;
     watched_album: asks FindWatchedAlbum;
+    watched_notes: asks JudgeWatchedFiles;
+    watched_status: asks ReportNotAdded;
     remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
     copy_image: typed CopyImage(Arguments) asks CopyImage;
     move_image: typed MoveImage(Arguments) changes MoveImage;
@@ -240,6 +242,7 @@ commands! {
     send_to_vaults: asks SendToVaults;
     for_household: asks PassOnVaults;
     list_vaults: in_album Vaults asks Vaults answers Vaults(VaultList);
+    rehearse: typed Rehearse(Arguments) asks Rehearse answers Rehearsed(RehearsalReport);
     remove_vault: typed RemoveVault(Arguments) changes RemoveVault;
     trust_vault: asks TrustVault;
     invite_link: changes InviteLink answers InviteLink(MadeLink);
@@ -322,7 +325,7 @@ commands! {
     apply: answers Applied(ApplyReport);
     household: asks ClearHome asks TakeOverHome answers TakenOver(TakenOver) answers HomeContents(HomeContents) answers Household(HouseholdList) answers PersonsCode(PersonsCode) answers PersonRemoved(RemovedPerson);
     fsck: says CheckHome answers Checked(HomeReport);
-    backup: asks Backup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
+    backup: asks Backup asks MergeBackup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
 }
 
 // A command may fail after it did a part of its work: it added 8 of 10 files. Its failure then carries the reply about that part.

@@ -5,7 +5,9 @@ pub(crate) mod add_vault;
 pub(crate) mod continued;
 pub(crate) mod for_household;
 pub(crate) mod list_vaults;
+pub(crate) mod reaching;
 pub(crate) mod reading_first;
+pub(crate) mod rehearse;
 pub(crate) mod remove_vault;
 pub(crate) mod second_place;
 pub(crate) mod shared_vaults;
@@ -41,7 +43,7 @@ fn variable(name: &str) -> Option<String> {
 }
 
 pub(crate) fn typed_address(typed: &str, endpoint: Option<&str>, context: &Context<'_>) -> Result<Address> {
-    match Address::parse(typed, endpoint, variable)? {
+    match Address::parse_typed(typed, endpoint, variable)? {
         Address::Folder(path) => match paths::make_absolute(&path, context) {
             path if path.to_str().is_some() => Ok(Address::Folder(path)),
             _ => Err(Failure::new(Code::Usage, "the path of a vault must be UTF-8", "name another folder")),
@@ -68,7 +70,9 @@ impl PlaceFlags {
     pub(crate) fn place(&self, typed: &str, album_may_know: bool, context: &Context<'_>) -> Result<Place> {
         let address = typed_address(typed, self.endpoint.as_deref(), context)?;
         let text = self.secret_file.as_ref().map(|file| read_secret_file(file, context)).transpose()?;
-        let credentials = match Credentials::find(typed, text.as_deref(), variable) {
+        let typed =
+            if matches!(address, Address::Bucket { .. }) { address.to_string() } else { typed.to_owned() };
+        let credentials = match Credentials::find(&typed, text.as_deref(), variable) {
             Err(_) if album_may_know && text.is_none() => Credentials::default(),
             found => found?,
         };

@@ -1,15 +1,20 @@
-//! Makes a backup of the *home* (the folder with the account, the database and the images) while its node runs, and fills an
-//! empty home from one. `store::backup` has the format; this module says what belongs in it.
+//! Makes a backup of the *home* (the folder with the account, the database and the images) while its node runs, fills an
+//! empty home from one, or merges one into a home of the same account.
+//!
+//! `store::backup` has the format; this module says what belongs in it.
 
 mod central_files;
 mod contents;
 mod disk;
 mod giving_back;
+mod history;
 mod lost_edits;
 mod make;
+mod merging;
 mod other_files;
 mod people;
 mod recipients;
+mod rehearsal;
 mod restore;
 
 use std::io::ErrorKind;
@@ -20,9 +25,15 @@ use store::backup::BackupError;
 pub use make::{BackupReport, LackingImage, Purpose, make, make_for};
 #[doc(hidden)]
 pub use make::{Recovered, make_and_recover};
+#[doc(hidden)]
+pub use merging::Merge;
 pub use other_files::RESTORED_RECORD;
 #[doc(hidden)]
 pub use recipients::recipients_of;
+#[doc(hidden)]
+pub use rehearsal::{RehearsedBackup, rehearse};
+#[doc(hidden)]
+pub use restore::is_merge_due;
 pub(crate) use restore::refuse_unfinished_restore;
 pub use restore::{RestoreReport, SETTINGS_IN_HOME, restore};
 
@@ -37,7 +48,7 @@ fn explain(error: BackupError) -> Failure {
     let (code, hint) = match &error {
         BackupError::NotABackup { .. } => (Code::Exists, "name a new folder, for example one inside it"),
         BackupError::OtherHome { .. } => {
-            (Code::Exists, "each home needs a folder of its own; name a new one")
+            (Code::Exists, "name a new folder; to take albums and photos from this one, use `calotype restore-backup`")
         }
         BackupError::Unfinished { .. } => (Code::NotFound, "its first backup was cut short; run that again"),
         BackupError::Busy { .. } => (Code::Busy, "wait until it has ended"),

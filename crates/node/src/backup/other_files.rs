@@ -256,6 +256,33 @@ pub(super) fn restore(
     Ok(true)
 }
 
+/// The paths of those files that a restore would not bring. `is_whole` reads a blob. It writes nothing.
+pub(super) fn damaged_in(backup: &Backup, is_whole: &mut dyn FnMut(&store::Hash) -> bool) -> Vec<String> {
+    if backup.check_file(LIST) == FileState::Absent {
+        return Vec::new();
+    }
+
+    let json = fs::read(backup.state_folder().join(LIST)).unwrap_or_default();
+    let Ok(mut files) = serde_json::from_slice::<Vec<ListedFile>>(&json) else {
+        return vec![LIST.to_owned()];
+    };
+
+    files.retain(|file| match file.stored {
+        Stored::Record { number } => backup.check_file(&format!("file-{number}")) != FileState::Good,
+        Stored::Content { hash, .. } => !is_whole(&hash.0),
+    });
+    files.into_iter().map(|file| file.path).collect()
+}
+
+/// How many of the files that were set aside, or that phones had sent, a home does not have. Blocks.
+pub(super) fn count_lacking(backup: &Backup, home: &Home) -> u64 {
+    let files = salvage(&fs::read(backup.state_folder().join(LIST)).unwrap_or_default());
+    let is_photo = |file: &&ListedFile| file.path.starts_with("set-aside/") || file.path.starts_with(GALLERY);
+    let is_lacking = |file: &&ListedFile| !place_in(home, &file.path).is_some_and(|path| path.exists());
+
+    files.iter().filter(is_photo).filter(is_lacking).count() as u64
+}
+
 /// A backup of an earlier release has no list.
 fn read_list(
     backup: &Backup,

@@ -16,7 +16,7 @@ use crate::albums::Inventory;
 use crate::household::{CoveredPerson, Household};
 
 /// The file in the first home's state with one name a line.
-const LIST: &str = "household.txt";
+pub(super) const LIST: &str = "household.txt";
 
 /// If `dir` is the place of this person's home in a household's backup, returns the top of that backup and their name.
 pub(super) fn as_part<'a>(home: &Home, dir: &'a Path) -> Option<(&'a Path, String)> {
@@ -41,7 +41,11 @@ pub(super) fn add_list(backup: &mut NewBackup, home: &Home) -> Result<(), Backup
 }
 
 /// The people who lived in the household when the backup was made. If their list is damaged, all who have a part.
-fn listed_names(backup: &Backup, home: &Home, damaged: &mut Vec<String>) -> Result<Vec<String>, Failure> {
+pub(super) fn listed_names(
+    backup: &Backup,
+    home: &Home,
+    damaged: &mut Vec<String>,
+) -> Result<Vec<String>, Failure> {
     let copy = home.path().join(LIST);
     let mut names = match backup.restore_file(LIST, &copy).map_err(explain)? {
         FileState::Absent => Vec::new(),
@@ -62,6 +66,19 @@ fn listed_names(backup: &Backup, home: &Home, damaged: &mut Vec<String>) -> Resu
     // Each name becomes a folder, and must not lead out of the household's.
     names.retain(|name| !name.starts_with('.') && Path::new(name).file_name() == Some(name.as_ref()));
     Ok(names)
+}
+
+/// The people whom a restore would bring. It writes nothing.
+pub(super) fn names_in(backup: &Backup) -> Vec<String> {
+    let list = match backup.check_file(LIST) {
+        FileState::Absent => Some(String::new()),
+        FileState::Good => fs::read_to_string(backup.state_folder().join(LIST)).ok(),
+        FileState::Damaged => None,
+    };
+
+    let mut names = list.map_or_else(|| backup.people(), |list| list.lines().map(str::to_owned).collect());
+    names.retain(|name| !name.starts_with('.') && Path::new(name).file_name() == Some(name.as_ref()));
+    names
 }
 
 /// Restores the people's homes into the first one, and adds what has come of that to its report.

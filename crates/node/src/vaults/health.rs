@@ -142,6 +142,7 @@ impl Vault {
     /// How it is doing. This is cheap, and asks no storage.
     pub fn health(&self, engine: &Engine) -> VaultHealth {
         let record = self.handle.vaults.record_of((self.album, self.id));
+        let failed_rehearsal = self.failed_rehearsal();
         let state = self.state();
 
         // Until this run has tried the vault, what the last run found still holds.
@@ -161,6 +162,13 @@ impl Vault {
             state.unsent_originals_failure(engine, engine.album(&self.album)?)
         });
         let failing_since = record.failing_since.or(overdue_since);
+
+        // Damage that a rehearsal has found is still there while the storage is away.
+        let has_other_trouble = error.as_ref().is_some_and(|error| error.code != Code::Unreachable);
+        let (error, failing_since) = match failed_rehearsal {
+            Some((failed_at, failure)) if !has_other_trouble => (Some(failure), Some(failed_at)),
+            _ => (error, failing_since),
+        };
 
         let lacking_files = state.lacking_count();
         let (lost_files, lost_names) = state.lost_names(engine);

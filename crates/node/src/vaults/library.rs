@@ -140,7 +140,10 @@ impl Vault {
         store.put(Marker::PATH, Marker::new(self.id, self.album).text().into()).await?;
 
         // If it was emptied, log files may be left that name packs which are gone.
-        self.handle.vaults.change_in_memory((self.album, self.id), |choices| choices.listed = None);
+        self.handle.vaults.change_in_memory((self.album, self.id), |choices| {
+            choices.listed = None;
+            choices.rehearsal = None;
+        });
         Ok(true)
     }
 }

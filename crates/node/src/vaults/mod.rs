@@ -3,7 +3,7 @@
 //! This file runs a [`Vault`] for each that `settings` names; a `library` gives each album one. A vault's first task makes *visits*
 //! when the `schedule` says so: `log` reads and writes the log, `copies` keeps it twice, `sending` uploads, `guests` lets people
 //! in, and `deleting` deletes. Its second task is `fetching`, and its third `checking`. `rescuing` gets the most out of damaged packs.
-//! `searching` and `opening` begin the use of a place. `status` and `health` tell people.
+//! `searching` and `opening` begin the use of a place. `status` and `health` tell people. `rehearsal` shows that a restore works.
 //! `passing` sends what only another vault has. `household_turn` and `household_keys` are for homes that share a computer.
 //! `own_albums` finds the user's further albums in a library. `spare_settings` keeps the settings outside the database too.
 //! `trust` says which vaults count as a copy, and `succession` how they go on when an album is continued.
@@ -24,6 +24,7 @@ mod own_albums;
 mod own_photos;
 mod pack_sizes;
 mod passing;
+mod rehearsal;
 mod rescuing;
 mod schedule;
 mod searching;
@@ -61,6 +62,8 @@ pub use opening::Site;
 pub(crate) use own_albums::keep_searching;
 #[doc(hidden)]
 pub use own_albums::{Effort, search_for_own_albums};
+#[doc(hidden)]
+pub use rehearsal::{Rehearsal, rehearse_in_folder};
 pub use searching::Search;
 pub use settings::{Choices, Place, shared_vaults};
 pub use spare_key::SpareKey;
@@ -373,6 +376,9 @@ pub(crate) async fn start(handle: Handle) -> Result<impl Future<Output = ()>> {
     refresh(&running.0).await?;
     lock(&running.0.vaults.0).has_started = true;
     Ok(async move {
+        let rehearsing = rehearsal::keep_rehearsing(running.0.clone());
+        let _rehearsing = AbortOnDropHandle::new(platform::tasks::spawn(rehearsing));
+
         while refresh(&running.0).await.is_ok() {
             crate::run::rest::sleep_or_rest(4 * TICK).await;
         }

@@ -254,6 +254,7 @@ impl Site {
 
             // A place that was emptied may still have log files that name packs. In any other, packs may still be arriving.
             it.listed = if is_new { None } else { it.listed.or(Some(clock_ms())) };
+            it.rehearsal.take_if(|_| is_new);
             change(it);
         })
         .await?;

@@ -7,10 +7,11 @@ use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{Digest, UserId, VaultId};
 use engine::Shelf;
-use remote::{Address, Credentials, Options, Store};
+use remote::{Address, Credentials, Fingerprint, Options, Store};
 use serde::{Deserialize, Serialize};
 
 use super::health::Record;
+use super::rehearsal::LastRehearsal;
 use super::{Key, Library, Result};
 
 /// Most vaults of an album that are used without being asked for.
@@ -34,21 +35,28 @@ impl Place {
         let address = Address::parse(address, None, |_| None).ok()?;
         let mut words = credentials.iter().cloned();
         let (user, secret) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
-        let place = Place {
-            address,
-            credentials: Credentials { user, secret, token: words.next() },
-            is_chosen: false,
-        };
+        let login = Credentials { user, secret, token: words.next() };
+        let certificate = words.next().as_deref().and_then(Fingerprint::parse);
+
+        let place = Place { address, credentials: login.with_certificate(certificate), is_chosen: false };
         (!place.is_folder()).then_some(place)
     }
 
     /// Address and credentials for a fact. A folder's path stays here.
     pub fn to_state(&self) -> (String, Vec<String>) {
-        let Credentials { user, secret, token } = self.credentials.clone();
-        match self.is_folder() {
-            true => Default::default(),
-            false => (self.address.to_string(), [user, secret].into_iter().chain(token).collect()),
+        if self.is_folder() {
+            return Default::default();
         }
+
+        let Credentials { user, secret, token } = self.credentials.with_certificate(None);
+        let mut words = vec![user, secret];
+
+        // Older programs take the third word for a session token, and ignore the fourth.
+        match self.credentials.certificate() {
+            Some(certificate) => words.extend([token.unwrap_or_default(), certificate.to_string()]),
+            None => words.extend(token),
+        }
+        (self.address.to_string(), words)
     }
 
     pub fn is_folder(&self) -> bool {
@@ -94,6 +102,7 @@ pub struct Choices {
     /// The packs that were missing or too short at the last listing and may still arrive, each with the time since when.
     pub(super) awaited_packs: BTreeMap<vault::Name, u64>,
     pub(super) record: Record,
+    pub(super) rehearsal: Option<LastRehearsal>,
     /// Since when each file has been of no use, by this machine's clock: that of a share may be anything.
     pub(super) unnamed: BTreeMap<String, u64>,
 }

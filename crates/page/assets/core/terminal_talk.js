@@ -12,7 +12,7 @@ export const COMMANDS = [
   "guest-proxy", "held", "help", "hide-person", "holders", "household", "index", "info", "invite", "invites", "join", "keep-best",
   "leave-album", "link", "list", "log", "login", "logout", "man", "members", "merge-people", "move-image", "name-faces", "name-person",
   "net", "notices", "offline", "online", "open", "peers", "people", "pin", "places", "preview", "publish", "published", "purge",
-  "purges", "quit-album", "rate-image", "recover", "recovery-words", "register", "remove-image", "remove-user", "remove-vault",
+  "purges", "quit-album", "rate-image", "recover", "recovery-words", "register", "rehearse", "remove-image", "remove-user", "remove-vault",
   "rename-album", "rename-image", "rename-person", "restore", "restore-backup", "revoke-device", "save", "say", "search", "service",
   "set-cover", "set-date", "set-name", "set-place", "set-role", "set-top", "show", "similar", "split-person", "stage", "status",
   "storage", "sync", "tag", "tags", "timeline", "trash", "turn", "tv", "unblock", "undo", "unname-person", "unpin", "untag", "up",

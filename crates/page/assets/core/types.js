@@ -56,7 +56,7 @@
  *   "admit-tv": Rust.TvEntry,
  *   "storage": Rust.StorageUse,
  *   "holders": Rust.HolderList & Pick<Rust.AddedKeys, "verdicts" | "counts_further_copies"> & {gone_on?: unknown[]},
- *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums" | "further_copies" | "unlisted_files" | "access">,
+ *   "health": Rust.LibraryHealth & Pick<Rust.AddedKeys, "cautions" | "household" | "missing_albums" | "further_copies" | "unlisted_files" | "access" | "rehearsals">,
  *   "publish": Rust.PublishedLink,
  *   "web-space": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,
  *   "test-place": Rust.WebSpaceReport & Pick<Rust.AddedKeys, "sending">,

@@ -72,8 +72,21 @@ function leastComplete(vaults) {
   return { ...vault, to_send_bytes: vaults.reduce((sum, { to_send_bytes: size }) => sum + size, 0) };
 }
 
-/** @type {(place: VaultPlace, me: import("../core/types.js").Home) => Entry} */
-function vaultEntry({ name, place, vaults }, me) {
+/**
+ * What the last rehearsal of a restore has read. It says nothing unless all albums have passed; the verdict tells of a failure.
+ * @param {import("../../replies.js").RehearsedCopy[]} rehearsals Those of the vaults of one name.
+ * @returns {string[]}
+ */
+function rehearsalLines(rehearsals) {
+  if (rehearsals.length !== 1) return [];
+  const [{ date, photos, photos_read: read, faults, albums_not_rehearsed: notRehearsed }] = rehearsals;
+  if (!date || faults.length || notRehearsed) return [];
+
+  return [t("Restore tested: {when}. Photos read: {read} of {photos}.", { when: ago(date), read, photos })];
+}
+
+/** @type {(place: VaultPlace, me: import("../core/types.js").Home, health: import("./verdict.js").Health) => Entry} */
+function vaultEntry({ name, place, vaults }, me, health) {
   const vault = leastComplete(vaults);
   const names = vaults.map(({ album }) => album ?? "");
   const hasAll = vault.library && me.albums.every((album) => names.includes(album.name));
@@ -82,7 +95,9 @@ function vaultEntry({ name, place, vaults }, me) {
   // Its settings are in the Storage of each of its albums.
   const album = me.albums.find((known) => known.name === vault.album);
   const href = album && `#/album/${album.id}/storage`;
-  return { icon: KINDS[vault.kind].icon, title: name, where: place, lines: [`${scope} ${stateText(vault)}`.trim()], href };
+  const rehearsals = (health.rehearsals ?? []).filter((rehearsal) => rehearsal.name === name);
+  const lines = [`${scope} ${stateText(vault)}`.trim(), ...rehearsalLines(rehearsals)];
+  return { icon: KINDS[vault.kind].icon, title: name, where: place, lines, href };
 }
 
 /** @type {(place: FurtherPlace) => Entry} */
@@ -102,7 +117,7 @@ export function placesSection(me) {
   /** @type {(vaults: VaultPlace[], health: import("./verdict.js").Health) => void} */
   function draw(vaults, health) {
     const further = (health.further_copies?.places ?? []).filter(({ kind }) => kind !== "backup");
-    const entries = [...vaults.map((place) => vaultEntry(place, me)), ...further.map(furtherEntry)];
+    const entries = [...vaults.map((place) => vaultEntry(place, me, health)), ...further.map(furtherEntry)];
     fillList(list, entries, placeRow);
     element.hidden = !entries.length;
   }

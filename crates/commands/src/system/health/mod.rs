@@ -19,6 +19,7 @@ use crate::albums::succession_texts::SuccessionNote;
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::further_copies::FurtherReport;
 use crate::common::persons_report::PersonsReport;
+use crate::common::rehearsed::{RehearsedCopy, last_rehearsals};
 use crate::common::safety::SafetyCaution;
 pub use crate::common::safety::{Risk, RiskKind, Safety};
 use crate::keep::storage::unlisted_text;
@@ -59,6 +60,9 @@ pub(crate) struct HealthKeys {
     /// Removals and revocations, and where they have not taken effect.
     #[serde(skip_serializing_if = "AccessReport::is_empty")]
     pub access: AccessReport,
+    /// The last rehearsal of a restore from each vault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rehearsals: Vec<RehearsedCopy>,
 }
 
 impl ReplyKeys for HealthKeys {}
@@ -87,6 +91,7 @@ impl Command for Health {
             further_copies,
             unlisted_files,
             access,
+            rehearsals: node.read_snapshot(last_rehearsals).await?,
             ..HealthKeys::default()
         };
         Ok(Reply::Health(LibraryHealth { safety, jobs }).with_keys(&keys))
@@ -106,6 +111,7 @@ impl LibraryHealth {
         rows.extend(keys.unlisted_files.map(|count| ("PROBLEM", unlisted_text(count))));
         rows.extend(absent_albums::rows(&keys.missing_albums));
         rows.extend(keys.further_copies.rows());
+        rows.extend(keys.rehearsals.iter().map(RehearsedCopy::row));
 
         for group in jobs::needing_attention(jobs) {
             rows.push(("PROBLEM", group.line()));

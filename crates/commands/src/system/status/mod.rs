@@ -20,9 +20,12 @@ use crate::arguments::offered_line::flag_with_value;
 use crate::common::absent_albums::{self, AbsentAlbum};
 use crate::common::further_copies::{MISSING_NAMED, MissingImages, originals_text};
 use crate::common::holders::{FormerMembers, GoneOn, lost_hint_in};
+use crate::common::rehearsed::last_rehearsals;
+use crate::common::open_purges::OpenPurge;
 use crate::common::safety::SafetyCautionKind;
 use crate::common::transfers::{Amount, Transfers, is_declined};
 use crate::entrances::announcements::{Publication, links_text};
+use crate::images::watched_status::WatchingKeys;
 use crate::keep::delete_set_aside::SetAsideFolder;
 use crate::prelude::*;
 use crate::published::answering::waiting_photos::{self, WaitingPhotos};
@@ -261,6 +264,8 @@ struct StatusKeys {
     offline: OfflineKey,
     #[serde(flatten)]
     health: HealthKeys,
+    #[serde(flatten)]
+    watching: WatchingKeys,
     /// The size of the files that are set aside.
     #[serde(skip_serializing_if = "Option::is_none")]
     set_aside_bytes: Option<u64>,
@@ -273,6 +278,9 @@ struct StatusKeys {
     /// The user's photos that others have purged, and that this computer lacks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     purged_by_others: Vec<PurgedByOthers>,
+    /// The purges that may be a thief's, and that can still be cancelled.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    open_purges: Vec<OpenPurge>,
     /// The members who use a successor that the user does not follow.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     gone_on: Vec<GoneOn>,
@@ -418,6 +426,7 @@ impl Status {
             further_copies,
             unlisted_files,
             access: node.read_snapshot(AccessReport::of).await?,
+            rehearsals: node.read_snapshot(last_rehearsals).await?,
         };
         Box::pin(health.add_household(node)).await;
 
@@ -426,10 +435,12 @@ impl Status {
         let keys = StatusKeys {
             offline: OfflineKey::of(node),
             health,
+            watching: WatchingKeys::of(node),
             set_aside_bytes,
             not_shown,
             waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
             purged_by_others: node.read_snapshot(purged_by_others).await?,
+            open_purges: node.read_snapshot(OpenPurge::suspicious).await?,
             gone_on,
             former_members,
             central_problems: node.with(read_problems).await?,
@@ -592,10 +603,12 @@ impl NodeState {
         lines.splice(0..0, keys.former_members.iter().map(|former| ("ask", former.advice())));
         lines.splice(0..0, self.lost_rows(&keys.health.further_copies.missing));
         lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
+        lines.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| ("purged", line)));
         lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.watched_folder_rows());
+        lines.extend(keys.watching.rows());
         lines.extend(self.other_job_rows());
         if !self.inexact.is_empty() {
             lines.push(("filters", format!("FAIL HERE: {}", self.inexact.join("; "))));

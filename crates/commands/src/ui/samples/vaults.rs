@@ -69,7 +69,22 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         damaged: Some(1),
         ..bucket.clone()
     };
+    let rehearsed = RehearsedCopy {
+        date: Some(time()),
+        albums: 29,
+        albums_not_rehearsed: 1,
+        photos: 41_200,
+        photos_read: 41_198,
+        photos_not_stored: 2,
+        ..RehearsedCopy::new("vault", HOSTILE_TEXT.into())
+    };
+    let rehearsal = RehearsalReport {
+        copies: vec![rehearsed],
+        albums_without_vault: vec![HOSTILE_TEXT.into()],
+        people_left_out: vec![HOSTILE_TEXT.into()],
+    };
     vec![
+        ("rehearsed", Reply::Rehearsed(rehearsal)),
         (
             "vault added",
             Reply::VaultAdded(AddedVault {

@@ -1,0 +1,275 @@
+//! Asks the storage for a rehearsal. It only lists and gets files.
+//!
+//! It takes no lock of the vault, so a merge or a purge may delete a file that was listed a moment ago. A fault therefore counts
+//! only if a second attempt finds it too, and the log has stayed the same during that attempt.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crdt::Album;
+use crdt::id::{AlbumId, BlobHash};
+use crdt::keys::KeyPair;
+use messages::{Code, Failure, Progress};
+use remote::{Address, Store};
+use vault::{Catalog, Listing, Name, Pack, Piece, Salvage};
+
+use super::LastRehearsal;
+use super::history::{Expected, OpenedLog, Restored};
+use super::photos::{Plan, ReadPacks, Share};
+use crate::ProgressSender;
+use crate::common::blocking;
+use crate::run::{Handle, clock_ms};
+use crate::vaults::files::{Folders, Found, list, patiently};
+use crate::vaults::log::open_file;
+use crate::vaults::opening::require_marker;
+use crate::vaults::storage::ROUNDS_AT_ONCE;
+use crate::vaults::{Result, Vault};
+
+const ATTEMPTS_MAX: usize = 4;
+/// Most bad packs that are remembered.
+const BAD_PACKS_MAX: usize = 64;
+
+pub(super) struct Reader<'a> {
+    handle: &'a Handle,
+    store: Store,
+    album: AlbumId,
+    /// `None` if this home does not use the vault.
+    vault: Option<&'a Vault>,
+    /// `None` for the monthly rehearsal.
+    person: Option<&'a ProgressSender>,
+    read_packs: ReadPacks,
+    bytes_read: u64,
+}
+
+impl<'a> Reader<'a> {
+    pub fn new(
+        handle: &'a Handle,
+        store: Store,
+        album: AlbumId,
+        vault: Option<&'a Vault>,
+        person: Option<&'a ProgressSender>,
+    ) -> Self {
+        Reader { handle, store, album, vault, person, read_packs: ReadPacks::new(), bytes_read: 0 }
+    }
+
+    pub async fn rehearse(mut self, share: Share) -> Result<LastRehearsal> {
+        for attempt in 0..ATTEMPTS_MAX {
+            // This comes first, so that all that is expected was in the vault before the listing.
+            let expected = self.expected().await?;
+            let log_listing = self.list_log().await?;
+
+            let found = Box::pin(self.attempt(expected, &log_listing, share.clone())).await?;
+            if found.result.fault.is_none() {
+                return Ok(found);
+            }
+
+            // A visit that has deleted a file says so in the log before it ends.
+            if let Some(vault) = self.vault {
+                drop(vault.turn.lock().await);
+            }
+            if attempt > 0 && self.list_log().await? == log_listing {
+                return Ok(found);
+            }
+            self.read_packs.retain(|_, lost| lost.is_empty());
+        }
+        Err(Failure::new(
+            Code::Busy,
+            "the vault kept changing while it was read",
+            "type /rehearse again later",
+        ))
+    }
+
+    async fn expected(&self) -> Result<Expected> {
+        if let Some(vault) = self.vault {
+            let expected = vault.with_album(|album, state| Expected {
+                album: album.clone(),
+                survey: state.survey.clone(),
+                log_files: state.catalog.present().cloned().collect(),
+            });
+            return expected.await;
+        }
+
+        let id = self.album;
+        let album = self.handle.with(move |node| node.engine.album(&id).cloned()).await?;
+        let album = album.unwrap_or_else(|| Album::empty(id));
+        Ok(Expected { album, survey: Arc::default(), log_files: Vec::new() })
+    }
+
+    /// Fails if there is no log, as in an empty mount point. The visits report a vault that was emptied.
+    async fn list_log(&self) -> Result<Listing> {
+        let folders = Folders::find(&self.store).await;
+        let listing = patiently(|| list(&self.store, &folders.log)).await?;
+
+        if listing.is_empty() {
+            require_marker(&self.store, Some(self.album)).await?;
+            return Err(Failure::new(Code::NotFound, "the vault is empty", "/sync fills it"));
+        }
+        Ok(listing)
+    }
+
+    async fn attempt(
+        &mut self,
+        expected: Expected,
+        log_listing: &Listing,
+        share: Share,
+    ) -> Result<LastRehearsal> {
+        let me = self.handle.with(|node| node.engine.me().cloned()).await?;
+        let me = me.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", "/login NAME"))?;
+        let (main_key, own_device) = (me.author.certificate.root, me.author.certificate.device);
+
+        let log = self.read_log(log_listing, &me.author.device).await?;
+        let folders = Folders::find(&self.store).await;
+        let pack_listing = Arc::new(patiently(|| list(&self.store, &folders.packs)).await?);
+
+        let (album, listing) = (self.album, pack_listing.clone());
+        let make_plan = move || {
+            let restored = Restored::of(album, log, &main_key);
+            let has_lost_history = restored.has_lost_history(&expected)?;
+            Ok::<_, Failure>((Arc::new(Plan::new(restored, listing, &share)), expected, has_lost_history))
+        };
+        let (plan, expected, has_lost_history) = blocking(make_plan).await?;
+        self.read_packs_of(&plan, &pack_listing).await?;
+
+        let (last_pack, read, is_folder) = (plan.last_pack, self.read_packs.clone(), self.is_folder());
+        let judge = move || {
+            let on_their_way =
+                if is_folder { plan.files_on_their_way(own_device, clock_ms()) } else { BTreeSet::new() };
+            plan.judge(&read, &expected, &on_their_way)
+        };
+        let mut result = blocking(judge).await;
+        result.at = clock_ms();
+        result.bytes_read = self.bytes_read;
+        if has_lost_history {
+            result.fault = Some("a part of the album's history".to_owned());
+        }
+
+        let bad_packs = self.read_packs.iter().filter(|(_, lost)| !lost.is_empty());
+        let bad_packs = bad_packs.map(|(name, _)| *name).take(BAD_PACKS_MAX).collect();
+        Ok(LastRehearsal { result, last_pack, bad_packs, ..LastRehearsal::default() })
+    }
+
+    async fn read_log(&mut self, listing: &Listing, device: &KeyPair) -> Result<OpenedLog> {
+        let mut catalog = Catalog::new(self.album, []);
+        catalog.note_listing(catalog.lengths_in(listing));
+        let mut ops = BTreeMap::new();
+
+        // A file that was closed is due again once another one has named its key.
+        loop {
+            let names = catalog.to_read(&Album::empty(self.album));
+            if names.is_empty() {
+                return Ok(OpenedLog { catalog, ops });
+            }
+
+            for name in names {
+                let found = self.find(name, listing.paths_to_try(&name, None), vault::LOG_BYTES_MAX).await?;
+                let opened = open_file(name, found.whole, catalog.key_of(&name), vec![device.clone()]).await;
+
+                let file = opened.map(|(file, its_ops)| {
+                    if file.log.album == self.album {
+                        ops.insert(name, its_ops);
+                    }
+                    file
+                });
+                catalog.note_read(name, file, 0);
+
+                if catalog.is_full() {
+                    let message = "the vault's log is too large to read";
+                    return Err(Failure::new(Code::TooLarge, message, "make a new vault"));
+                }
+            }
+        }
+    }
+
+    async fn read_packs_of(&mut self, plan: &Arc<Plan>, listing: &Listing) -> Result<()> {
+        loop {
+            let (plan, read) = (plan.clone(), self.read_packs.clone());
+            let packs = blocking(move || plan.packs_to_read(&read)).await;
+            if packs.is_empty() {
+                return Ok(());
+            }
+
+            let total_bytes = packs.iter().map(|pack| pack.file_bytes()).sum();
+            let mut done_bytes = 0;
+            for pack in packs {
+                if let Some(person) = self.person {
+                    let _ =
+                        person.try_send(Progress::new("reading the vault", done_bytes, total_bytes, "bytes"));
+                }
+                let (name, bytes) = (pack.name, pack.file_bytes());
+                done_bytes += bytes;
+
+                // A listing may be stale, so the proper path is tried in any case.
+                let mut paths = vec![name.pack_path()];
+                paths.extend(listing.paths_to_try(&name, Some(bytes)));
+
+                let found = self.find(name, paths, bytes).await?;
+                let lost = blocking(move || files_not_given(&pack, found)).await;
+                self.read_packs.insert(name, lost);
+            }
+        }
+    }
+
+    fn is_folder(&self) -> bool {
+        matches!(self.store.address(), Address::Folder(_))
+    }
+
+    /// Reads one file within the user's limit on downloads. Fails if it may be whole, but cannot be had now.
+    async fn find(&mut self, name: Name, paths: Vec<String>, bytes_max: u64) -> Result<Found> {
+        match self.person {
+            None => self.handle.running_commands.wait_for_pause().await,
+            Some(person) if person.is_closed() => {
+                return Err(Failure::new(Code::Partial, "the rehearsal was stopped", "type /rehearse again"));
+            }
+            Some(_) => {}
+        }
+        if self.vault.is_some() {
+            self.handle.require_online()?;
+        }
+
+        // The limit is meant for all downloads from a storage together, so this takes turns with the others.
+        let rate = self.handle.with(|node| node.rate_limits.download).await?;
+        let _turns = match self.vault.filter(|_| rate.is_some()) {
+            Some(vault) => vault.storage.fetching.acquire_many(ROUNDS_AT_ONCE).await.ok(),
+            None => None,
+        };
+
+        let began = Instant::now();
+        let found = patiently(|| self.search(name, paths.clone(), bytes_max)).await?;
+        let bytes = found.whole.iter().chain(&found.damaged).map(|file| file.len() as u64).sum::<u64>();
+        self.bytes_read += bytes;
+
+        if let Some(rate) = rate {
+            tokio::time::sleep(Duration::from_millis(bytes * 1000 / rate).saturating_sub(began.elapsed()))
+                .await;
+        }
+        Ok(found)
+    }
+
+    async fn search(&self, name: Name, paths: Vec<String>, bytes_max: u64) -> Result<Found> {
+        let mut found = Found::default();
+        found.search(&self.store, name, paths, bytes_max).await?;
+
+        // A disk's error is damage. A server's error is not, and neither is a file that is only in the cloud.
+        match found.failure.take().filter(|_| found.whole.is_none()) {
+            Some(failure) if !self.is_folder() || failure.code == Code::Unreachable => Err(failure),
+            _ => Ok(found),
+        }
+    }
+}
+
+/// Decrypts what was found of a pack. Returns the files of which it lacks a piece. Blocks.
+fn files_not_given(pack: &Pack, found: Found) -> BTreeSet<BlobHash> {
+    let mut given = BTreeSet::<Piece>::new();
+
+    if let Some(mut file) = found.whole {
+        file.truncate(pack.range_of(|_| true).end as usize);
+        pack.open(file, |_| true, |pieces| given.extend(pieces.into_iter().map(|(piece, _)| piece)));
+    } else if let Some(file) = found.damaged {
+        // A part of a long video has no hash of its own, so it counts only in a whole pack.
+        let salvage = Salvage::of(pack, file);
+        given.extend(salvage.pieces().into_iter().map(|(piece, _)| piece).filter(Piece::is_whole));
+    }
+
+    pack.pieces.iter().filter(|piece| !given.contains(piece)).map(|piece| piece.blob).collect()
+}
