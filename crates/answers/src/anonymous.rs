@@ -34,10 +34,9 @@ impl Response {
 }
 
 impl Visitor {
-    /// Reading the system's certificates takes a while, so that is left out if none of the `addresses` needs them.
-    pub fn of(addresses: &[&str]) -> Self {
-        let uses_tls = addresses.iter().any(|address| address.starts_with("https:"));
-        Visitor { client: http::client(if uses_tls { trust::system_certificates() } else { Vec::new() }) }
+    /// A visitor of any address. The system's certificates are read only when a connection needs them.
+    pub fn of(_addresses: &[&str]) -> Self {
+        Visitor { client: http::system_client() }
     }
 
     /// An answer of any status is a success here.

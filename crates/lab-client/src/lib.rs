@@ -93,8 +93,7 @@ impl Client {
             None if authority.as_str() == authority.host() => format!("{authority}:{usual_port}"),
             None => return Err(no_address()),
         };
-        let trusted = if scheme == "https" { trust::system_certificates() } else { Vec::new() };
-        Ok(Client { address, base_url, token: None, http: http(trusted) })
+        Ok(Client { address, base_url, token: None, http: remote::http::system_client() })
     }
 
     #[must_use]

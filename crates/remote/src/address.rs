@@ -18,6 +18,24 @@ const USUAL_REGION: &str = "us-east-1";
 pub(crate) const BUCKET_IN_HOST: &str = "{bucket}.";
 /// Alibaba and Tencent take the bucket only in the host name.
 const BUCKET_IN_HOST_DOMAINS: [&str; 2] = [".aliyuncs.com", ".myqcloud.com"];
+/// The hosts of S3 providers, of which the first that fits counts. `*` is any label. The bucket's name may stand in front. Any
+/// other host may be a WebDAV server. The second value is the region, where all hosts have the same.
+const PROVIDERS: [(&str, Option<&str>); 14] = [
+    ("s3.amazonaws.com", None),
+    ("s3.dualstack.REGION.amazonaws.com", None),
+    ("s3.REGION.amazonaws.com", None),
+    ("*.eu.r2.cloudflarestorage.com", Some("auto")),
+    ("*.fedramp.r2.cloudflarestorage.com", Some("auto")),
+    ("*.r2.cloudflarestorage.com", Some("auto")),
+    ("s3.REGION.backblazeb2.com", None),
+    ("s3.wasabisys.com", None),
+    ("s3.REGION.wasabisys.com", None),
+    ("s3.REGION.scw.cloud", None),
+    ("s3.REGION.io.cloud.ovh.net", None),
+    ("REGION.your-objectstorage.com", None),
+    ("REGION.digitaloceanspaces.com", None),
+    ("storage.googleapis.com", None),
+];
 /// The last labels of names that only a local network knows.
 const LOCAL_DOMAINS: [&str; 7] = ["localhost", "local", "localdomain", "lan", "home", "internal", "arpa"];
 
@@ -63,6 +81,49 @@ impl Address {
             None if place.trim().is_empty() => Err(usage("the address is empty", forms)),
             None => Ok(Address::Folder(place.into())),
         }
+    }
+
+    /// As [`Address::parse`], for what a person has copied from a provider: also the URL or the ARN of a bucket, and an endpoint
+    /// with the bucket in it. A provider's host gives the region. Stored addresses are never read with this.
+    #[doc(hidden)]
+    pub fn parse_typed(
+        place: &str,
+        endpoint: Option<&str>,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Address> {
+        if let Some(path) = place.trim().trim_start_matches("s3://").strip_prefix("arn:aws:s3:::") {
+            return parse_bucket(path, endpoint, without_endpoint(variable));
+        }
+        if let Some(shown) = ShownBucket::read(place) {
+            return shown.address(without_endpoint(variable));
+        }
+
+        let mut address = Address::parse(place, endpoint, variable)?;
+        if let Address::Bucket { name, endpoint: Some(server), region, .. } = &mut address {
+            if let Some(shown) = ShownBucket::read(server) {
+                shown.require_bucket(name)?;
+                *server = shown.endpoint;
+
+                if let Some(shown_region) = shown.region.filter(|_| !place.contains("region=")) {
+                    *region = shown_region;
+                }
+            } else if endpoint.is_some() {
+                // Any other path is a part of the server's address.
+                let origin = parse_url(server)?.origin().ascii_serialization();
+                if *server == format!("{origin}/{name}") {
+                    *server = origin;
+                }
+            }
+        }
+        Ok(address)
+    }
+
+    /// Whether it is a bucket whose region nobody has chosen: the usual one, or that of its provider's host.
+    #[doc(hidden)]
+    pub fn has_guessed_region(&self) -> bool {
+        let Address::Bucket { endpoint, region, .. } = self else { return false };
+        let of_host = endpoint.as_deref().and_then(ShownBucket::read).and_then(|shown| shown.region);
+        region == USUAL_REGION || of_host.as_ref() == Some(region)
     }
 
     /// `folder`, `s3` or `webdav`.
@@ -132,6 +193,12 @@ impl Address {
             (Some(outer), Some(inner)) => self.kind() == other.kind() && inner.starts_with(&outer),
             _ => false,
         }
+    }
+
+    /// Whether both name one folder. A bucket may have been typed once with its region, and once without.
+    #[doc(hidden)]
+    pub fn is_same_folder(&self, other: &Address) -> bool {
+        self == other || (self.contains(other) && other.contains(self))
     }
 
     /// The server and then each folder on the way, without escapes. `None` for a folder of this machine.
@@ -207,6 +274,82 @@ impl fmt::Display for Address {
     }
 }
 
+/// What a URL at one of the [`PROVIDERS`] says.
+struct ShownBucket {
+    /// Without the bucket.
+    endpoint: String,
+    region: Option<String>,
+    /// `BUCKET/FOLDER`, without escapes. It is empty if the URL is only an endpoint.
+    path: String,
+}
+
+impl ShownBucket {
+    /// Providers show their hosts with and without `https://`, and other programs write `s3://` in front.
+    fn read(text: &str) -> Option<ShownBucket> {
+        let rest = match split_scheme(text) {
+            Some((scheme, rest)) if scheme == "https" || scheme == "s3" => rest,
+            Some(_) => return None,
+            None => text.trim(),
+        };
+
+        // A URL may have further slashes before its host, but this is the path of a folder.
+        if !rest.starts_with(|sign: char| sign.is_ascii_alphanumeric()) {
+            return None;
+        }
+
+        let url = parse_url(&format!("https://{rest}")).ok().filter(|url| url.port().is_none())?;
+        let labels: Vec<&str> = url.host_str()?.split('.').collect();
+        let path = percent_decode_str(url.path()).decode_utf8().ok()?;
+
+        PROVIDERS.iter().find_map(|&(pattern, fixed_region)| {
+            let pattern: Vec<&str> = pattern.split('.').collect();
+            let (bucket, server) = labels.split_at(labels.len().checked_sub(pattern.len())?);
+
+            let mut region = fixed_region;
+            for (&wanted, &label) in pattern.iter().zip(server) {
+                if wanted == "REGION" {
+                    region = Some(label);
+                } else if wanted != "*" && wanted != label {
+                    return None;
+                }
+            }
+
+            Some(ShownBucket {
+                endpoint: format!("https://{}", server.join(".")),
+                region: region.map(str::to_owned),
+                path: format!("{}{path}", bucket.join(".")).trim_matches('/').to_owned(),
+            })
+        })
+    }
+
+    fn address(&self, variable: impl Fn(&str) -> Option<String>) -> Result<Address> {
+        if self.path.is_empty() {
+            let hint = format!("add the bucket: {}/BUCKET/FOLDER", self.endpoint);
+            return Err(usage("that is the address of a provider, and names no bucket", &hint));
+        }
+
+        // Amazon's server follows from the region, also after Amazon has named another one.
+        let endpoint = (!self.endpoint.ends_with(".amazonaws.com")).then_some(self.endpoint.as_str());
+        let query = self.region.as_ref().map(|region| format!("?region={region}")).unwrap_or_default();
+        parse_bucket(&format!("{}{query}", self.path), endpoint, variable)
+    }
+
+    /// For an endpoint, which may name the bucket, but nothing else.
+    fn require_bucket(&self, name: &str) -> Result<()> {
+        if self.path.is_empty() || self.path == name {
+            return Ok(());
+        }
+
+        let why = format!("the endpoint leads to {:?}, but the bucket is {name:?}", self.path);
+        Err(usage(why, &format!("use the endpoint {}", self.endpoint)))
+    }
+}
+
+/// For an address that names its provider, so that the environment cannot send it to another one.
+fn without_endpoint(variable: impl Fn(&str) -> Option<String>) -> impl Fn(&str) -> Option<String> {
+    move |name: &str| if name.starts_with("AWS_ENDPOINT_URL") { None } else { variable(name) }
+}
+
 pub(crate) fn usage(why: impl Into<String>, hint: &str) -> Failure {
     Failure::new(Code::Usage, why, hint)
 }
@@ -243,7 +386,7 @@ pub(crate) fn parse_url(text: &str) -> Result<Url> {
 }
 
 /// For the link of a share of Nextcloud or ownCloud: its WebDAV address, and its token, which is the user there. The other
-/// address, `public.php/dav/files/TOKEN`, would show the token, and needs Nextcloud 29.
+/// address, `public.php/dav/files/TOKEN`, would show the token. `nextcloud.rs` uses it where the server needs it.
 pub(crate) fn nextcloud_share(url: &Url) -> Option<(Url, String)> {
     const TOKEN_LENGTH_MIN: usize = 15;
     let link = url.path().split_once("/s/").filter(|(base, _)| !base.contains("dav"));

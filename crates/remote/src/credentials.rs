@@ -3,9 +3,13 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use trust::Fingerprint;
 
 use crate::address::{nextcloud_share, parse_url, split_scheme, usage};
 use crate::{Result, key_table};
+
+/// Stands before the fingerprint in [`Credentials::token`]. Session tokens are Base64, and have no blank.
+const CERTIFICATE_MARK: &str = " certificate ";
 
 /// The default is none, as for a folder or an open share.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,6 +19,9 @@ pub struct Credentials {
     /// The password, or the secret of an S3 key.
     pub secret: String,
     /// The session token of a temporary S3 key.
+    ///
+    /// For a vault, the fingerprint of its server's confirmed certificate may follow. This struct cannot get another field, and
+    /// here the fingerprint stays with the secret that it protects, wherever that is stored or passed on.
     pub token: Option<String>,
 }
 
@@ -60,6 +67,53 @@ impl Credentials {
             }),
             None => Ok(Credentials::new(&setting("CALOTYPE_WEBDAV_USER").unwrap_or_default(), &password)),
         }
+    }
+
+    /// The session token alone.
+    #[doc(hidden)]
+    pub fn session_token(&self) -> Option<&str> {
+        let token = self.token.as_deref()?.split(CERTIFICATE_MARK).next()?;
+        (!token.is_empty()).then_some(token)
+    }
+
+    /// The certificate that a person has confirmed for the server.
+    #[doc(hidden)]
+    pub fn certificate(&self) -> Option<Fingerprint> {
+        Fingerprint::parse(self.token.as_deref()?.split_once(CERTIFICATE_MARK)?.1)
+    }
+
+    /// The same login with this confirmed certificate, or with none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_certificate(&self, certificate: Option<Fingerprint>) -> Credentials {
+        let mut token = self.session_token().map(str::to_owned);
+        if let Some(certificate) = certificate {
+            token = Some(format!("{}{CERTIFICATE_MARK}{certificate}", token.unwrap_or_default()));
+        }
+        Credentials { token, ..self.clone() }
+    }
+
+    /// Whether both are equal apart from their certificates.
+    #[doc(hidden)]
+    pub fn is_same_login(&self, other: &Credentials) -> bool {
+        self.with_certificate(None) == other.with_certificate(None)
+    }
+
+    /// Whether it has more than a certificate.
+    #[doc(hidden)]
+    pub fn has_login(&self) -> bool {
+        !self.is_same_login(&Credentials::default())
+    }
+
+    /// This login, or that of `known` if there is none. The same goes for the certificate, but only together with the login: the
+    /// `known` certificate may be somebody else's word, and must not decide who gets this secret.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn or_known(&self, known: &Credentials) -> Credentials {
+        if self.has_login() {
+            return self.clone();
+        }
+        known.with_certificate(self.certificate().or(known.certificate()))
     }
 
     fn new(user: &str, secret: &str) -> Credentials {

@@ -36,6 +36,20 @@ pub fn client(trusted: trust::Certificates) -> Http {
     Connector::new(&Proxy::own()).client(trusted)
 }
 
+/// Makes a client that accepts the servers that this computer trusts, and uses this process's proxy.
+#[doc(hidden)]
+pub fn system_client() -> Http {
+    Connector::new(&Proxy::own()).system_client()
+}
+
+/// Which servers a connector accepts.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Trusted {
+    /// Those that this computer trusts, and the one with this certificate.
+    System(Option<trust::Fingerprint>),
+    Only(trust::Certificates),
+}
+
 /// The values of `HTTPS_PROXY` and `NO_PROXY`. The default is no proxy.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proxy {
@@ -84,12 +98,27 @@ impl Connector {
 
     /// Makes a client that accepts servers whose certificates come from the `trusted` ones.
     pub fn client<B: Body<Data = Bytes> + Send>(self, trusted: trust::Certificates) -> Http<B> {
+        self.client_for(Trusted::Only(trusted))
+    }
+
+    /// Makes a client that accepts the servers that this computer trusts.
+    #[doc(hidden)]
+    pub fn system_client<B: Body<Data = Bytes> + Send>(self) -> Http<B> {
+        self.client_for(Trusted::System(None))
+    }
+
+    fn client_for<B: Body<Data = Bytes> + Send>(self, trusted: Trusted) -> Http<B> {
         let mut builder = legacy::Client::builder(TokioExecutor::new());
         builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT).build(self.with_tls(trusted))
     }
 
-    pub(crate) fn with_tls(self, trusted: trust::Certificates) -> HttpsConnector<Connector> {
-        let tls = trust::client(trust::Check::IssuerAndName, trusted).with_no_client_auth();
+    pub(crate) fn with_tls(self, trusted: Trusted) -> HttpsConnector<Connector> {
+        let builder = match trusted {
+            Trusted::System(confirmed) => trust::system_client(confirmed),
+            Trusted::Only(certificates) => trust::client(trust::Check::IssuerAndName, certificates),
+        };
+
+        let tls = builder.with_no_client_auth();
         HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1().wrap_connector(self)
     }
 }

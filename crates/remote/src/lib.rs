@@ -3,10 +3,13 @@
 
 mod address;
 mod bucket;
+#[doc(hidden)]
+pub mod causes;
 mod credentials;
 mod folder;
 pub mod http;
 mod key_table;
+mod nextcloud;
 pub mod ntfy;
 mod server;
 mod silence;
@@ -25,6 +28,8 @@ use messages::{Code, Failure};
 
 pub use address::Address;
 pub use credentials::Credentials;
+#[doc(hidden)]
+pub use trust::Fingerprint;
 
 /// A failure that may pass by itself has `retry_after_ms`. That is above 0 only if the server has asked for a pause.
 pub type Result<T> = std::result::Result<T, Failure>;

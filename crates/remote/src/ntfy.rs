@@ -38,11 +38,12 @@ impl Topic {
             request = request.header("authorization", format!("Basic {}", BASE64_STANDARD.encode(login)));
         }
         let request = request.body(text.to_owned().into()).map_err(|error| error.to_string())?;
-        let trusted = tokio::task::spawn_blocking(trust::system_certificates).await.unwrap_or_default();
-        match tokio::time::timeout(ANSWER_WAIT, http::client(trusted).request(request)).await {
+        match tokio::time::timeout(ANSWER_WAIT, http::system_client().request(request)).await {
             Ok(Ok(answer)) if answer.status().is_success() => Ok(()),
             Ok(Ok(answer)) => Err(format!("it answers {}", answer.status())),
-            Ok(Err(error)) => Err(http::first_cause(&error)),
+            Ok(Err(error)) => {
+                Err(trust::tls_error(&error).map_or_else(|| http::first_cause(&error), trust::explain))
+            }
             Err(_) => Err("it does not answer".to_owned()),
         }
     }

@@ -70,8 +70,7 @@ pub async fn fetch(address: &str) -> Result<Fetched> {
 
 async fn follow(address: &str) -> std::result::Result<Fetched, Box<dyn std::error::Error + Send + Sync>> {
     let mut url = Url::parse(address)?;
-    let client =
-        http::client(if url.scheme() == "https" { trust::system_certificates() } else { Vec::new() });
+    let client = http::system_client();
     for _ in 0..=REDIRECTS_MAX {
         let request = Request::get(url.as_str()).header("user-agent", "calotype").body(Full::default())?;
         let (head, body) = client.request(request).await?.into_parts();

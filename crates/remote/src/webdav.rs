@@ -11,6 +11,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use tokio::sync::Mutex;
 use url::Url;
 
+use crate::nextcloud::PublicShare;
 use crate::server::{Account, Answer, LISTING, SHORT_ANSWER, Server, Verdict};
 use crate::{Bytes, Credentials, Entry, Options, Page, Part, Result, xml};
 
@@ -21,6 +22,7 @@ const PROPERTIES: &str = r#"<?xml version="1.0" encoding="utf-8"?>
 pub(crate) struct Share {
     pub(crate) server: Server,
     authorization: Option<String>,
+    public_share: Option<PublicShare>,
     /// Those that are known to be there. It stays locked while one is made: servers refuse two such requests at once.
     folders: Mutex<HashSet<String>>,
 }
@@ -37,13 +39,14 @@ struct Resource {
 
 impl Share {
     pub(crate) fn new(server_key: &str, url: Url, credentials: &Credentials, options: Options) -> Share {
-        let authorization = (*credentials != Credentials::default()).then(|| {
+        let authorization = credentials.has_login().then(|| {
             let login = format!("{}:{}", credentials.user, credentials.secret);
             format!("Basic {}", base64::engine::general_purpose::STANDARD.encode(login))
         });
         let account = Account { credentials: credentials.clone(), scope: String::new() };
 
         Share {
+            public_share: PublicShare::of(&url, &credentials.user),
             server: Server::new("the WebDAV server", server_key, url, account, options),
             authorization,
             folders: Mutex::default(),
@@ -55,9 +58,12 @@ impl Share {
     }
 
     fn request(&self, method: &str, name: &str) -> Builder {
-        let url = self.url_of(name);
-        let mut request = Request::builder().method(method).uri(&url).header("cache-control", "no-cache");
-        if url.contains("/public.php/") {
+        self.with_login(Request::builder().method(method).uri(self.url_of(name)))
+    }
+
+    fn with_login(&self, request: Builder) -> Builder {
+        let mut request = request.header("cache-control", "no-cache");
+        if self.server.location().contains("/public.php/") {
             // Nextcloud wants it unless sharing with other servers is on.
             request = request.header("x-requested-with", "XMLHttpRequest");
         }
@@ -68,7 +74,19 @@ impl Share {
     }
 
     /// Sends a request once. An answer of any status is a success here.
-    async fn exchange(&self, request: Builder, body: Bytes, part: Part) -> Result<Answer> {
+    async fn exchange(&self, mut request: Builder, body: Bytes, part: Part) -> Result<Answer> {
+        if let Some(share) = &self.public_share {
+            request = Box::pin(share.direct(request, |probe| self.is_accepted(probe))).await?;
+        }
+        self.exchange_unchanged(request, body, part).await
+    }
+
+    async fn is_accepted(&self, probe: Builder) -> Result<bool> {
+        let answer = self.exchange_unchanged(self.with_login(probe), Bytes::new(), SHORT_ANSWER).await?;
+        Ok(answer.status.is_success())
+    }
+
+    async fn exchange_unchanged(&self, request: Builder, body: Bytes, part: Part) -> Result<Answer> {
         let judge = |answer: &Answer| match answer.status.as_u16() {
             401 => Verdict::LoginRefused(self.refusal(answer)),
             _ => Verdict::OnlyThisRequest,
@@ -234,6 +252,13 @@ impl Share {
         let offers =
             |kind| logins.iter().any(|login| login.to_str().is_ok_and(|it| it.to_lowercase().contains(kind)));
         let (code, hint) = match answer.status.as_u16() {
+            400..=499 if answer.headers.contains_key("x-amz-request-id") => {
+                let origin = self.server.origin();
+                let hint = format!(
+                    "this is an S3 server: write the address as s3://BUCKET/FOLDER?endpoint={origin}"
+                );
+                return self.server.failure(Code::Usage, &what, &hint);
+            }
             401 if offers("digest") && !offers("basic") => {
                 (Code::Denied, "it wants a Digest login; let it take Basic over HTTPS")
             }

@@ -8,6 +8,11 @@
 //! | self-signed and marked as an authority | if it is itself among the trusted ones |
 //! | without alternative names | for the host in its common name, unless one of its issuers has name constraints |
 //! | of X.509 version 1 | if it is itself among the trusted ones, or with [`Check::Nothing`]; only in TLS 1.3 |
+//!
+//! A client that is given no list of certificates is made by [`system_client`].
+
+mod fingerprint;
+mod system;
 
 use std::error::Error as StdError;
 use std::path::Path;
@@ -28,6 +33,11 @@ use x509_cert::der::oid::db::rfc4519::CN;
 use x509_cert::der::oid::db::rfc5280::{ID_CE_NAME_CONSTRAINTS, ID_CE_SUBJECT_ALT_NAME};
 use x509_cert::der::{Decode as _, Encode as _};
 use x509_cert::{Certificate, TbsCertificate};
+
+#[doc(hidden)]
+pub use fingerprint::Fingerprint;
+#[doc(hidden)]
+pub use system::{refused_fingerprint, system_client};
 
 /// Certificates of authorities, or of servers themselves.
 pub type Certificates = Vec<CertificateDer<'static>>;
@@ -60,14 +70,14 @@ pub fn read_certificates(file: &Path) -> Result<Certificates, String> {
 
 /// The settings of a client that checks its servers in this way.
 pub fn client(check: Check, trusted: Certificates) -> ConfigBuilder<ClientConfig, WantsClientCert> {
-    let mut authorities = RootCertStore::empty();
-    authorities.add_parsable_certificates(trusted.iter().cloned());
+    client_with(Arc::new(Verifier::new(check, trusted)))
+}
+
+fn client_with(verifier: Arc<dyn ServerCertVerifier>) -> ConfigBuilder<ClientConfig, WantsClientCert> {
     let provider = Arc::new(crypto::ring::default_provider());
-    let verifier =
-        Verifier { check, trusted, authorities, algorithms: provider.signature_verification_algorithms };
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let builder = builder.expect("ring has ciphers for these versions");
-    builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier))
+    builder.dangerous().with_custom_certificate_verifier(verifier)
 }
 
 /// Finds the error of TLS among the causes of a failed connection. Trying again does not help against one.
@@ -82,7 +92,7 @@ pub fn tls_error<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a Error> {
 
 /// Says in plain words what is wrong.
 pub fn explain(error: &Error) -> String {
-    match error {
+    match system::Refusal::of(error).map_or(error, |refusal| &refusal.cause) {
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
             "its certificate is not from a trusted authority".into()
         }
@@ -108,6 +118,14 @@ fn parse(certificate: &CertificateDer<'_>) -> Result<TbsCertificate, Error> {
 }
 
 impl Verifier {
+    fn new(check: Check, trusted: Certificates) -> Verifier {
+        let mut authorities = RootCertStore::empty();
+        authorities.add_parsable_certificates(trusted.iter().cloned());
+
+        let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
+        Verifier { check, trusted, authorities, algorithms }
+    }
+
     fn check_issuer(
         &self,
         certificate: &CertificateDer<'_>,

@@ -21,7 +21,7 @@ pub(super) async fn run(
     stop: &CancellationToken,
 ) -> Result<Reply> {
     let control = &control.reading_keys();
-    let reply = ask_with_progress(request.clone(), control, ui, stop).await?;
+    let reply = Box::pin(super::certificate::ask_and_confirm(&mut request, control, ui, stop)).await?;
     let closed_files = match reply.clone().without_keys() {
         Reply::VaultAdded(added) => added.vault.closed,
         Reply::LibraryAdded(added) => added.closed,

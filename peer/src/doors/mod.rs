@@ -35,6 +35,7 @@ use perform::CommandError;
 mod add_vault;
 mod apply;
 mod browse;
+mod certificate;
 mod compare;
 mod cut_off;
 mod demo;

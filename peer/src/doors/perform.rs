@@ -143,6 +143,12 @@ async fn run_door_task(
         DoorTask::Ask(Request::ConfirmWords(confirm)) => {
             Box::pin(read_and_confirm_words(confirm, control, ui, stop)).await?
         }
+        DoorTask::Ask(mut request @ Request::Recover(_)) => {
+            let control = &control.reading_keys();
+            let reply =
+                Box::pin(super::certificate::ask_and_confirm(&mut request, control, ui, stop)).await?;
+            ui.print_reply(&reply)?;
+        }
         DoorTask::Ask(request) => ask_and_print(request, control, ui, stop).await?,
         DoorTask::CutOff { who, request } => {
             if cut_off::secure_last_copies(who, control, ui, stop).await? {

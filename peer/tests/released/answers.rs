@@ -13,6 +13,8 @@ const ESTIMATES: [&str; 2] = ["sends", "last_seen"];
 /// only where it was heard that the user has several devices. A machine that is in no network has no addresses.
 const PASSING: [(&str, &str); 3] =
     [("invites", ".invites[]"), ("watch peer-left", ".label"), ("invite", ".network.addresses[]")];
+/// A line that releases refused, and that works now: a backup is merged into a running home. Its command has no failure then.
+const LIFTED_REFUSAL: (&str, &str) = ("alice runs restore-backup stick", "restore-backup");
 /// Stands for a value that is not compared.
 const ANY: &str = "…";
 
@@ -93,7 +95,9 @@ impl Answers {
             answers.ended.iter().filter_map(line).collect()
         };
         assert_eq!(typed(self), typed(today), "other lines: the release has to be recorded anew");
-        let ended = self.ended.iter().zip(&today.ended).filter(|(was, now)| was != now);
+        let (lifted_line, lifted_command) = LIFTED_REFUSAL;
+        let lifted = format!("{lifted_line} => 0");
+        let ended = self.ended.iter().zip(&today.ended).filter(|(was, now)| was != now && **now != lifted);
         let mut gone: Vec<String> =
             ended.map(|(was, now)| format!("{was}; now {}", now.rsplit(" => ").next().unwrap())).collect();
         for (command, keys) in &self.keys {
@@ -107,6 +111,7 @@ impl Answers {
                 };
                 match now {
                     None if PASSING.iter().any(has_ended) => {}
+                    None if command == lifted_command && path.starts_with(".error") => {}
                     None => gone.push(format!("{command} --json: {path} is gone")),
                     // Whether there is a value may hang on the moment.
                     Some(now) if was == "null" || types(now).is_subset(&types(&format!("{was}|null"))) => {}

@@ -33,10 +33,12 @@ fn no_code_looks_for_literal_words_in_a_failure() {
 #[test]
 fn the_hints_have_the_words_that_the_gallery_looks_for() {
     const PROBE: &str = "crates/answers/src/mailbox/probe.rs";
-    const SHARED: [(&str, &str, &str); 6] = [
+    const SHARED: [(&str, &str, &str); 8] = [
         ("--yes", "storage/vault_actions.js", "crates/commands/src/vaults/remove_vault.rs"),
         ("how-to/answers", "storage/guide.js", PROBE),
         ("CORS", "storage/guide.js", PROBE),
+        ("no secure connection to", "storage/certificate.js", "crates/remote/src/causes.rs"),
+        ("; its SHA-256 fingerprint is ", "storage/certificate.js", "crates/remote/src/causes.rs"),
         ("the album again lists", "core/wording.js", "crates/commands/src/changes/effects.rs"),
         ("the album shows the same as before", "core/wording.js", "crates/commands/src/history/undo.rs"),
         ("shown version", "core/wording.js", "crates/commands/src/changes/notes.rs"),

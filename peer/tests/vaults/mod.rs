@@ -2,6 +2,6 @@
 
 mod addresses;
 mod damage;
+mod rehearsal;
 #[cfg(target_os = "linux")]
 mod servers;
-mod rehearsal;

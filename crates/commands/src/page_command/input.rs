@@ -38,7 +38,7 @@ pub(super) struct Input<'a> {
 }
 
 fn vault_address(typed: &str, endpoint: Option<&str>, region: Option<String>) -> Result<Address> {
-    match Address::parse(typed, endpoint, |name| region.clone().filter(|_| name == "AWS_REGION"))? {
+    match Address::parse_typed(typed, endpoint, |name| region.clone().filter(|_| name == "AWS_REGION"))? {
         Address::Folder(path) if !path.is_absolute() => Err(Failure::new(
             Code::Usage,
             "a folder needs its full path here",
@@ -167,10 +167,20 @@ impl<'a> Input<'a> {
         };
         // The link of a share has its user in it.
         if let Some(of_link) = Credentials::find(&typed, None, |_| None).ok().filter(|it| !it.user.is_empty())
+            && matches!(address, Address::WebDav(_))
         {
             credentials.user = of_link.user;
         }
         Ok(Place { address, credentials, is_chosen: true })
+    }
+
+    /// As [`Input::vault_place`], with the certificate that the user has confirmed. A web space has none: browsers must trust it.
+    pub fn confirmed_place(&mut self) -> Result<Place> {
+        let mut place = self.vault_place()?;
+        if let Some(fingerprint) = self.get::<Option<String>>("fingerprint")? {
+            crate::vaults::reaching::confirm(&mut place, &fingerprint)?;
+        }
+        Ok(place)
     }
 
     /// A place, and the address at which browsers find it.

@@ -346,7 +346,7 @@ fn request_for(command: &str) -> Option<Rule> {
                 words: page.get("words")?,
                 password: page.new_password("password")?,
                 anew: page.get("anew")?,
-                vault: page.has("place").then(|| page.vault_place()).transpose()?.map(Box::new),
+                vault: page.has("place").then(|| page.confirmed_place()).transpose()?.map(Box::new),
                 host: page
                     .get::<Option<String>>("host")?
                     .as_deref()
@@ -484,7 +484,7 @@ fn request_for(command: &str) -> Option<Rule> {
             let deed = if page.has("url") {
                 WebSpaceDeed::Test(Some(page.destination()?))
             } else if page.has("place") {
-                WebSpaceDeed::TestStorage(Box::new(page.vault_place()?))
+                WebSpaceDeed::TestStorage(Box::new(page.confirmed_place()?))
             } else {
                 WebSpaceDeed::Test(None)
             };
@@ -563,7 +563,7 @@ fn request_for(command: &str) -> Option<Rule> {
         }),
         "add-library" => at_home(|page| {
             Ok(AddLibrary {
-                place: page.vault_place()?,
+                place: page.confirmed_place()?,
                 name: page.get("name")?,
                 previews_only: page.get("previews_only")?,
                 password: page.get("password")?,
@@ -572,7 +572,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "add-vault" => at_home(|page| {
             Ok(AddVault {
                 album: page.album()?,
-                place: page.vault_place()?,
+                place: page.confirmed_place()?,
                 name: page.get("name")?,
                 previews_only: page.get("previews_only")?,
                 with_originals: page.get("with_originals")?,

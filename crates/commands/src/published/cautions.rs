@@ -86,7 +86,7 @@ impl Usage {
     pub async fn of_links(folder: &GalleryFolder, place: &Address) -> Self {
         let mut usage = Usage::default();
         for files in LinkFiles::all(folder).await {
-            if matches!(files.link().await, Ok(Some(link)) if link.place.address == *place) {
+            if matches!(files.link().await, Ok(Some(link)) if link.place.address.is_same_folder(place)) {
                 let status = files.status().await;
                 usage.files += status.files;
                 usage.bytes += status.bytes;

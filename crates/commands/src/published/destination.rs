@@ -128,7 +128,9 @@ impl Destination {
         let mut link_folders = Vec::new();
         for files in LinkFiles::all(folder).await {
             let link = files.link().await.ok().flatten();
-            let link = link.filter(|link| link.place.address == self.place.address && link.made >= named_at);
+            let link = link.filter(|link| {
+                link.place.address.is_same_folder(&self.place.address) && link.made >= named_at
+            });
             link_folders.extend(link.map(|link| path.join(link.folder)));
         }
 
@@ -151,7 +153,7 @@ impl Destination {
         for files in links {
             let place = self.place.clone();
             let renew = move |link: &mut Link| {
-                if link.place.address == place.address {
+                if link.place.address.is_same_folder(&place.address) {
                     link.place = place;
                 }
             };

@@ -209,7 +209,8 @@ impl Publish {
         };
 
         // Another place whose link does not open must not replace the remembered one.
-        let is_other_place = remembered.is_some_and(|before| before.place.address != link.place.address);
+        let is_other_place =
+            remembered.is_some_and(|before| !before.place.address.is_same_folder(&link.place.address));
         if named.is_some() && (!is_other_place || link.problem.is_none()) {
             Destination::remember(&files.folder, named).await?;
         }

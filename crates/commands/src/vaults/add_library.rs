@@ -9,6 +9,7 @@ use vault::LibraryMarker;
 
 use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
 use super::for_household;
+use super::reaching::{self, CertificateFlag, NamesPlace};
 use super::second_place::SecondPlace;
 use crate::common::covering;
 use crate::prelude::*;
@@ -49,9 +50,34 @@ pub struct AddedLibrary {
     pub household: Vec<CoveredPerson>,
 }
 
+impl NamesPlace for AddLibrary {
+    fn named_place(&mut self) -> Option<&mut Place> {
+        Some(&mut self.place)
+    }
+}
+
+impl TakesFlags for AddLibrary {
+    type Flags = CertificateFlag;
+
+    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
+        line.read("add-vault")
+    }
+
+    async fn run_with_flags(
+        self,
+        flag: CertificateFlag,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        reaching::run(self, flag, node, progress_sender).await
+    }
+}
+
 impl Command for AddLibrary {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    takes_flags!();
 
     fn access(&self) -> Access {
         if self.password.is_some() { Self::ACCESS } else { Access::Paired }
@@ -65,11 +91,12 @@ impl Command for AddLibrary {
 
         let libraries = node.vaults.libraries();
         let mut before = libraries.iter().find(|library| library.place.address == place.address).cloned();
-        if place.credentials == Credentials::default() {
-            place.credentials = match &before {
+        if !place.credentials.has_login() {
+            let found = match &before {
                 Some(before) => before.place.credentials.clone(),
                 None => Credentials::find(&place.address.to_string(), None, |_| None)?,
             };
+            place.credentials = place.credentials.or_known(&found);
         }
 
         let _ = progress_sender.try_send(Progress::new("trying the storage", 0, 0, "nothing"));
@@ -150,6 +177,7 @@ impl Command for AddLibrary {
 
         let household = for_household::add_for_people(node, &library, progress_sender).await?;
 
+        let new_secret = old_credentials.is_some_and(|old| !old.is_same_login(&library.place.credentials));
         let reply = Reply::LibraryAdded(AddedLibrary {
             name: library.name,
             kind: library.place.address.kind().to_owned(),
@@ -158,7 +186,7 @@ impl Command for AddLibrary {
             previews_only: library.previews_only,
             albums: vaults.len() as u64,
             bytes,
-            new_secret: old_credentials.is_some(),
+            new_secret,
             told_albums,
             moved_from,
             closed: closed_files + closed_albums,
@@ -243,8 +271,10 @@ async fn update_choices(
     for vault in vaults_in(node, library) {
         let update = |choices: &mut Choices| {
             choices.previews_only = previews_only.unwrap_or(choices.previews_only);
-            if let Some(place) =
-                choices.place.as_mut().filter(|place| Some(&place.credentials) == old_credentials)
+            if let Some(place) = choices
+                .place
+                .as_mut()
+                .filter(|place| old_credentials.is_some_and(|old| old.is_same_login(&place.credentials)))
             {
                 place.credentials = library.place.credentials.clone();
             }
@@ -268,7 +298,7 @@ async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentia
             let Some(fact) = shared_vaults(album).remove(&id) else { return Ok(None) };
 
             let stated = Place::stated(&fact.address, &fact.credentials);
-            let has_old_secret = stated.is_some_and(|stated| stated.credentials == old);
+            let has_old_secret = stated.is_some_and(|stated| stated.credentials.is_same_login(&old));
             if !has_old_secret || node.my_role(album) < Role::Curator {
                 return Ok(None);
             }

@@ -9,14 +9,15 @@ use remote::Credentials;
 
 use super::PlaceFlags;
 use super::add_library::AddLibrary;
+use super::reaching::{self, CertificateFlag, NamesPlace};
 use crate::common::password::{own_account, unseal_root_key, with_password};
 use crate::prelude::*;
 
 /// Keep encrypted copies of albums in a folder, S3 or WebDAV
 ///
 /// If all your computers are lost, your 24 recovery words restore your albums from a vault. The storage sees only encrypted
-/// data. PLACE is s3://BUCKET/FOLDER, the address of a WebDAV share, or a folder. The folder can be on a USB drive or a
-/// NAS, or be synced by another program. To change the credentials, run the command again.
+/// data. PLACE is the address of a bucket or a WebDAV share, or a folder. The folder can be on a USB drive or a NAS, or be
+/// synced by another program. To change the credentials, run the command again.
 ///
 /// With --all-albums, each album gets its own folder in PLACE. This includes later albums, and those of your household. No
 /// other member is told about these vaults.
@@ -26,6 +27,7 @@ use crate::prelude::*;
 /// use a bucket or a share automatically. For a folder, an http address or an address in a private network, each member
 /// must run this command too.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<CertificateFlag>())]
 #[command(after_help = "Example:
   calotype add-vault /media/usb/photos --all-albums
   calotype add-vault s3://family/trip --endpoint https://s3.example.org --secret-file key
@@ -178,9 +180,34 @@ fn folder_in_library(node: &Handle, album: AlbumId, place: Place, share: bool) -
     Ok(Place { address, ..place })
 }
 
+impl NamesPlace for AddVault {
+    fn named_place(&mut self) -> Option<&mut Place> {
+        Some(&mut self.place)
+    }
+}
+
+impl TakesFlags for AddVault {
+    type Flags = CertificateFlag;
+
+    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
+        line.read("add-vault")
+    }
+
+    async fn run_with_flags(
+        self,
+        flag: CertificateFlag,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        reaching::run(self, flag, node, progress_sender).await
+    }
+}
+
 impl Command for AddVault {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    takes_flags!();
 
     fn access(&self) -> Access {
         if self.password.is_some() { Self::ACCESS } else { Access::Paired }
@@ -198,23 +225,24 @@ impl Command for AddVault {
         node::vaults::refresh(node).await?;
         let mut place = folder_in_library(node, album, place, share)?;
         let libraries = node.vaults.libraries();
-        if place.credentials == Credentials::default() {
+        if !place.credentials.has_login() {
             let stated = shared.values().filter_map(|it| Place::stated(&it.address, &it.credentials));
             let mut known = stated.chain(node.vaults.of(album).into_iter().map(|it| it.place()));
             let library = libraries.iter().find(|library| library.place.address.contains(&place.address));
             let addresses = [place.address.clone(), place.continued_for(album).address];
-            place.credentials = match (known.find(|it| addresses.contains(&it.address)), library) {
+            let found = match (known.find(|it| addresses.contains(&it.address)), library) {
                 (Some(known), _) => known.credentials,
                 (None, Some(library)) => library.place.credentials.clone(),
                 (None, None) => Credentials::find(&place.address.to_string(), None, |_| None)?,
             };
+            place.credentials = place.credentials.or_known(&found);
         }
 
         // Whoever has a library's secret can delete all albums, so it goes to members only if the user says so.
         let is_secret_of_library = !place.is_folder()
             && libraries.iter().any(|library| {
                 library.place.address.contains(&place.address)
-                    && library.place.credentials == place.credentials
+                    && library.place.credentials.is_same_login(&place.credentials)
             });
         let may_tell = share || !is_secret_of_library;
 

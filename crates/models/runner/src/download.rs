@@ -68,7 +68,7 @@ impl<'a> Server<'a> {
             let message = format!("HF_ENDPOINT is {endpoint:?}, which is no address of a server");
             return Err(Failure::new(Code::Usage, message, "write it as https://HOST, or unset it"));
         }
-        let http = Connector::new(proxy).client(trust::system_certificates());
+        let http = Connector::new(proxy).system_client();
         Ok(Server {
             endpoint: endpoint.to_owned(),
             command,

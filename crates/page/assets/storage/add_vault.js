@@ -7,6 +7,7 @@ import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
 import { bytes } from "../core/text.js";
 import { uncoveredNotes } from "../household/covered.js";
+import { withCertificateQuestion } from "./certificate.js";
 import { providerGuide } from "./guide.js";
 import { KINDS, OPTIONAL, placeFields } from "./kinds.js";
 import { closedCountOf, openClosedFiles } from "./vault_password.js";
@@ -99,9 +100,9 @@ function vaultResult({ vault, shared }) {
 async function askAndAdd(api, { requestOf, ...form }) {
   const sent = await formDialog({
     ...form,
-    submit: async (values, options) => {
-      const request = requestOf(values);
-      return { request, reply: await api.run(request.command, request.fields, null, options) };
+    submit: (values, options) => {
+      const { command, fields: typed } = requestOf(values);
+      return withCertificateQuestion(typed, async (fields) => ({ request: { command, fields }, reply: await api.run(command, fields, null, options) }));
     },
   });
   if (!sent) return;

@@ -6,6 +6,7 @@ import { errorText } from "../core/feedback.js";
 import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { bytes } from "../core/text.js";
+import { withCertificateQuestion } from "./certificate.js";
 import { OPTIONAL, SECRET, exactField } from "./kinds.js";
 import { PROVIDERS, pathOf } from "./providers.js";
 
@@ -51,7 +52,10 @@ export function testButton(api, placeToTest) {
     fill(result, t("Working…"));
 
     try {
-      const { problem, cautions, sending } = await api.run("test-place", place);
+      // Browsers have to trust a web space, so only a vault can have a certificate of its own.
+      const send = (/** @type {object} */ fields) => api.run("test-place", fields);
+      const isVault = "place" in place && !("url" in place);
+      const { problem, cautions, sending } = await (isVault ? withCertificateQuestion(place, send) : send(place));
       const verdict = problem
         ? h("p", { class: "problem" }, t("Files can be stored there, but browsers do not get them yet."), " ", errorText(problem))
         : h("p", null, t("It works: a test file was written, read and deleted."));

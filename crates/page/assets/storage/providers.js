@@ -34,9 +34,6 @@ const keyFields = (id, secret) => [exactField(id, "user"), exactField(secret, "s
 /** `bucket/folder`, however it was typed. @param {Values} values */
 export const pathOf = ({ place }) => place.trim().replace(/^s3:\/\/|\/+$/g, "");
 
-/** Providers show an endpoint with or without its scheme, and Cloudflare also with the bucket behind it. @param {Values} values */
-const hostOf = ({ endpoint }) => endpoint.trim().replace(/^https:\/\//, "").split("/")[0];
-
 /** A host name of the bucket's own keeps other customers' pages away from what the album keeps in a browser. @type {(values: Values, host: string) => string} */
 function bucketUrl(values, host) {
   const [bucket, ...folders] = pathOf(values).split("/");
@@ -69,7 +66,7 @@ export const PROVIDERS = {
       ...keyFields("Access Key ID", "Secret Access Key"), // untranslated
       forWeb && urlField({ placeholder: "https://pub-….r2.dev" }),
     ],
-    place: (values) => placeFields("s3", { ...values, endpoint: hostOf(values), region: "auto" }),
+    place: (values) => placeFields("s3", values),
     url: (values) => [values.url.trim().replace(/\/+$/, ""), ...pathOf(values).split("/").slice(1)].join("/"),
     sendingNote: t("Whether visitors can send photos there is not known. R2 has no key that may only write, so if the test finds it unsafe, nothing helps."),
     sending: { step: t("Paste the text below as the bucket’s CORS policy."), texts: ({ url }) => [["CORS", corsRule(url)]] },
@@ -103,9 +100,8 @@ export const PROVIDERS = {
       t("Under “Application Keys”, add a key that may read and write this bucket. The master key does not work."),
     ],
     fields: () => [bucketField(), exactField(t("Endpoint"), "endpoint", { placeholder: "s3.….backblazeb2.com" }), ...keyFields("keyID", "applicationKey")],
-    // Its endpoints read s3.REGION.backblazeb2.com.
-    place: (values) => placeFields("s3", { ...values, endpoint: hostOf(values), region: hostOf(values).split(".")[1] }),
-    url: (values) => bucketUrl(values, hostOf(values)),
+    place: (values) => placeFields("s3", values),
+    url: (values) => bucketUrl(values, /s3\.[\w-]+\.backblazeb2\.com/.exec(values.endpoint)?.[0] ?? values.endpoint),
     sendingNote: t("Visitors cannot send photos or comments there. For that, choose another provider before you pay."),
   },
   s3: {

@@ -11,6 +11,7 @@ import { t, tn } from "../core/language.js";
 import { adviceText } from "../core/wording.js";
 import { uncoveredNotes } from "../household/covered.js";
 import { lackingNote } from "../safety/backup.js";
+import { withCertificateQuestion } from "../storage/certificate.js";
 import { KINDS, placeFields } from "../storage/kinds.js";
 import { someNames } from "../storage/vault_texts.js";
 import { noteWordsKept } from "./words.js";
@@ -84,7 +85,7 @@ async function recover(values, options) {
   const account = { name: accountName(values.name), words: values.words, password: newPassword(values) };
   const fromMembers = { ...account, host: values.host || undefined };
   const outcome = values.source
-    ? await recoverFromVaults({ ...account, ...placeFields(values.source, values) }, options)
+    ? await withCertificateQuestion({ ...account, ...placeFields(values.source, values) }, (fields) => recoverFromVaults(fields, options))
     : await recoverFromMembers(fromMembers, options);
 
   await noteWordsKept();

@@ -166,7 +166,7 @@ impl Bucket {
 
     fn sign(&self, call: &Call<'_>, seconds_ahead: i64) -> Url {
         let time = Timestamp::from_second(Timestamp::now().as_second() + seconds_ahead).unwrap_or_default();
-        let Credentials { user, secret, token } = &self.credentials;
+        let Credentials { user, secret, .. } = &self.credentials;
 
         rusty_s3::signing::sign(
             &time,
@@ -174,7 +174,7 @@ impl Bucket {
             call.url.clone(),
             user,
             secret,
-            token.as_deref(),
+            self.credentials.session_token(),
             self.bucket.region(),
             SIGNATURE_SECONDS,
             call.query.iter().copied(),

@@ -7,7 +7,7 @@ use super::Bucket;
 use crate::address::BUCKET_IN_HOST;
 use crate::http::header;
 use crate::server::{Answer, Verdict};
-use crate::xml;
+use crate::{causes, xml};
 
 const BAD_TOKEN: [&str; 3] = ["ExpiredToken", "InvalidToken", "InvalidTokenId"];
 const BAD_KEY: [&str; 2] = ["InvalidAccessKeyId", "SignatureDoesNotMatch"];
@@ -72,9 +72,7 @@ impl Bucket {
                 );
                 failure(Code::Usage, &hint)
             }
-            (_, ..=400, Some(region)) => {
-                failure(Code::Usage, &format!("the bucket is in {region}: set AWS_REGION={region}"))
-            }
+            (_, ..=400, Some(region)) => failure(Code::Usage, &causes::other_region_hint(&region)),
             (_, 404, _) => failure(Code::NotFound, "is the bucket there? calotype does not make it"),
             _ if lacks_right(answer) && answer.method == Method::DELETE => failure(
                 Code::Denied,

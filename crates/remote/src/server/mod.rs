@@ -25,6 +25,7 @@ use url::Url;
 
 pub(crate) use shared::Account;
 
+use crate::causes::{FINGERPRINT_IS, NO_SECURE_CONNECTION};
 use crate::http::{self, PrivateHost, header};
 use crate::silence::Progress;
 use crate::{Options, Part, Result, not_public};
@@ -58,6 +59,7 @@ pub(crate) struct Server {
     shared: Arc<Shared>,
     login: Arc<Login>,
     dialer: Dialer,
+    has_confirmed_certificate: bool,
     options: Options,
     requests: AtomicU64,
 }
@@ -105,11 +107,22 @@ impl Server {
         mut options: Options,
     ) -> Server {
         let shared = Shared::of(server_key);
+        let confirmed = account.credentials.certificate();
         let login = shared.login(account);
-        let dialer = shared.dialer(&mut options, location.scheme() == "https");
+        let dialer = shared.dialer(&mut options, confirmed);
         let origin = location.origin().ascii_serialization();
 
-        Server { noun, location, origin, shared, login, dialer, options, requests: AtomicU64::new(0) }
+        Server {
+            noun,
+            location,
+            origin,
+            shared,
+            login,
+            dialer,
+            has_confirmed_certificate: confirmed.is_some(),
+            options,
+            requests: AtomicU64::new(0),
+        }
     }
 
     pub(crate) fn location(&self) -> &str {
@@ -373,10 +386,20 @@ impl Server {
         let error = trust::tls_error(error)?;
         self.shared.forget_dialer(&self.dialer);
 
-        let why =
-            format!("no secure connection to {} at {}: {}", self.noun, self.location, trust::explain(error));
+        let mut cause = trust::explain(error);
         let variable = self.options.certificates_variable;
-        let hint = format!("check the address; name a certificate of your own in {variable}");
+        let mut hint = format!("check the address; name a certificate of your own in {variable}");
+
+        if let Some(fingerprint) = trust::refused_fingerprint(error) {
+            // Only vaults have confirmed certificates.
+            if self.has_confirmed_certificate {
+                cause = "its certificate is not the one that was confirmed".to_owned();
+                hint = "if the server has got a new certificate, add the vault again with /addVault, which asks whether to trust it".to_owned();
+            }
+            cause = format!("{cause}{FINGERPRINT_IS}{fingerprint}");
+        }
+
+        let why = format!("{NO_SECURE_CONNECTION} {} at {}: {cause}", self.noun, self.location);
         Some(Failure::new(Code::Denied, why, hint))
     }
 

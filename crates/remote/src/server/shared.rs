@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::backoff::Backoff;
 use super::login::Login;
 use super::pool::{Dialer, Pool};
-use crate::http::{Connector, Proxy};
-use crate::{Credentials, Options, lock};
+use crate::http::{Connector, Proxy, Trusted};
+use crate::{Credentials, Fingerprint, Options, lock};
 
 /// By [`crate::Address::server_key`].
 static SERVERS: Mutex<BTreeMap<String, Arc<Shared>>> = Mutex::new(BTreeMap::new());
@@ -32,8 +32,7 @@ pub(crate) struct Account {
 #[derive(PartialEq)]
 struct DialRules {
     public_only: bool,
-    /// `None` stands for the system's.
-    certificates: Option<trust::Certificates>,
+    trusted: Trusted,
     proxy: Proxy,
 }
 
@@ -68,16 +67,16 @@ impl Shared {
     }
 
     /// Only the first store with these options reads the system's certificates.
-    pub(super) fn dialer(&self, options: &mut Options, is_https: bool) -> Dialer {
-        let certificates = if is_https { options.certificates.take() } else { Some(Vec::new()) };
-        let rules = DialRules { public_only: options.public_only, certificates, proxy: Proxy::own() };
+    pub(super) fn dialer(&self, options: &mut Options, confirmed: Option<Fingerprint>) -> Dialer {
+        let trusted = options.certificates.take().map_or(Trusted::System(confirmed), Trusted::Only);
+        let rules = DialRules { public_only: options.public_only, trusted, proxy: Proxy::own() };
 
         let mut dialers = lock(&self.dialers);
         if let Some((_, dialer)) = dialers.iter().find(|(known, _)| *known == rules) {
             return dialer.clone();
         }
 
-        let trusted = rules.certificates.clone().unwrap_or_else(trust::system_certificates);
+        let trusted = rules.trusted.clone();
         let dialer = Arc::new(Connector::new(&rules.proxy).public_only(rules.public_only).with_tls(trusted));
         dialers.push((rules, dialer.clone()));
         dialer

@@ -72,8 +72,9 @@ impl Prompt<'_> {
         // `/watch 2s /status` takes the whole screen, and some commands ask a question, so news has to wait.
         let asks = matches!(
             &task,
-            DoorTask::Ask(Request::Purge(_) | Request::Index(_) | Request::IndexFaces(_))
-                | DoorTask::CutOff { .. }
+            DoorTask::Ask(
+                Request::Purge(_) | Request::Index(_) | Request::IndexFaces(_) | Request::Recover(_)
+            ) | DoorTask::CutOff { .. }
                 | DoorTask::Confirm { .. }
                 | DoorTask::AddVault { .. }
                 | DoorTask::Browse(_)

@@ -35,7 +35,7 @@ pub(super) fn only_for_buckets() -> Failure {
 pub(crate) async fn remembered(folder: &GalleryFolder, place: &Address) -> Option<Credentials> {
     let json = tokio::fs::read(folder.path(FILE)).await.ok()?;
     let remembered: RememberedKey = serde_json::from_slice(&json).ok()?;
-    (remembered.place == *place).then_some(remembered.key)
+    remembered.place.is_same_folder(place).then_some(remembered.key)
 }
 
 /// Remembers a key for the remembered web space, if answers are safe with it.
@@ -70,7 +70,7 @@ pub(crate) async fn remember(folder: &GalleryFolder, place: &Address, key: Crede
         let place = place.clone();
         let key = key.clone();
         let renew = move |link: &mut Link| {
-            if link.place.address == place
+            if link.place.address.is_same_folder(&place)
                 && let Some(terms) = &mut link.answers
             {
                 terms.key = Some(key);

@@ -28,7 +28,7 @@ impl SendingTest {
 
         for files in LinkFiles::all(folder).await {
             if let Ok(Some(link)) = files.link().await
-                && link.place.address == *place
+                && link.place.address.is_same_folder(place)
                 && let Some(terms) = link.answers
             {
                 return Some(SendingTest { key: terms.key });

@@ -1,0 +1,33 @@
+// Asks the user whether to trust the unknown certificate of a vault's server.
+
+import { ApiError } from "../core/api.js";
+import { confirm } from "../core/dialogs.js";
+import { h } from "../core/dom.js";
+import { t } from "../core/language.js";
+
+const REFUSED = /^no secure connection to .+; its SHA-256 fingerprint is ([\dA-F:]{95})$/; // untranslated
+
+/**
+ * Sends the fields of a command that names a vault. If the user confirms a certificate, sends them again with its fingerprint.
+ * @template T
+ * @param {object} fields
+ * @param {(fields: object) => Promise<T>} send
+ * @returns {Promise<T>}
+ */
+export async function withCertificateQuestion(fields, send) {
+  try {
+    return await send(fields);
+  } catch (error) {
+    const fingerprint = error instanceof ApiError && REFUSED.exec(error.message)?.[1];
+    if (!fingerprint) throw error;
+
+    const text = [
+      h("p", null, t("This server’s certificate is unknown, or has changed. Compare its SHA-256 fingerprint with the one that the server itself shows.")),
+      h("p", { class: "vault-place", dir: "ltr" }, fingerprint.replaceAll(":", " ")),
+      h("p", { class: "problem" }, t("If they differ, somebody may be between you and the server, and would get its password.")),
+    ];
+    if (!(await confirm({ title: t("Trust this certificate?"), text, yes: t("Trust it for this vault"), danger: true }))) throw error;
+
+    return send({ ...fields, fingerprint });
+  }
+}
