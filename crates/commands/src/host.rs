@@ -82,6 +82,7 @@ impl Host {
                     running.limit_rates(settings.rate_limits());
                     running.delay_purges(settings.purge_delay.value);
                     warn_other_central(&running, settings);
+                    crate::images::watched_status::note_unwatched_folder(running.handle(), settings);
                     return Ok(Host {
                         control: Control::for_own_node(&settings.home.value, &running),
                         notifier: crate::system::notices::start_notifier(&running, settings),

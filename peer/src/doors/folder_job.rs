@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use commands::api::{JobNews, ReportJob};
+use commands::api::{JobNews, ReportJob, ReportNotAdded};
 use commands::control::Control;
 use crdt::id::AlbumId;
-use node::jobs::{Job, JobHealth, JobKind};
+use node::jobs::{Job, JobHealth, JobKind, NotAdded};
 use node::run::Handle;
 use platform::wakeups::Ticks;
 
@@ -66,6 +66,11 @@ impl<'a> FolderJob<'a> {
         } else {
             self.send(JobNews::Health(Box::new(health))).await;
         }
+    }
+
+    /// For a watched folder. Errors are ignored for the same reasons as those of other reports.
+    pub async fn report_not_added(&self, not_added: NotAdded) {
+        let _ = self.control.ask_at_once(ReportNotAdded { job: self.job.clone(), not_added }.into()).await;
     }
 
     async fn send(&self, news: JobNews) {

@@ -32,4 +32,5 @@ mod stage;
 mod styles;
 mod twins;
 mod verify;
+mod watched_files;
 mod watched_folder;

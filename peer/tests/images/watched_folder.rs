@@ -8,7 +8,7 @@ use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, bitmap, wait_for};
 
 /// Alice's home with the album `camera`, and the folder `phone` with one photo.
-fn alice_with_camera(world: &World) -> Home<'_> {
+pub(super) fn alice_with_camera(world: &World) -> Home<'_> {
     let alice = world.home("alice");
     alice.ok(&["register", "alice", "--password-file", "pw"]);
     alice.ok(&["create-album", "camera"]);
@@ -18,7 +18,7 @@ fn alice_with_camera(world: &World) -> Home<'_> {
     alice
 }
 
-fn start(home: &Home<'_>, words: &[&str]) -> Up {
+pub(super) fn start(home: &Home<'_>, words: &[&str]) -> Up {
     Up::not_ready(home.command(words).capture_output().spawn().unwrap())
 }
 
@@ -28,7 +28,7 @@ fn names_in(home: &Home<'_>, album: &str) -> Vec<String> {
     names.map(|name| name.as_str().unwrap().to_owned()).collect()
 }
 
-fn wait_for_photos(home: &Home<'_>, album: &str, count: usize) {
+pub(super) fn wait_for_photos(home: &Home<'_>, album: &str, count: usize) {
     wait_for(&format!("{count} photos in {album}"), || (names_in(home, album).len() == count).then_some(()));
 }
 
@@ -97,7 +97,7 @@ fn a_file_that_is_overwritten_in_place_is_noticed_although_its_time_is_set_back(
     wait_for_photos(&alice, "camera", 3);
 }
 
-fn watch_job(home: &Home<'_>) -> Option<Value> {
+pub(super) fn watch_job(home: &Home<'_>) -> Option<Value> {
     let status = home.json(&["status"]);
     status["jobs"].as_array().unwrap().iter().find(|job| job["kind"] == "watch").cloned()
 }

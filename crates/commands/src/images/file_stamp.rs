@@ -12,8 +12,10 @@ use std::fs::File;
 use std::path::Path;
 use std::time::SystemTime;
 
+use serde::{Deserialize, Serialize};
+
 /// What the system says of a file at one moment.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct FileStamp {
     /// The first two parts of a note.
     length_and_times: Vec<u8>,
@@ -45,6 +47,16 @@ impl FileStamp {
 
         let status_time = platform::disk::status_time(&metadata).map(i128::to_le_bytes);
         Some(FileStamp { length_and_times, status_time })
+    }
+
+    pub(super) fn length(&self) -> u64 {
+        self.length_and_times.first_chunk().copied().map_or(0, u64::from_le_bytes)
+    }
+
+    /// Whether nothing shows a change between the two stamps. A file that is only in the cloud may lack a status time.
+    pub(super) fn is_like(&self, other: &FileStamp) -> bool {
+        let status_times = self.status_time.zip(other.status_time);
+        self.length_and_times == other.length_and_times && status_times.is_none_or(|(one, two)| one == two)
     }
 
     /// The note for the file that had this stamp before it was imported. It reads the file. `None` if that fails, or if the file has

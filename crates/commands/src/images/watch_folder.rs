@@ -1,21 +1,18 @@
 //! `watch-folder`: adds pictures as they appear in a folder. The process where the command was typed watches the folder, and
-//! sends the node an [`Appeared`] for files that are complete. The node leaves out those that it has added before, passes the
-//! others to `add-image`, and notes them as added.
+//! sends the node an [`Appeared`] for pictures that no longer change. The node leaves out those that it has added before, passes the
+//! others to `add-image`, and notes what came of them (`watched_notes`). A file that has only grown replaces its half (`grown_file`).
 
 use std::ffi::OsString;
-use std::path::Path;
 
 use decoder::DecodeError;
-use node::import::{self, FailedFile, FoundPath};
+use node::import::{self, FailedFile};
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy};
-use crate::images::adding::require_right_to_add;
-use crate::images::file_stamp::{Comparison, FileStamp};
+use crate::images::adding::entries_of;
+use crate::images::file_stamp::FileStamp;
+use crate::images::grown_file::{AddedBytes, GrownFile, remove_halves};
+use crate::images::watched_notes::{DONE_SPACE, Notes, Outcome, path_hash};
 use crate::prelude::*;
-
-/// The part of the database that notes which files were added, by album and path, so that a restart need not read them all
-/// again.
-const ADDED_FILES_SPACE: &str = "taken";
 
 /// Automatically add new photos from a folder, until stopped
 ///
@@ -77,93 +74,109 @@ impl Command for Appeared {
     const IS_UNATTENDED: bool = true;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        // A service or a setting may name an album that has been continued since.
-        let label = self.album;
-        let follow = move |node: &mut Node| match node.album_id(label.as_deref()) {
-            Ok(id) if node.followed(id) != id => Some(node.followed(id).hex()),
-            _ => label,
-        };
-        let album_id = require_right_to_add(node, node.with(follow).await?).await?;
+        let mut notes = Notes::open(node, self.album).await?;
+        let album = notes.album();
 
-        let (db, archives) = node.with(move |node| (node.db().clone(), node.archives_of(album_id))).await?;
         let paths = self.paths;
         let find_new_files = move || {
-            let (mut new_files, mut renewed_notes) = (Vec::new(), Vec::new());
-            for path in paths {
-                let (key, stamp) = (file_key(&album_id, &path), FileStamp::read(&path));
-                let albums = [&album_id].into_iter().chain(&archives);
-                let notes = albums
-                    .filter_map(|album| db.get(ADDED_FILES_SPACE, &file_key(album, &path)).ok().flatten());
+            let mut files: Vec<NewFile> =
+                paths.into_iter().map(|path| NewFile { stamp: FileStamp::read(&path), path }).collect();
 
-                // A file without a stamp cannot be read now. It goes to the import too, which reports why.
-                let mut comparisons = notes.filter_map(|note| Some(stamp.as_ref()?.compare(&path, &note)));
-                let first_match = comparisons.find(|comparison| *comparison != Comparison::Different);
-                match first_match {
-                    Some(Comparison::Same) => {}
-                    Some(Comparison::SameBytes { new_note }) => renewed_notes.push((key, new_note)),
-                    Some(Comparison::Different) | None => new_files.push(NewFile { path, key, stamp }),
-                }
-            }
-            (new_files, renewed_notes)
+            // A file without a stamp cannot be read now. It goes to the import too, which reports why.
+            files.retain(|file| {
+                file.stamp.as_ref().is_none_or(|stamp| notes.album_done_with(&file.path, stamp).is_none())
+            });
+            (notes, files)
         };
-        let (new_files, renewed_notes) = blocking(find_new_files).await;
-        store_notes(node, renewed_notes).await?;
+        let (mut notes, new_files) = blocking(find_new_files).await;
+        notes.store(node).await?;
         if new_files.is_empty() {
             return Ok(Reply::Added(AddedImages::default()));
         }
+
+        // If the whole command fails, nothing is noted, and the files are tried again. So they are if the user stops it.
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
         let add =
-            AddImage { album: Some(album_id.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
-        let result = add.add_files(FoundBy::Watcher, node, progress_sender).await;
-        let result = result.and_then(|(report, _)| report.into_result());
-        // A failure without a reply is about the whole command, not about these files: they are tried again. So are files
-        // that were left out because the user stopped the command.
-        let failed_files = match &result {
-            Ok(_) => Some(Vec::new()),
-            Err(failure) => match Reply::from_failure(failure) {
-                Some(Reply::Added(report)) => Some(report.failed),
-                _ => None,
-            },
-        };
-        if let Some(failed_files) = failed_files
-            && !progress_sender.is_closed()
-        {
-            let done_files = keep_done(new_files, &failed_files);
-            let notes =
-                blocking(move || done_files.into_iter().filter_map(NewFile::into_note).collect()).await;
-            store_notes(node, notes).await?;
+            AddImage { album: Some(album.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
+        let mut hashes = BTreeMap::new();
+        let adding = add.add_noting_hashes(FoundBy::Watcher, None, node, progress_sender, &mut hashes);
+        let (report, _) = Box::pin(adding).await?;
+        if progress_sender.is_closed() {
+            return report.into_result();
         }
-        result
+
+        let note_all = move || {
+            let mut grown_files = Vec::new();
+            for file in keep_done(new_files, &report.failed) {
+                let hash = file.hash_among(&hashes);
+                grown_files.extend(hash.and_then(|hash| file.as_grown(hash, &notes)));
+                file.note(hash, &report, &mut notes);
+            }
+            (notes, report, grown_files)
+        };
+        let (mut notes, mut report, grown_files) = blocking(note_all).await;
+
+        // The notes are stored last. After a crash before that, the next start still knows the halves.
+        if !grown_files.is_empty() {
+            Box::pin(remove_halves(node, album, grown_files)).await?;
+            report.added = with_present_names(node, album, &report.added).await?;
+        }
+        notes.store(node).await?;
+        report.into_result()
     }
 }
 
 /// A file that was not added yet, or has changed since.
 struct NewFile {
     path: PathBuf,
-    /// The key under which the database notes that the file was added.
-    key: Vec<u8>,
+    /// Its stamp before the import.
     stamp: Option<FileStamp>,
 }
 
 impl NewFile {
-    /// The key and the note for the database. It blocks.
-    fn into_note(self) -> Option<(Vec<u8>, Vec<u8>)> {
-        Some((self.key, self.stamp?.note(&self.path)?))
+    /// Its hash in the album. `hashes` has those of an import by their paths as text.
+    fn hash_among<'a>(&self, hashes: &'a BTreeMap<String, String>) -> Option<&'a str> {
+        // Two names that are not Unicode can have the same text.
+        let text = self.path.to_str().filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))?;
+        hashes.get(text).map(String::as_str)
+    }
+
+    /// `None` unless the file begins with all that was added from it before. It blocks.
+    fn as_grown(&self, hash: &str, notes: &Notes) -> Option<GrownFile> {
+        let stamp = self.stamp.as_ref()?;
+        let half = notes.added_from(&self.path)?.half_of(&self.path, stamp.length())?;
+
+        // Otherwise the import may have seen other bytes than those that were just compared.
+        if !FileStamp::read(&self.path)?.is_like(stamp) {
+            return None;
+        }
+        Some(GrownFile { half, whole: BlobHash::from_hex(hash)? })
+    }
+
+    /// Notes what the import with this report has made of the file. It blocks.
+    fn note(&self, hash: Option<&str>, report: &AddedImages, notes: &mut Notes) {
+        let Some(stamp) = &self.stamp else { return };
+        let path = self.path.display().to_string();
+
+        let added_hash = hash.filter(|hash| report.added.iter().any(|entry| entry.hash == *hash));
+
+        let outcome = match (report.reason_against(&path), added_hash) {
+            (Some(reason), _) => Outcome::Refused(reason.to_owned()),
+            (None, Some(hash)) if report.stripped.contains(&path) => {
+                AddedBytes::stripped(&self.path, stamp.length(), hash).map_or(Outcome::Known, Outcome::Added)
+            }
+            (None, Some(hash)) => Outcome::Added(AddedBytes::unchanged(stamp.length(), hash)),
+            // A half that was only touched may still grow.
+            (None, None) => notes.added_from(&self.path).map_or(Outcome::Known, Outcome::Added),
+        };
+        notes.note_done(&self.path, stamp, &outcome);
     }
 }
 
-async fn store_notes(node: &Handle, notes: Vec<(Vec<u8>, Vec<u8>)>) -> Result<()> {
-    if notes.is_empty() {
-        return Ok(());
-    }
-
-    let store = move |node: &mut Node| {
-        for (key, note) in notes {
-            node.put(ADDED_FILES_SPACE, &key, note);
-        }
-    };
-    node.with(store).await?;
-    Ok(())
+/// Reads the entries again. A whole file had digits in its name as long as its half was in the album.
+async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry]) -> Result<Vec<ImageEntry>> {
+    let hashes: Vec<BlobHash> = added.iter().filter_map(|entry| BlobHash::from_hex(&entry.hash)).collect();
+    node.read_snapshot(move |node| Ok(entries_of(node, album_here(node, album)?, &hashes))).await?
 }
 
 /// Whether a file has failed because of its own bytes or name, so that another try would fail too. Only then does a watched folder,
@@ -198,16 +211,14 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
     blocking(move || {
         let unread =
             |error: store::ReadError| Failure::new(Code::Damaged, error.to_string(), "run `calotype fsck`");
-        let notes = db.scan(ADDED_FILES_SPACE, b"").map_err(unread)?;
+        let notes = db.scan(DONE_SPACE, b"").map_err(unread)?;
         if notes.is_empty() {
             return Ok(BTreeSet::new());
         }
 
         let mut path_hashes = BTreeSet::new();
-        import::find_files(&[dir], &mut |found| {
-            if let FoundPath::File(path) = found {
-                path_hashes.insert(path_hash(&path));
-            }
+        import::list_unopened_files(&dir, &mut |path| {
+            path_hashes.insert(path_hash(&path));
         });
 
         let keys = notes.iter().filter_map(|(key, _)| key.split_first_chunk::<32>());
@@ -217,13 +228,12 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
     .await
 }
 
-/// The key for the note that a file was added to an album.
-fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
-    [album.0, path_hash(path)].concat()
-}
+/// Whether a watcher has ever added files to the album with this id in this home.
+pub(super) async fn has_watched_for(node: &Handle, album_id: Option<String>) -> Result<bool> {
+    let Some(album) = album_id.and_then(|id| AlbumId::from_hex(&id)) else { return Ok(false) };
+    let db = node.with(|node| node.db().clone()).await?;
 
-fn path_hash(path: &Path) -> [u8; 32] {
-    *blake3::hash(path.as_os_str().as_encoded_bytes()).as_bytes()
+    Ok(blocking(move || db.scan(DONE_SPACE, &album.0).is_ok_and(|notes| !notes.is_empty())).await)
 }
 
 #[cfg(test)]
@@ -232,7 +242,7 @@ mod tests {
 
     #[test]
     fn a_file_is_done_only_if_it_was_added_or_is_at_fault() {
-        let file = |path: &str| NewFile { path: path.into(), key: Vec::new(), stamp: None };
+        let file = |path: &str| NewFile { path: path.into(), stamp: None };
         let failed = |path: &str, code, message: &str| FailedFile {
             path: path.into(),
             code,

@@ -7,7 +7,7 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use super::watch_folder::albums_with_files_of;
+use super::watch_folder::{albums_with_files_of, has_watched_for};
 use crate::common::transfers::has_other_members;
 use crate::prelude::*;
 use crate::settings::{FolderBinding, Settings};
@@ -77,7 +77,14 @@ pub async fn bind_watch_folder(
             None => by_files(album_flag, Fallback::CurrentIfOwn).await,
         },
         Some(stored) if node::has_account(&stored.home) => {
-            return Ok(FolderOwner::OtherHome(stored.home.clone()));
+            if !has_watched_for(node, stored_album).await? {
+                return Ok(FolderOwner::OtherHome(stored.home.clone()));
+            }
+
+            // This home may be a copy of that one, on a larger disk. Whoever relies on the folder has to learn that it has stopped.
+            let message =
+                format!("watching has stopped: the setting is meant for the home {}", stored.home.display());
+            Err(Failure::new(Code::Ambiguous, message, ""))
         }
         // That home may have been moved here. But it may also be somebody else's, on a disk that is away.
         Some(stored) => by_files(stored_album, Fallback::NoneBecauseOf(stored.home.clone())).await,

@@ -26,13 +26,14 @@ const SPACE: &str = "quit";
 /// The space for `AlbumStates::offered`.
 const OFFERED: &str = "quit-offered";
 /// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 8] = [
+const SPACES_BY_ALBUM: [&str; 9] = [
     OFFERED,
     crate::run::BACKGROUND_SPACE,
     crate::overruled::SPACE,
     crate::carried::SPACE,
     "seen",
     "taken",
+    "taken-outcomes",
     "held-dropped",
     "moves",
 ];

@@ -246,6 +246,7 @@ impl Node {
             finding: Arc::new(Finding::new(&home)),
             vaults: crate::vaults::Vaults::load(&db),
             job_records: crate::jobs::JobRecords::load(&db),
+            watched_folders: Default::default(),
             further: Default::default(),
             offline: crate::access::offline::OfflineSwitch::load(&db),
             successions: Default::default(),

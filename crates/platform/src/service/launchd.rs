@@ -44,6 +44,7 @@ impl Job {
             words.iter().map(|word| format!("\n    <string>{}</string>", escaped(word))).collect();
         let label = &self.label;
         // Without `Interactive`, launchd slows the job's use of processor and disk, also for commands that people wait for.
+        // Without `MaterializeDatalessFiles`, the job cannot read a photo that is only in iCloud or Dropbox.
         format!(
             r#"<?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">
@@ -57,6 +58,7 @@ impl Job {
   <key>RunAtLoad</key><true/>
   <key>KeepAlive</key><dict><key>SuccessfulExit</key><false/></dict>
   <key>ProcessType</key><string>Interactive</string>
+  <key>MaterializeDatalessFiles</key><true/>
   <key>ExitTimeOut</key><integer>15</integer>
 </dict>
 </plist>

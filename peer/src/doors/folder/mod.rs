@@ -1,9 +1,10 @@
 //! Watches a folder, and adds the pictures that appear in it to an album.
 //!
-//! `tree` finds the pictures that are new or have changed. `waiting` holds them back until they are complete. `sending` passes them
-//! to the node (the running peer), which imports them. `retries` keeps those that have failed, and lets them wait again later. While no
-//! picture is waiting, `resting` waits for the next change.
+//! `tree` finds the files that are new or have changed. `waiting` holds them back until they no longer change. `sending` asks the node
+//! (the running peer) which are new pictures, and has it import those. `retries` keeps those that have failed, and lets them wait again
+//! later. `not_added` counts what the album has not got. While no file is waiting, `resting` waits for the next change.
 
+mod not_added;
 mod resting;
 mod retries;
 mod sending;
@@ -15,6 +16,7 @@ use std::time::{Duration, Instant};
 
 use tokio_util::sync::CancellationToken;
 
+use self::not_added::NotAddedFiles;
 use self::retries::Retries;
 pub(super) use self::retries::{RETRY_MIN, longer_pause};
 pub(super) use self::sending::IfRefused;
@@ -30,6 +32,7 @@ use commands::control::{Control, was_not_understood};
 use commands::host::run_blocking;
 use commands::ui::Ui;
 use crdt::id::AlbumId;
+use node::import::count_left_out_pictures;
 use node::jobs::JobKind;
 
 /// The time between two looks while pictures are arriving.
@@ -88,10 +91,11 @@ pub async fn run_as_job(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let sender = Sender { folder, if_refused, control, ui, stop };
+    let sender = Sender { folder, job, if_refused, control, ui, stop };
     let (mut tree, mut findings) = look(Tree::new(folder.dir.clone())).await?;
     let mut waiting = WaitingFiles::default();
     let mut retries = Retries::default();
+    let mut not_added = NotAddedFiles::default();
     let mut reported = None;
     let mut folder_error = None;
 
@@ -101,18 +105,33 @@ pub async fn run_as_job(
             findings.remarks.push(readability_line(folder, folder_error.as_ref()));
         }
 
+        for path in &findings.gone {
+            retries.remove(path);
+            not_added.remove(path);
+        }
+        for (path, left_out) in findings.left_out.drain(..) {
+            match left_out {
+                Some(left_out) => not_added.insert(path, left_out.picture_count, &left_out.reason),
+                None => not_added.remove(&path),
+            }
+        }
+
         // A file that is tried again waits like a new one, since it may be being written by now.
-        findings.gone.iter().for_each(|path| retries.remove(path));
         findings.changed.extend(retries.take_due(Instant::now()));
 
         let sorted = run_blocking(move || sort_out(waiting, findings)).await?;
-        let SortedFiles { complete, remarks, .. } = sorted;
+        let SortedFiles { complete, held_back, remarks, .. } = sorted;
         waiting = sorted.waiting;
         for line in remarks {
             ui.print_message(&format!("{}\n", terminal::clean(&line)));
         }
 
-        sender.send(&complete, &mut retries).await?;
+        for path in held_back {
+            not_added.insert(path, 1, "its export lacks Photo Details.csv");
+        }
+
+        sender.send(&complete, &mut retries, &mut not_added).await?;
+        not_added.report(&folder.dir, job).await;
 
         // Until the files have been tried, an earlier failure of this folder is not known to be over.
         let has_worked = !complete.is_empty();
@@ -155,11 +174,13 @@ async fn look(mut tree: Tree) -> Result<(Tree, Findings)> {
 struct SortedFiles {
     waiting: WaitingFiles,
     complete: Vec<PathBuf>,
+    /// The pictures that wait for the list of an export.
+    held_back: Vec<PathBuf>,
     /// Lines for the user about what is left out.
     remarks: Vec<String>,
 }
 
-/// Lets the pictures that a look has found wait, and takes out those that are complete. It blocks.
+/// Lets the files that a look has found wait, and takes out those that are complete. It blocks.
 fn sort_out(mut waiting: WaitingFiles, findings: Findings) -> SortedFiles {
     let Findings { changed, gone, mut remarks, .. } = findings;
     let now = Instant::now();
@@ -174,5 +195,6 @@ fn sort_out(mut waiting: WaitingFiles, findings: Findings) -> SortedFiles {
 
     remarks.sort();
     let complete = waiting.take_complete(now, &mut remarks);
-    SortedFiles { waiting, complete, remarks }
+    let held_back = waiting.held_back().filter(|path| count_left_out_pictures(path) > 0).cloned().collect();
+    SortedFiles { waiting, complete, held_back, remarks }
 }

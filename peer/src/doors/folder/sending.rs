@@ -1,19 +1,30 @@
-//! Sends the complete pictures of a watched folder to the node, prints what came of them, and notes those to try again.
+//! Asks the node which files of a watched folder are new pictures, sends it those, prints what came of them, and notes those to try
+//! again.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use commands::api::{AddedImages, Appeared, Code, Failure, Reply, WatchedFolder, is_fault_of_file};
-use commands::control::Control;
+use commands::api::{
+    AddedImages, Appeared, Code, Failure, FileVerdict, FileVerdicts, JudgeWatchedFiles, Reply, WatchedFolder,
+    is_fault_of_file,
+};
+use commands::control::{Control, was_not_understood};
+use commands::host::run_blocking;
 use commands::ui::Ui;
 use tokio_util::sync::CancellationToken;
 
+use super::not_added::NotAddedFiles;
 use super::retries::Retries;
+use crate::doors::folder_job::FolderJob;
 use crate::doors::perform::{CommandError, ask_with_progress};
 
 /// How many files are added with one request.
 const GROUP_FILES: usize = 64;
+/// How many files are judged with one request. Even with the longest paths, that fits into a line of the control socket.
+const JUDGED_FILES: usize = 200;
+/// Why a new picture is not in the album.
+const WAITING: &str = "waiting to be added";
 
 /// What a watcher does if nothing can be added at all, for example because its user may no longer add to the album.
 #[derive(Clone, Copy, PartialEq)]
@@ -26,6 +37,7 @@ pub(crate) enum IfRefused {
 
 pub(super) struct Sender<'a> {
     pub folder: &'a WatchedFolder,
+    pub job: &'a FolderJob<'a>,
     pub if_refused: IfRefused,
     pub control: &'a Control,
     pub ui: &'a Ui,
@@ -34,12 +46,20 @@ pub(super) struct Sender<'a> {
 
 impl Sender<'_> {
     /// Afterwards each of these files is either done or in `retries`, unless the watcher was stopped.
-    pub(super) async fn send(&self, paths: &[PathBuf], retries: &mut Retries) -> Result<(), CommandError> {
-        let mut groups = paths.chunks(GROUP_FILES);
+    pub(super) async fn send(
+        &self,
+        paths: &[PathBuf],
+        retries: &mut Retries,
+        not_added: &mut NotAddedFiles,
+    ) -> Result<(), CommandError> {
+        let pictures = self.find_new_pictures(paths, retries, not_added).await?;
+
+        let mut groups = pictures.chunks(GROUP_FILES);
         while !self.stop.is_cancelled()
             && let Some(group) = groups.next()
         {
-            let Some(failure) = self.send_group(group, retries).await? else { continue };
+            not_added.report(&self.folder.dir, self.job).await;
+            let Some(failure) = self.send_group(group, retries, not_added).await? else { continue };
 
             // The other files would fail in the same way, and only after they have been read and decoded.
             let now = Instant::now();
@@ -50,11 +70,69 @@ impl Sender<'_> {
         Ok(())
     }
 
+    /// Returns the files that have to be imported. The others are done, or in `retries` if the node refuses to judge them.
+    async fn find_new_pictures(
+        &self,
+        paths: &[PathBuf],
+        retries: &mut Retries,
+        not_added: &mut NotAddedFiles,
+    ) -> Result<Vec<PathBuf>, CommandError> {
+        let mut pictures = Vec::new();
+
+        for group in paths.chunks(JUDGED_FILES) {
+            let Some(answer) = self.stop.run_until_cancelled(self.ask_for_verdicts(group)).await else {
+                break;
+            };
+            let verdicts = match answer {
+                Ok(verdicts) => verdicts,
+                // An older node cannot judge files.
+                Err(failure) if was_not_understood(&failure) => {
+                    let group = group.to_vec();
+                    let judge_all =
+                        move || Vec::from_iter(group.iter().map(|path| FileVerdict::without_notes(path)));
+                    run_blocking(judge_all).await?
+                }
+                Err(failure) => {
+                    self.note_refusal(group, &failure, retries)?;
+                    continue;
+                }
+            };
+
+            for (path, verdict) in group.iter().zip(verdicts) {
+                match &verdict {
+                    FileVerdict::Settled => not_added.remove(path),
+                    FileVerdict::New => not_added.insert(path.clone(), 1, WAITING),
+                    FileVerdict::LeftOut(reason) | FileVerdict::Refused(reason) => {
+                        not_added.insert(path.clone(), 1, reason)
+                    }
+                }
+                if let FileVerdict::LeftOut(reason) = &verdict {
+                    let line = format!("not added, {reason}: {}", path.display());
+                    self.ui.print_message(&format!("{}\n", terminal::clean(&line)));
+                }
+
+                if verdict == FileVerdict::New {
+                    pictures.push(path.clone());
+                } else {
+                    retries.remove(path);
+                }
+            }
+        }
+        Ok(pictures)
+    }
+
+    async fn ask_for_verdicts(&self, paths: &[PathBuf]) -> Result<Vec<FileVerdict>, Failure> {
+        let request = JudgeWatchedFiles { album: self.folder.album.clone(), paths: paths.to_vec() };
+        let reply = self.control.reading_keys().ask_at_once(request.into()).await?;
+        Ok(reply.keys::<FileVerdicts>()?.verdicts)
+    }
+
     /// Returns the failure if it is of no use to send further files now.
     async fn send_group(
         &self,
         paths: &[PathBuf],
         retries: &mut Retries,
+        not_added: &mut NotAddedFiles,
     ) -> Result<Option<Failure>, CommandError> {
         let WatchedFolder { album, strip_gps, .. } = self.folder.clone();
         let appeared = Appeared { album, paths: paths.to_vec(), strip_gps };
@@ -62,6 +140,9 @@ impl Sender<'_> {
         let failure = match ask_with_progress(appeared.into(), self.control, self.ui, self.stop).await {
             Ok(reply) => {
                 paths.iter().for_each(|path| retries.remove(path));
+                if let Reply::Added(report) = &reply {
+                    count_imported(paths, report, not_added);
+                }
                 if !matches!(&reply, Reply::Added(report) if has_nothing_to_tell(report)) {
                     self.ui.print_reply(&reply)?;
                 }
@@ -72,6 +153,7 @@ impl Sender<'_> {
 
         // A failure with a report names the files that failed, and the others are done.
         if let Some(Reply::Added(report)) = Reply::from_failure(&failure) {
+            count_imported(paths, &report, not_added);
             if note_report(paths, &report, retries) {
                 self.ui.print_failure(&failure)?;
             }
@@ -79,9 +161,20 @@ impl Sender<'_> {
             return Ok(is_disk_full.then_some(Failure { reply: None, ..failure }));
         }
 
+        self.note_refusal(paths, &failure, retries)?;
+        Ok(Some(failure))
+    }
+
+    /// Deals with a failure that is not about any one of these files.
+    fn note_refusal(
+        &self,
+        paths: &[PathBuf],
+        failure: &Failure,
+        retries: &mut Retries,
+    ) -> Result<(), CommandError> {
         let may_pass = matches!(failure.code, Code::DiskFull | Code::Busy);
         if self.if_refused == IfRefused::End && !may_pass {
-            return Err(failure.into());
+            return Err(failure.clone().into());
         }
 
         let now = Instant::now();
@@ -90,9 +183,19 @@ impl Sender<'_> {
             is_news |= retries.note_failure(path, failure.clone(), now);
         }
         if is_news {
-            self.ui.print_failure(&failure)?;
+            self.ui.print_failure(failure)?;
         }
-        Ok(Some(failure))
+        Ok(())
+    }
+}
+
+/// Counts those of these files that the import has not added.
+fn count_imported(paths: &[PathBuf], report: &AddedImages, not_added: &mut NotAddedFiles) {
+    for path in paths {
+        match report.reason_against(&path.display().to_string()) {
+            Some(reason) => not_added.insert(path.clone(), 1, reason),
+            None => not_added.remove(path),
+        }
     }
 }
 

@@ -2,7 +2,9 @@
 //!
 //! A folder's own time changes when a file is created, renamed or deleted in it. So a *look* asks only for the time of each folder,
 //! and lists the folders whose time has changed. That misses a file that is overwritten in place, and some network shares do not
-//! keep the times of folders at all. So each look also lists a few more folders, in turn. Everything here blocks.
+//! keep the times of folders at all. So each look also lists a few more folders, in turn.
+//!
+//! No file is opened to see what it is, because only the node has the notes that make that unnecessary. Everything here blocks.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::ffi::OsString;
@@ -22,6 +24,8 @@ const NAMES_PER_FOLDER: usize = 5;
 /// For this long after a change, each look lists the folder again. FAT keeps times in steps of two seconds, so a second change
 /// may leave the folder's time as it is.
 const UNSETTLED_TIME: Duration = Duration::from_secs(3);
+/// Nothing is watched inside a subfolder that is left out. So its pictures are counted again after this many listings of its parent.
+const LISTINGS_PER_COUNT: u64 = 100;
 
 /// The size and the times of a file or folder. If one of them differs from the last look, it has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,14 +56,23 @@ impl FileState {
 /// What a look has found.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Findings {
-    /// The pictures that are new or have changed.
+    /// The files that are new or have changed.
     pub changed: Vec<PathBuf>,
-    /// The pictures that are no longer there, or are now left out.
+    /// The files that are no longer there, or are now left out.
     pub gone: Vec<PathBuf>,
+    /// The changes in what is left out, in their order. `None` if a file or folder is no longer left out.
+    pub left_out: Vec<(PathBuf, Option<LeftOut>)>,
     /// A line for each file or folder that is newly left out.
     pub remarks: Vec<String>,
     /// Whether a folder has come or gone, or has become readable or unreadable.
     pub have_folders_changed: bool,
+}
+
+/// Why a file or folder is left out, and how many pictures that concerns.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct LeftOut {
+    pub reason: String,
+    pub picture_count: u64,
 }
 
 impl Findings {
@@ -99,18 +112,15 @@ struct Folder {
 struct Entry {
     state: Option<FileState>,
     kind: Kind,
-    /// Whether `kind` holds for as long as `state` does.
-    is_certain: bool,
     /// The number of the last listing that had it.
     listing: u64,
 }
 
 #[derive(Clone, PartialEq)]
 enum Kind {
-    Picture,
+    File,
     Folder,
-    /// It has the line that tells the user.
-    LeftOut(String),
+    LeftOut(LeftOut),
     Other,
 }
 
@@ -231,8 +241,13 @@ impl Tree {
             self.true_paths.remove(&folder.true_path);
             findings.have_folders_changed = true;
 
-            let pictures = folder.entries.iter().filter(|(_, entry)| entry.kind == Kind::Picture);
-            findings.gone.extend(pictures.map(|(name, _)| path.join(name)));
+            for (name, entry) in folder.entries {
+                match entry.kind {
+                    Kind::File => findings.gone.push(path.join(name)),
+                    Kind::LeftOut(_) => findings.left_out.push((path.join(name), None)),
+                    Kind::Folder | Kind::Other => {}
+                }
+            }
         }
     }
 }
@@ -305,7 +320,7 @@ impl Folder {
         result
     }
 
-    /// Compares one entry with the last listing. Only a file that has changed is opened.
+    /// Compares one entry with the last listing.
     fn compare(
         &mut self,
         found: &DirEntry,
@@ -315,8 +330,10 @@ impl Folder {
     ) {
         let name = found.file_name();
         let state = metadata.map(FileState::of);
+        let is_count_due = self.listing_count.is_multiple_of(LISTINGS_PER_COUNT);
         if let Some(known) = self.entries.get_mut(&name)
-            && known.is_certain
+            && known.kind != Kind::Folder
+            && !(is_count_due && matches!(known.kind, Kind::LeftOut(_)))
             && known.state == state
         {
             known.listing = self.listing_count;
@@ -326,13 +343,13 @@ impl Folder {
         let path = found.path();
         let judged =
             import::judge_entry(path.clone(), metadata.map(Metadata::file_type), &self.true_path, self.depth);
-        let is_certain = !matches!(judged, FolderEntry::Folder(_) | FolderEntry::Guessed(_));
         let kind = Kind::of(judged);
 
-        let entry = Entry { state, kind: kind.clone(), is_certain, listing: self.listing_count };
+        let entry = Entry { state, kind: kind.clone(), listing: self.listing_count };
         let before = self.entries.insert(name, entry);
         let has_other_state = before.as_ref().is_none_or(|before| before.state != state);
         let has_other_kind = before.as_ref().is_none_or(|before| before.kind != kind);
+        let told_reason = before.as_ref().and_then(|before| before.kind.reason()).map(str::to_owned);
 
         if has_other_kind {
             listing.has_changed = true;
@@ -341,13 +358,18 @@ impl Folder {
             }
         }
         match kind {
-            Kind::Picture if has_other_kind || has_other_state => {
+            Kind::File if has_other_kind || has_other_state => {
                 listing.has_changed = true;
                 findings.changed.push(path);
             }
             Kind::Folder => listing.subfolders.push(path),
-            Kind::LeftOut(line) if has_other_kind => findings.remarks.push(line),
-            Kind::Picture | Kind::LeftOut(_) | Kind::Other => {}
+            Kind::LeftOut(left_out) if has_other_kind => {
+                if told_reason.as_ref() != Some(&left_out.reason) {
+                    findings.remarks.push(format!("not added, {}: {}", left_out.reason, path.display()));
+                }
+                findings.left_out.push((path, Some(left_out)));
+            }
+            Kind::File | Kind::LeftOut(_) | Kind::Other => {}
         }
     }
 }
@@ -357,30 +379,34 @@ impl Listing {
     fn note_end(&mut self, path: PathBuf, kind: &Kind, findings: &mut Findings) {
         self.has_changed = true;
         match kind {
-            Kind::Picture => findings.gone.push(path),
+            Kind::File => findings.gone.push(path),
+            Kind::LeftOut(_) => findings.left_out.push((path, None)),
             Kind::Folder => self.former_subfolders.push(path),
-            Kind::LeftOut(_) | Kind::Other => {}
+            Kind::Other => {}
         }
     }
 }
 
 impl Kind {
     fn of(judged: FolderEntry) -> Kind {
-        let found = match judged {
+        let (path, reason) = match judged {
             FolderEntry::Folder(_) => return Kind::Folder,
-            FolderEntry::Ignored => return Kind::Other,
-            FolderEntry::Found(found) | FolderEntry::Guessed(found) => found,
+            FolderEntry::File(_) => return Kind::File,
+            FolderEntry::Found(FoundPath::PassedOver(path, reason)) => (path, reason.to_owned()),
+            FolderEntry::Found(FoundPath::Failed(failed)) => (PathBuf::from(failed.path), failed.message),
+            FolderEntry::Found(_) | FolderEntry::Ignored => return Kind::Other,
         };
 
-        match found {
-            FoundPath::File(_) => Kind::Picture,
-            FoundPath::Unsupported(path, why) | FoundPath::PassedOver(path, why) => {
-                Kind::LeftOut(format!("not added, {why}: {}", path.display()))
-            }
-            FoundPath::Failed(failed) => {
-                Kind::LeftOut(format!("not added, {}: {}", failed.message, failed.path))
-            }
-            FoundPath::OtherFile | FoundPath::SideFile(_) => Kind::Other,
+        // A link to a folder leaves nothing out that lies in the watched folder.
+        let is_link_to_folder = path.is_symlink() && path.is_dir();
+        let picture_count = if is_link_to_folder { 0 } else { import::count_left_out_pictures(&path) };
+        Kind::LeftOut(LeftOut { reason, picture_count })
+    }
+
+    fn reason(&self) -> Option<&str> {
+        match self {
+            Kind::LeftOut(left_out) => Some(&left_out.reason),
+            _ => None,
         }
     }
 }
@@ -459,8 +485,8 @@ mod tests {
     #[test]
     fn system_folders_of_network_storage_are_left_out() {
         let mut watched = Watched::new();
-        let left_out = ["@eaDir/a.jpg/SYNOPHOTO_THUMB_XL.jpg", "#recycle/c.jpg", ".d.jpg", "notes.txt"];
-        let taken = ["a.jpg", "in/#1.jpg", "in/b.jpg"];
+        let left_out = ["@eaDir/a.jpg/SYNOPHOTO_THUMB_XL.jpg", "#recycle/c.jpg", ".d.jpg"];
+        let taken = ["a.jpg", "in/#1.jpg", "in/b.jpg", "notes.txt"];
         for name in left_out.iter().chain(&taken) {
             watched.write(name, "x");
         }

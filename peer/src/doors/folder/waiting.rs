@@ -1,9 +1,7 @@
-//! Holds back the pictures of a watched folder until they are complete. A file that is still being copied must not be added, so a
-//! file counts as complete once its size and time have not changed for a while. Everything here blocks.
+//! Holds back the files of a watched folder until their size and time have not changed for a while, since a file that is still being
+//! copied must not be added. No file is opened here: the import notices if its end is missing. Everything here blocks.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -13,12 +11,8 @@ use super::tree::FileState;
 
 /// How long a file must stay unchanged until it counts as complete.
 const UNCHANGED_TIME: Duration = Duration::from_secs(3);
-/// How long a file whose end is missing must stay unchanged. Its copying may have paused.
-const UNCHANGED_TIME_CUT: Duration = Duration::from_secs(120);
-/// How many bytes at the end of a file are searched for the mark that ends its format.
-const TAIL_BYTES: u64 = 64 * 1024;
 
-/// The pictures that are new or have changed, and have not been sent to the node yet.
+/// The files that are new or have changed, and have not been sent to the node yet.
 #[derive(Default)]
 pub(super) struct WaitingFiles {
     files: BTreeMap<PathBuf, WaitingFile>,
@@ -31,13 +25,11 @@ struct WaitingFile {
     state: Option<FileState>,
     /// When the file was first seen in this state.
     since: Instant,
-    /// Whether the end of the picture is missing.
-    is_cut: bool,
 }
 
 impl WaitingFile {
     fn read(path: &Path, now: Instant) -> Self {
-        WaitingFile { state: FileState::read(path), since: now, is_cut: is_cut(path) }
+        WaitingFile { state: FileState::read(path), since: now }
     }
 }
 
@@ -74,10 +66,16 @@ impl WaitingFiles {
         });
 
         let is_complete = |path: &PathBuf, file: &mut WaitingFile| {
-            let unchanged_time = if file.is_cut { UNCHANGED_TIME_CUT } else { UNCHANGED_TIME };
-            now.duration_since(file.since) >= unchanged_time && !(is_unpacking && is_in_export(path))
+            now.duration_since(file.since) >= UNCHANGED_TIME && !(is_unpacking && is_in_export(path))
         };
         self.files.extract_if(.., is_complete).map(|(path, _)| path).collect()
+    }
+
+    /// The files that wait for the list of an export.
+    pub(super) fn held_back(&self) -> impl Iterator<Item = &PathBuf> {
+        self.files
+            .keys()
+            .filter(|path| self.folders_without_list.iter().any(|folder| path.starts_with(folder)))
     }
 
     fn find_folders_without_list(&mut self, remarks: &mut Vec<String>) {
@@ -95,27 +93,6 @@ impl WaitingFiles {
     }
 }
 
-/// Whether the end of a JPEG or PNG is missing, as while the file is being copied.
-fn is_cut(path: &Path) -> bool {
-    let read = || -> std::io::Result<bool> {
-        let mut file = File::open(path)?;
-        let mut head = [0; 4];
-        file.read_exact(&mut head)?;
-        let end_mark: &[u8] = match &head {
-            [0xff, 0xd8, ..] => &[0xff, 0xd9],
-            b"\x89PNG" => b"IEND",
-            _ => return Ok(false),
-        };
-        let len = file.metadata()?.len();
-        file.seek(SeekFrom::Start(len.saturating_sub(TAIL_BYTES)))?;
-        let mut tail = Vec::new();
-        file.read_to_end(&mut tail)?;
-        Ok(!tail.windows(end_mark.len()).rev().any(|window| window == end_mark))
-    };
-    // If the file cannot be read, the import will report it.
-    read().unwrap_or(false)
-}
-
 #[cfg(test)]
 mod tests {
     use std::slice::from_ref;
@@ -125,17 +102,15 @@ mod tests {
     #[test]
     fn a_file_is_added_once_it_no_longer_changes() {
         let dir = tempfile::tempdir().unwrap();
-        let (jpeg, cut) = (dir.path().join("a.jpg"), dir.path().join("b.jpg"));
+        let jpeg = dir.path().join("a.jpg");
         std::fs::write(&jpeg, b"\xff\xd8 pix").unwrap();
-        std::fs::write(&cut, b"\xff\xd8 pixels").unwrap();
 
         let begin = Instant::now();
         let mut waiting = WaitingFiles::default();
         waiting.add(jpeg.clone(), begin);
-        waiting.add(cut.clone(), begin);
         let mut complete_after = |time: Duration| waiting.take_complete(begin + time, &mut Vec::new());
         let second = Duration::from_secs(1);
-        assert!(complete_after(second * 4).is_empty());
+        assert!(complete_after(second * 2).is_empty());
 
         // The file has grown, so the time begins anew.
         std::fs::write(&jpeg, b"\xff\xd8 pixels \xff\xd9").unwrap();
@@ -143,7 +118,6 @@ mod tests {
         assert!(complete_after(second * 8).is_empty());
         assert_eq!(complete_after(second * 9), from_ref(&jpeg));
         assert!(complete_after(second * 11).is_empty(), "once");
-        assert_eq!(complete_after(UNCHANGED_TIME_CUT), from_ref(&cut));
     }
 
     #[test]

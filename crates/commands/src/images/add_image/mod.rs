@@ -183,6 +183,7 @@ impl AddImage {
         }
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
         let import = Import::new(node, id, name, self.strip_gps).without(unwanted).with_frames(frames);
+        let import = import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher));
         let (outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
         settle_sidecars(node, id, &outcomes, &mut found).await?;

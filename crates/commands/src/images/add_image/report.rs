@@ -132,6 +132,18 @@ impl AddedImages {
         Err(failure)
     }
 
+    /// Why the file with this path has failed or was left out on purpose, if that is so.
+    #[doc(hidden)]
+    pub fn reason_against(&self, path: &str) -> Option<&str> {
+        if let Some(failed) = self.failed.iter().find(|failed| failed.path == path) {
+            return Some(&failed.message);
+        }
+
+        let (reason, _) =
+            self.passed_over.iter().find(|(_, paths)| paths.iter().any(|other| other == path))?;
+        Some(reason)
+    }
+
     /// All paths of files in it.
     pub(super) fn paths_mut(&mut self) -> impl Iterator<Item = &mut String> {
         (self.already.iter_mut().map(|file| &mut file.path))

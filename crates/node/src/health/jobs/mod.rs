@@ -17,6 +17,7 @@
 //! A feature that stores the state of its jobs anyway hands over all of them when it is asked, by [`Jobs::replace`].
 
 mod rule;
+mod watched_folders;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,6 +29,9 @@ use serde::{Deserialize, Serialize};
 use crate::run::{Handle, clock_ms};
 use rule::Alarm;
 pub use rule::{DAY_MS, JobHealth, JobState};
+#[doc(hidden)]
+pub use watched_folders::NotAdded;
+pub(crate) use watched_folders::WatchedFolders;
 
 /// The database's space of the records.
 const SPACE: &str = "jobs";

@@ -45,6 +45,10 @@ impl Import {
         };
         let is_still_copied = match is_whole {
             true => state_before.has_changed(&path),
+            // A file that cannot be decoded at all fails below, and the watcher tries it again when it has changed.
+            false if self.awaits_paused_copies && decoded.is_ok() && state_before.may_be_paused_copy() => {
+                true
+            }
             false => state_before.is_incomplete_copy(&path).await,
         };
         if is_still_copied {

@@ -23,6 +23,15 @@ impl FileState {
         FileState::of(path) != *self
     }
 
+    /// Whether the last write was so recent that a copy over Wi-Fi may only have paused.
+    pub(super) fn may_be_paused_copy(&self) -> bool {
+        const PAUSE_MAX: Duration = Duration::from_secs(120);
+
+        // The clock of a network share may be a little ahead.
+        let distance = |time: SystemTime| time.elapsed().unwrap_or_else(|ahead| ahead.duration());
+        self.0.is_some_and(|(_, last_write)| distance(last_write) < PAUSE_MAX)
+    }
+
     /// Whether an incomplete file is still being copied here. If it was written to a few seconds ago, this waits a second for the
     /// next write.
     pub(super) async fn is_incomplete_copy(&self, path: &Path) -> bool {

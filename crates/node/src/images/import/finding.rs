@@ -10,8 +10,8 @@ use messages::Code;
 use super::libraries::{self, APPLE_LIBRARY, APPLE_LIBRARY_HINT};
 use super::own_folders::{ALBUM_TEXT, OWN_FOLDER, is_own_folder};
 use super::side_files::{
-    CAMERA_COPY_ENDINGS, PROGRAM_COPY, UNFINISHED, has_ending, is_side_file, is_unfinished,
-    reason_to_pass_over,
+    CAMERA_COPY_ENDINGS, PROGRAM_COPY, UNFINISHED, has_ending, is_copy_or_deleted, is_side_file,
+    is_unfinished, reason_to_pass_over,
 };
 use super::{FailedFile, failed_file};
 
@@ -73,7 +73,8 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
 
         let mut image_count = 0;
         let depth = 0;
-        search_folder(path, depth, &mut BTreeSet::new(), &mut |found| {
+        let judge = |path: PathBuf| judge_file(path).found;
+        search_folder(path, depth, &mut BTreeSet::new(), judge, &mut |found| {
             image_count += usize::from(matches!(found, FoundPath::File(_) | FoundPath::Unsupported(..)));
             on_found(found);
         });
@@ -85,11 +86,23 @@ pub fn find_files(paths: &[PathBuf], on_found: &mut dyn FnMut(FoundPath)) {
     }
 }
 
+/// Calls `on_file` for every file that [`find_files`] would open in this folder, but opens none.
+#[doc(hidden)]
+pub fn list_unopened_files(folder: &Path, on_file: &mut dyn FnMut(PathBuf)) {
+    let depth = 0;
+    search_folder(folder, depth, &mut BTreeSet::new(), FoundPath::File, &mut |found| {
+        if let FoundPath::File(path) = found {
+            on_file(path);
+        }
+    });
+}
+
 /// Links are followed. `searched` has the true paths of the folders so far, so that none is searched twice.
 fn search_folder(
     folder: &Path,
     depth: usize,
     searched: &mut BTreeSet<PathBuf>,
+    judge: fn(PathBuf) -> FoundPath,
     on_found: &mut dyn FnMut(FoundPath),
 ) {
     let true_path = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
@@ -107,8 +120,9 @@ fn search_folder(
     for path in paths {
         let kind = path.metadata().ok().map(|metadata| metadata.file_type());
         match judge_entry(path, kind, &true_path, depth) {
-            FolderEntry::Folder(path) => search_folder(&path, depth + 1, searched, on_found),
-            FolderEntry::Found(found) | FolderEntry::Guessed(found) => on_found(found),
+            FolderEntry::Folder(path) => search_folder(&path, depth + 1, searched, judge, on_found),
+            FolderEntry::File(path) => on_found(judge(path)),
+            FolderEntry::Found(found) => on_found(found),
             FolderEntry::Ignored => {}
         }
     }
@@ -120,13 +134,13 @@ pub enum FolderEntry {
     /// A folder that is searched too.
     Folder(PathBuf),
     Found(FoundPath),
-    /// A file whose first bytes cannot be read now, so that only its name has counted.
-    Guessed(FoundPath),
+    /// A file of which only its first bytes can tell what it is; see [`judge_file`].
+    File(PathBuf),
     Ignored,
 }
 
-/// Judges one name in a folder. `kind` is what it leads to, if anything. `true_folder` is the folder's path without links, and
-/// `depth` says how far that lies below the folder that was named.
+/// Judges one name in a folder, without opening the file of that name. `kind` is what it leads to, if anything. `true_folder` is the
+/// folder's path without links, and `depth` says how far that lies below the folder that was named.
 #[doc(hidden)]
 pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, depth: usize) -> FolderEntry {
     let Some(kind) = kind else {
@@ -145,10 +159,7 @@ pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, de
             FolderEntry::Found(FoundPath::PassedOver(path, reason))
         }
         Some(_) => FolderEntry::Ignored,
-        None if kind.is_file() => match decoder::explain::read_head(&path) {
-            Ok(head) => FolderEntry::Found(classify_file(path, &head)),
-            Err(_) => FolderEntry::Guessed(classify_file(path, &[])),
-        },
+        None if kind.is_file() => FolderEntry::File(path),
         None if !kind.is_dir() => FolderEntry::Ignored,
         None if is_own_folder(&path) => FolderEntry::Found(FoundPath::PassedOver(path, OWN_FOLDER)),
         // It would bring all that lies beside the folder, too.
@@ -160,6 +171,46 @@ pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, de
             FolderEntry::Found(FoundPath::Failed(failed))
         }
     }
+}
+
+/// What a file in a folder is.
+#[doc(hidden)]
+pub struct JudgedFile {
+    pub found: FoundPath,
+    /// Whether its first bytes could be read. If not, only its name has counted.
+    pub was_read: bool,
+}
+
+/// Opens a file that was found in a folder, and judges it by its first bytes.
+#[doc(hidden)]
+pub fn judge_file(path: PathBuf) -> JudgedFile {
+    // Something else may have taken its place since it was found, and opening a named pipe would block.
+    let head = if path.is_file() { decoder::explain::read_head(&path).ok() } else { None };
+    JudgedFile { found: classify_file(path, head.as_deref().unwrap_or_default()), was_read: head.is_some() }
+}
+
+/// How many photos and videos a file or folder stands for that a search has left out. It goes by names, and follows no links in a
+/// folder. Thumbnails and deleted files do not count, since nobody expects them in an album.
+#[doc(hidden)]
+pub fn count_left_out_pictures(path: &Path) -> u64 {
+    count_pictures(path, DEPTH_MAX)
+}
+
+fn count_pictures(path: &Path, depth_left: usize) -> u64 {
+    let is_folder = path.is_dir();
+    if is_copy_or_deleted(path, is_folder) {
+        return 0;
+    }
+    if !is_folder {
+        return u64::from(is_named_as_picture(path));
+    }
+    if depth_left == 0 {
+        return 0;
+    }
+
+    let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+    let paths = entries.map(|entry| entry.path()).filter(|path| !path.is_symlink());
+    paths.map(|path| count_pictures(&path, depth_left - 1)).sum()
 }
 
 /// Why a folder is not searched even if the user names it.

@@ -38,7 +38,10 @@ use crate::run::{Handle, clock_ms};
 pub use checking::CheckedFile;
 pub(crate) use finding::judge_by_name;
 #[doc(hidden)]
-pub use finding::{FolderEntry, judge_entry, refusal_of_folder};
+pub use finding::{
+    FolderEntry, JudgedFile, count_left_out_pictures, judge_entry, judge_file, list_unopened_files,
+    refusal_of_folder,
+};
 pub use finding::{FoundPath, IMAGE_ENDINGS, find_files};
 pub(crate) use libraries::library_around;
 #[doc(hidden)]
@@ -62,6 +65,8 @@ pub struct Import {
     name: Option<String>,
     /// Whether to remove the location where photos were taken before anything is stored.
     strip_gps: bool,
+    /// Whether a picture whose end is missing counts as still being copied if it was written lately.
+    awaits_paused_copies: bool,
     /// When they are added, milliseconds since 1970.
     added_ms: u64,
     /// Decodes the pictures of this import, in child processes.
@@ -91,6 +96,7 @@ impl Import {
             album,
             name,
             strip_gps,
+            awaits_paused_copies: false,
             added_ms: clock_ms(),
             decoders,
             unwanted,
@@ -114,6 +120,12 @@ impl Import {
     /// The same import, with a picture of some films, by their paths. It becomes the preview if ffmpeg makes none.
     pub fn with_frames(self, frames: BTreeMap<PathBuf, Vec<u8>>) -> Import {
         Import { frames, ..self }
+    }
+
+    /// The same import, for a caller that tries again later if a file may still be being copied.
+    #[doc(hidden)]
+    pub fn awaiting_paused_copies(self, awaits_paused_copies: bool) -> Import {
+        Import { awaits_paused_copies, ..self }
     }
 
     /// The same import, without these files.

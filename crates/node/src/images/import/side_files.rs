@@ -18,6 +18,7 @@ const SIDE_ENDINGS: [&str; 15] = [
     "xmp", "json", "csv", "aae", "pp3", "arp", "dop", "on1", "cos", "nksc", "xml", "yml", "srt", "gpx", "moi",
 ];
 pub(super) const UNFINISHED: &str = "a temporary file, until it is renamed";
+const STORAGE_FILES: &str = "thumbnails or deleted files";
 const CAMERA_COPY: &str = "the camera's small copy";
 pub(super) const PROGRAM_COPY: &str = "a photo program's own copies";
 
@@ -53,6 +54,17 @@ pub(super) fn reason_to_pass_over(path: &Path, is_folder: bool) -> Option<&'stat
         _ if name.ends_with(".download") => Some(UNFINISHED),
         _ if is_named_as_apple_library(path) => Some(APPLE_LIBRARY),
         _ if is_named_as_immich_copies(path) || name.ends_with(".lrdata") => Some(PROGRAM_COPY),
-        _ => STORAGE_FOLDERS.contains(&&name[..]).then_some("thumbnails or deleted files"),
+        _ => STORAGE_FOLDERS.contains(&&name[..]).then_some(STORAGE_FILES),
     }
+}
+
+/// Whether a search leaves this file or folder out because it has only small copies of other pictures, or deleted ones.
+pub(super) fn is_copy_or_deleted(path: &Path, is_folder: bool) -> bool {
+    // Android keeps its thumbnails and deleted photos under these hidden names, and Linux and macOS their trash on a USB drive.
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    if name == ".thumbnails" || name.starts_with(".trash") {
+        return true;
+    }
+
+    matches!(reason_to_pass_over(path, is_folder), Some(CAMERA_COPY | PROGRAM_COPY | STORAGE_FILES))
 }

@@ -1,0 +1,92 @@
+//! Tells `status` which pictures of a watched folder were not added, and that the folder of the setting is not being watched. People
+//! empty such a folder when they read that all their photos are safe.
+
+use node::jobs::{Job, JobKind, NotAdded};
+
+use crate::prelude::*;
+use crate::settings::{FolderBinding, Settings};
+
+/// A watcher's report of the pictures that it has not added. It replaces the last one.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ReportNotAdded {
+    pub job: Job,
+    pub not_added: NotAdded,
+}
+
+impl Command for ReportNotAdded {
+    const ACCESS: Access = Access::Terminal;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const PAUSES_BACKGROUND_WORK: bool = false;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
+        node.jobs().note_not_added(&self.job, self.not_added);
+        reply_done("noted")
+    }
+}
+
+/// Notes that this node does not watch the folder of the setting `watch_folder`, if that is meant for its home. Only `up` does.
+pub(crate) fn note_unwatched_folder(node: &Handle, settings: &Settings) {
+    let Some(dir) = &settings.watch_folder.value else { return };
+    let Ok(Some(binding)) = FolderBinding::read(&settings.file, "watch_folder") else { return };
+
+    if platform::dirs::canonical(&settings.home.value).is_ok_and(|home| home == binding.home) {
+        node.jobs().note_unwatched_folder(dir.display().to_string());
+    }
+}
+
+/// The keys of `status` about watched folders.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct WatchingKeys {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_added: Vec<FolderReport>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unwatched_folder: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct FolderReport {
+    folder: String,
+    #[serde(flatten)]
+    not_added: NotAdded,
+}
+
+impl WatchingKeys {
+    pub(crate) fn of(node: &Handle) -> Self {
+        let mut keys =
+            WatchingKeys { not_added: Vec::new(), unwatched_folder: node.jobs().unwatched_folder() };
+
+        for (job, _) in node.jobs().list().into_iter().filter(|(job, _)| job.kind == JobKind::Watch) {
+            // A typed command may be watching the folder of the setting.
+            keys.unwatched_folder.take_if(|folder| *folder == job.id);
+
+            let not_added = node.jobs().not_added(&job);
+            if not_added.count > 0 {
+                keys.not_added.push(FolderReport { folder: job.name, not_added });
+            }
+        }
+        keys
+    }
+
+    pub(crate) fn rows(&self) -> Vec<(&'static str, String)> {
+        let mut rows = Vec::new();
+
+        for FolderReport { folder, not_added } in &self.not_added {
+            let pictures = human::count(not_added.count, "picture", "pictures");
+            let folder = shorten(folder, REASON_COLUMNS);
+            let examples: Vec<String> =
+                not_added.examples.iter().map(|example| shorten(example, REASON_COLUMNS)).collect();
+            rows.push(("not added", format!("{pictures} in {folder}, such as {}", examples.join("; "))));
+        }
+
+        if let Some(folder) = &self.unwatched_folder {
+            let folder = shorten(folder, REASON_COLUMNS);
+            rows.push((
+                "watching",
+                format!("stopped: nothing is added from {folder} until `calotype up` runs"),
+            ));
+        }
+        rows
+    }
+}
