@@ -33,24 +33,39 @@ fn hold(reason: &str, dropped: &Receiver<()>) {
     if cfg!(target_os = "macos") {
         hold_by("/usr/bin/caffeinate", &["-i"], dropped);
     } else if std::path::Path::new("/run/systemd/system").exists() {
-        // Not every desktop heeds `idle` alone.
-        hold_by("systemd-inhibit", &["--what=idle:sleep", "--who=calotype", "--why", reason], dropped);
+        // Not every desktop heeds `idle` alone. Since systemd 257, the mode `block` also refuses the user's own wish to suspend.
+        // `block-weak` does not, but older versions do not know it.
+        for mode in ["--mode=block-weak", "--mode=block"] {
+            let arguments = ["--what=idle:sleep", mode, "--who=calotype", "--why", reason];
+            if hold_by("systemd-inhibit", &arguments, dropped) {
+                break;
+            }
+        }
     }
 }
 
-/// Has a program run `cat`, which ends when its input is closed, and so also when this process is killed.
+/// Has a program run `cat`, which ends when its input is closed, and so also when this process is killed. Returns `false` at once if
+/// the program refuses.
 #[cfg(unix)]
-fn hold_by(program: &str, arguments: &[&str], dropped: &Receiver<()>) {
+fn hold_by(program: &str, arguments: &[&str], dropped: &Receiver<()>) -> bool {
+    use std::io::{Read as _, Write as _};
     use std::process::{Command, Stdio};
 
     let mut command = Command::new(program);
-    command.args(arguments).arg("cat").stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+    command.args(arguments).arg("cat").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     crate::process::shield_from_terminal(&mut command);
-    if let Ok(mut child) = command.spawn() {
+    let Ok(mut child) = command.spawn() else { return false };
+
+    // A byte comes back only if the program has started `cat`.
+    let is_sent = child.stdin.as_mut().is_some_and(|input| input.write_all(b"\n").is_ok());
+    let is_held = is_sent && child.stdout.as_mut().is_some_and(|output| output.read_exact(&mut [0]).is_ok());
+    if is_held {
         let _ = dropped.recv();
-        // This closes the input first.
-        let _ = child.wait();
     }
+
+    // This closes the input first.
+    let _ = child.wait();
+    is_held
 }
 
 #[cfg(unix)]
@@ -70,7 +85,13 @@ mod tests {
             std::thread::sleep(std::time::Duration::from_millis(5));
         }
         drop(StayAwake { _held: held });
-        thread.join().unwrap();
+        assert!(thread.join().unwrap());
         assert!(!mark.exists());
+    }
+
+    #[test]
+    fn a_refusal_is_noticed_while_the_guard_is_still_there() {
+        let (_held, dropped) = channel();
+        assert!(!hold_by("sh", &["-c", "exit 1"], &dropped));
     }
 }

@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 use crdt::id::PublicKey;
 use engine::{Kind, Traffic};
 
+use super::staying_awake::TransferWatch;
+
 /// The rate of downloads is that of this long a time.
 const RATE_TIME: Duration = Duration::from_secs(20);
 const SECOND: Duration = Duration::from_secs(1);
@@ -20,12 +22,14 @@ pub struct BlobTraffic {
     traffic: Arc<Mutex<Traffic>>,
     /// For each recent second with a download: its start, and the bytes that came.
     seconds: Arc<Mutex<VecDeque<(Instant, u64)>>>,
+    transfer_watch: TransferWatch,
 }
 
 impl BlobTraffic {
     pub fn received(&self, peer: PublicKey, bytes: usize) {
         self.lock().received(peer, Kind::Blobs, bytes);
         self.count_download(bytes);
+        self.transfer_watch.count(bytes);
     }
 
     /// Counts a request for the bytes of images.
@@ -55,6 +59,7 @@ impl BlobTraffic {
 
     pub fn sent(&self, peer: PublicKey, bytes: usize) {
         self.lock().sent(peer, Kind::Blobs, bytes);
+        self.transfer_watch.count(bytes);
     }
 
     /// Counts a question which blobs a peer has, and its answer.

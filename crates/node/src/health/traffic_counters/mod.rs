@@ -5,6 +5,7 @@
 //! reset and 1,000 until now, so `/net` shows 300. The command does the reading and subtracting, in `commands/src/system/net/mod.rs`.
 
 mod blob_traffic;
+mod staying_awake;
 
 use engine::Traffic;
 use serde::{Deserialize, Serialize};
