@@ -39,7 +39,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
+          # The packages are built with the GNU tools, but rustup chooses Microsoft's by default.
           - { runner: windows-2025, target: x86_64-pc-windows-gnu }
+          - { runner: windows-2025, target: x86_64-pc-windows-msvc }
           - { runner: macos-26, target: aarch64-apple-darwin }
           - { runner: macos-26-intel, target: x86_64-apple-darwin }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }

@@ -9,6 +9,16 @@ permissions:
 env:
   RUSTUP_TOOLCHAIN: "1.95"
 jobs:
+  # It downloads RustSec's list of vulnerable crates, and can fail although nothing here has changed. So it is no group of the checks.
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo install --locked cargo-deny
+      - run: cargo deny --workspace --locked check advisories
+
   list:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
