@@ -1,5 +1,5 @@
 //! `calotype restore-backup`: fills an empty home from a backup. No node runs meanwhile, so the work is done in this process.
-//! This file shows its progress, and stops it at Ctrl-C.
+//! This file shows its progress, and stops it at Ctrl-C. A merge into a home that has an account is an ordinary request.
 
 use tokio_util::sync::CancellationToken;
 
@@ -12,6 +12,10 @@ use commands::ui::Meter;
 
 pub fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
     let dir = resolve_path(&flags.dir, &invocation.context(&invocation.flags))?;
+    if let Some(task) = RestoreBackup::merge_task(&dir, &invocation.settings) {
+        return super::oneshot::run_task(invocation, Ok(task));
+    }
+
     let (ui, settings) = (invocation.ui(), invocation.settings.clone());
     block_on(async {
         let (mut interrupt, stop) = (Interrupt::listen()?, CancellationToken::new());

@@ -10,6 +10,7 @@ pub mod helpers;
 mod homes;
 mod kills;
 pub mod liar;
+mod merging_backups;
 mod rescue;
 #[cfg(target_os = "linux")]
 mod rest;

@@ -24,12 +24,12 @@ ROUNDS = {
     "tidying": "link add trust_and_free garble_log tidy tidy purge remove_vault add_vault",
     "damaged vaults": "add trust_and_free damage_pack check_vaults check_vaults damage_log purge add_vault sync",
     "heirs": "add free_all_albums plug_or_unplug continue_album plug_or_unplug add purge delete_former_vault hand_over_album check_vaults recover",
-    "damaged homes": "add back_up damage_database back_up restore_backup rot check_home",
+    "damaged homes": "add back_up damage_database merge_backup back_up restore_backup rot check_home",
     "moving trees": "add export_tree rot change_date export_tree remove export_tree purge export_tree",
     "changing albums": "change_current_album take_photo add export_tree add_pictures_folder export_into_pictures set_watch_folder",
     "exports among pictures": "add export_into_pictures add_pictures_folder add export_into_pictures meet add_pictures_folder",
     "removed members": "remove_while_others_are_off share_album restore_from_before_shutting_out removed_member_tries share_album add",
-    "thieves": "revoke_computer_with_another_album thief_tries_later_album link restore_from_before_shutting_out thief_tries revoke_household link",
+    "thieves": "revoke_computer_with_another_album thief_tries_later_album link restore_from_before_shutting_out thief_tries revoke_household merge_backup_after_theft link",
 }
 JUMP_CHANCE = 0.25
 THEMES = (*TOPICS, *ROUNDS)

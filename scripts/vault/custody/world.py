@@ -43,7 +43,7 @@ T = TypeVar("T")
 
 def padded(jpeg: bytes, size: int, chance: random.Random) -> bytes:
     """Fills a JPEG up with random bytes behind its end, where cameras put data of their own."""
-    # A watched folder takes a file without the end mark for one that is still being copied.
+    # Such data is often a second JPEG, so the file ends with the end mark again.
     return jpeg + chance.randbytes(size - len(jpeg) - len(END_OF_JPEG)) + END_OF_JPEG
 
 

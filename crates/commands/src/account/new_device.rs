@@ -8,12 +8,16 @@ use node::sign_in;
 use crate::account::CENTRAL_WAIT;
 use crate::account::returning::AlbumSearch;
 use crate::albums::entering::knows_own_role;
+use crate::common::open_purges::OpenPurge;
 use crate::prelude::*;
 
 /// How long to wait for the histories of the albums.
 const ARRIVE_WAIT: Duration = Duration::from_secs(5);
 /// Time between two searches for the albums' members.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
+/// Neither the central nor a vault has a computer's settings, so nobody can tell which of them the user had changed.
+const SETTINGS_NOTE: &str = "settings do not come with the account: unless you have changed them here, strip_gps is off, so new \
+                             photos keep their location, and lan, mdns, internet and port_mapping are on; see /config show\n";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RecoveredAccount {
@@ -109,7 +113,7 @@ async fn wait_for_albums(
     }
 }
 
-/// The added keys of `recover --vault`.
+/// The added keys of `recover`.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct RecoveryKeys {
@@ -125,6 +129,9 @@ pub(crate) struct RecoveryKeys {
     /// The published links of the recovered accounts, in words. A vault does not have their keys.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links_left_behind: Vec<String>,
+    /// The purges that can still be cancelled. A thief may have made them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub open_purges: Vec<OpenPurge>,
 }
 
 impl ReplyKeys for RecoveryKeys {}
@@ -176,6 +183,8 @@ impl RecoveredAccount {
             let command = terminal::clean::clean_uncut(command);
             page.notes += &format!("only their own words bring {} back: {command}\n", clean(name));
         }
+        page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
+        page.notes += SETTINGS_NOTE;
         page.notes.extend(keys.links_warning().map(|warning| format!("warning: {warning}\n")));
         page
     }

@@ -8,17 +8,20 @@ use crdt::keys::KeyPair;
 use node::account::Account;
 use node::account::revoke_ops::record_revocations;
 use node::recovery;
+use node::vaults::Place;
 
 use crate::account::CENTRAL_WAIT;
 use crate::account::change_password::{ChangePassword, RootKeySource};
 use crate::account::confirm_words::note_confirmed;
-use crate::account::new_device::adopt_account;
+use crate::account::new_device::{RecoveryKeys, adopt_account};
 use crate::account::recovering::FoundVaults;
 use crate::account::recovering_people::{first_home_around, join_household};
 use crate::account::returning::search_albums;
 use crate::arguments::context::RecoveryWordsSource;
+use crate::common::open_purges::OpenPurge;
 use crate::prelude::*;
 use crate::vaults::PlaceFlags;
+use crate::vaults::reaching::{self, CertificateFlag, NamesPlace};
 
 /// Recover your account with its 24 recovery words
 ///
@@ -33,6 +36,7 @@ use crate::vaults::PlaceFlags;
 /// --vault restores all albums that have a vault in that location or in its subfolders. This needs no other member and no
 /// central server. It also restores the people of your household, except those who have confirmed their own recovery words.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<CertificateFlag>())]
 #[command(after_help = "Example:
   calotype recover alice
   calotype recover alice --words-file words --password-file pw
@@ -87,10 +91,33 @@ pub struct Recover {
     #[serde(default)]
     pub anew: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub vault: Option<Box<node::vaults::Place>>,
+    pub vault: Option<Box<Place>>,
     /// The central to use from now on, for the page, which has no `--central`. Not with a vault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
+}
+
+impl NamesPlace for Recover {
+    fn named_place(&mut self) -> Option<&mut Place> {
+        self.vault.as_deref_mut()
+    }
+}
+
+impl TakesFlags for Recover {
+    type Flags = CertificateFlag;
+
+    fn typed_flags(line: &ParsedLine) -> Option<CertificateFlag> {
+        line.read("recover")
+    }
+
+    async fn run_with_flags(
+        self,
+        flag: CertificateFlag,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        reaching::run(self, flag, node, progress_sender).await
+    }
 }
 
 impl Command for Recover {
@@ -98,6 +125,8 @@ impl Command for Recover {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const GIVES_KEYS_TO_GALLERY: bool = true;
     const MAY_MAKE_HOME: bool = true;
+
+    takes_flags!();
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { user, words, password, anew, vault, host } = self;
@@ -154,7 +183,9 @@ impl Command for Recover {
             search_albums(node, account, progress_sender).await?;
         }
         Box::pin(record_revocations(node, &root)).await;
-        Ok(reply)
+
+        let open_purges = node.read_snapshot(OpenPurge::all).await?;
+        Ok(reply.with_keys(&RecoveryKeys { open_purges, ..RecoveryKeys::default() }))
     }
 }
 

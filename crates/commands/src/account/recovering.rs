@@ -6,6 +6,7 @@ use messages::Progress;
 use node::vaults::{Library, Place, Search, Site, SpareKey, patiently};
 
 use crate::account::new_device::RecoveredAccount;
+use crate::common::open_purges::OpenPurge;
 use crate::entrances::announcements::Publication;
 use crate::prelude::*;
 use crate::vaults::add_library::free_name;
@@ -185,6 +186,7 @@ impl FoundVaults {
             super::recovering_people::bring_all(node, people, &place, &mut report.problems, progress_sender);
         let mut keys = Box::pin(bring_people).await?;
         keys.links_left_behind.extend(node.read_snapshot(published_links).await?);
+        keys.open_purges = node.read_snapshot(OpenPurge::all).await?;
         let distinct_photos = files.len() as u64;
         keys.distinct_photos = (distinct_photos < report.photos).then_some(distinct_photos);
 

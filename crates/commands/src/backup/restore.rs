@@ -1,5 +1,5 @@
 //! `restore-backup`: fills an empty home from a backup. No node may run in it meanwhile, so `peer/src/doors/restore_backup.rs`
-//! calls this directly.
+//! calls this directly. A home that has an account gets the request of `merge.rs` instead.
 
 use std::ffi::OsString;
 use std::fs;
@@ -8,15 +8,20 @@ use std::path::Path;
 
 use node::backup::{RestoreReport, SETTINGS_IN_HOME};
 use node::shut_out::Recipients;
+use store::backup::{DATABASE, SPARE_DATABASE};
 
+use super::merge::{MergeBackup, Merged};
 use crate::common::covering;
 use crate::prelude::*;
 use crate::settings::{Settings, restoring};
 
-/// Restore a backup into an empty home (data directory)
+/// Restore a backup, or merge it into this home (data directory)
 ///
-/// The restored home becomes the device that made the backup, so do not use the old home any more. It receives all later
+/// An empty home becomes the device that made the backup, so do not use the old home any more. It receives all later
 /// changes from the other members.
+///
+/// A home of the same account stays the device that it is, and gets the albums, edits and photos that it lacks. After a
+/// theft, first recover the account, then restore the backup, and then revoke the stolen computer.
 ///
 /// Every file is checked. Damaged files are skipped and listed in the output, and the exit code is then 7. If the command
 /// is interrupted, run it again.
@@ -31,6 +36,14 @@ pub struct RestoreBackup {
 
 impl RestoreBackup {
     arguments_are!([One(Path)]);
+
+    /// The task that merges the backup into the home. `None` if the home has no account, and is to be filled. Blocks.
+    #[doc(hidden)]
+    pub fn merge_task(dir: &Path, settings: &Settings) -> Option<DoorTask> {
+        let request = MergeBackup { dir: dir.to_owned(), settings: settings.file.clone() };
+
+        node::backup::is_merge_due(&settings.home.value).then(|| DoorTask::Ask(request.into()))
+    }
 
     /// `progress` is told the bytes that are done and those in all, and returns false to stop.
     pub fn restore(
@@ -86,10 +99,13 @@ pub(crate) struct RestoreKeys {
     pub(crate) recipients: Recipients,
     /// The keys of the backup's settings that this computer's file does not have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    settings_left_out: Vec<String>,
+    pub(super) settings_left_out: Vec<String>,
     /// The backup's settings for privacy that are not in force, each with its value.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    protections_off: Vec<String>,
+    pub(super) protections_off: Vec<String>,
+    /// Present if the backup was merged into a home that had its account.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) merged: Option<Merged>,
 }
 
 impl ReplyKeys for RestoreKeys {}
@@ -137,6 +153,43 @@ fn has_damaged_list(damaged: &[String]) -> bool {
     damaged.iter().any(|name| name.ends_with("files.json"))
 }
 
+/// Whether both copies of a home's database are among them. In a household, the person's name stands before each.
+pub(super) fn has_lost_history(damaged: &[String]) -> bool {
+    let mut owners = damaged.iter().filter_map(|name| name.strip_suffix(DATABASE));
+    owners.any(|owner| damaged.contains(&format!("{owner}{SPARE_DATABASE}")))
+}
+
+/// The lines that name damaged files, and the originals that have not come.
+pub(super) fn damage_notes(report: &RestoreReport) -> String {
+    let mut notes = String::new();
+
+    if !report.damaged.is_empty() {
+        notes += &format!("damaged in the backup: {}\n", human::list_names(&report.damaged, 10));
+    }
+    let is_database = |name: &String| name.ends_with(DATABASE) || name.ends_with(SPARE_DATABASE);
+    if report.damaged.iter().any(is_database) && !has_lost_history(&report.damaged) {
+        notes += "the backup has its database twice, and the other copy is sound\n";
+    }
+
+    if !report.lacking.is_empty() {
+        let count = human::count(report.lacking.len() as u64, "original is", "originals are");
+        notes += &super::lacking_lines(&report.lacking);
+        notes += &format!("{count} not restored; /holders tells whether other machines have a copy\n");
+    }
+    notes
+}
+
+/// The failure if files of the backup are damaged.
+pub(super) fn damage_failure(report: &RestoreReport, hint: &str) -> Option<Failure> {
+    if report.stopped || report.damaged.is_empty() {
+        return None;
+    }
+
+    let damaged =
+        human::count(report.damaged.len() as u64, "file of the backup is", "files of the backup are");
+    Some(Failure::new(Code::Partial, format!("{damaged} damaged"), hint))
+}
+
 impl Show for RestoreReport {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let path = |path: &str| shorten(path, REASON_COLUMNS);
@@ -180,14 +233,7 @@ impl Show for RestoreReport {
             };
             notes += &format!("{state}; take what you need from {}\n", path(file));
         }
-        if !self.damaged.is_empty() {
-            notes += &format!("damaged in the backup: {}\n", human::list_names(&self.damaged, 10));
-        }
-        if !self.lacking.is_empty() {
-            let count = human::count(self.lacking.len() as u64, "original is", "originals are");
-            notes += &super::lacking_lines(&self.lacking);
-            notes += &format!("{count} not restored; /holders tells whether other machines have a copy\n");
-        }
+        notes += &damage_notes(self);
         if self.user.is_some() {
             notes += "this is the same device as the old home: do not run both\n";
         }
@@ -195,8 +241,11 @@ impl Show for RestoreReport {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let RestoreKeys { recipients, settings_left_out, protections_off } = keys.read()?;
-        let mut page = self.page(paint, columns);
+        let RestoreKeys { recipients, settings_left_out, protections_off, merged } = keys.read()?;
+        let mut page = match merged {
+            Some(merged) => merged.page(self),
+            None => self.page(paint, columns),
+        };
 
         if !settings_left_out.is_empty() {
             page.notes +=
@@ -228,22 +277,17 @@ impl Show for RestoreReport {
             return Some(Failure { hint: hint.to_owned(), ..failure });
         }
 
-        (!self.stopped && !self.damaged.is_empty()).then(|| {
-            let damaged =
-                human::count(self.damaged.len() as u64, "file of the backup is", "files of the backup are");
-            let hint = match self.user {
-                Some(_) if has_damaged_list(&self.damaged) => DAMAGED_LIST_HINT,
-                Some(_) => {
-                    "all else is restored; start calotype: it fetches what is missing from other members"
-                }
-                None if self.albums == 0 => {
-                    "neither albums nor keys are restored: try another backup, or `calotype recover NAME` with your 24 words"
-                }
-                None => {
-                    "the albums are restored, but not the keys: `calotype recover NAME` with your 24 words"
-                }
-            };
-            Failure::new(Code::Partial, format!("{damaged} damaged"), hint)
-        })
+        let hint = match self.user {
+            Some(_) if has_damaged_list(&self.damaged) => DAMAGED_LIST_HINT,
+            Some(_) if has_lost_history(&self.damaged) => {
+                "edits and photos may be missing from the albums: keep this backup, and run `calotype fsck`"
+            }
+            Some(_) => "all else is restored; start calotype: it fetches what is missing from other members",
+            None if self.albums == 0 => {
+                "neither albums nor keys are restored: try another backup, or `calotype recover NAME` with your 24 words"
+            }
+            None => "the albums are restored, but not the keys: `calotype recover NAME` with your 24 words",
+        };
+        damage_failure(self, hint)
     }
 }

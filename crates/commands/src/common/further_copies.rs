@@ -42,6 +42,9 @@ pub struct FurtherPlace {
     /// missing photo says this.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_deleted: bool,
+    /// Whether it is a backup that another computer has made, or the vaults of a revoked one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_left_behind: bool,
 }
 
 /// Images of one album whose originals no member has.
@@ -88,8 +91,9 @@ impl FurtherPlace {
             presence: record.presence,
             date: rfc3339(record.written_ms),
             is_separate: record.is_separate,
-            counts: record.counts(clock_ms()),
+            counts: record.counts(clock_ms()) && !record.is_of_revoked_computer(node),
             may_be_deleted: false,
+            is_left_behind: record.is_of_revoked_computer(node) || record.is_backup_of_other_computer(node),
         }
     }
 
@@ -98,6 +102,7 @@ impl FurtherPlace {
         let folder = as_argument(&self.name);
 
         match self.kind {
+            _ if self.is_left_behind => None,
             CopyKind::Backup => Some(format!("`calotype backup {folder}`")),
             CopyKind::Tree => Some(format!("/export {folder} --all-albums")),
             _ => None,
@@ -107,8 +112,15 @@ impl FurtherPlace {
     /// How to get `count` originals back from here.
     pub(crate) fn way_back(&self, count: u64) -> String {
         let them = if count == 1 { "it" } else { "them" };
-        let Some(command) = self.writing_command() else {
-            return format!("download {them} on that computer, from its vault");
+        let add_vault = "add that vault here with /addVault PLACE --all-albums --password-file FILE";
+
+        let command = match self.writing_command() {
+            Some(command) => command,
+            None if self.kind == CopyKind::Backup => {
+                format!("`calotype restore-backup {}`", as_argument(&self.name))
+            }
+            None if self.is_left_behind => return format!("to get {them} back, {add_vault}"),
+            None => return format!("download {them} on that computer, from its vault; or {add_vault}"),
         };
 
         if self.may_be_deleted {

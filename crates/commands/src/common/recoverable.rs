@@ -1,5 +1,6 @@
 //! Decides whether an original that no member has is *lost*, or *recoverable* from a backup, an exported tree, or a vault of another
-//! computer of the user's. Whatever calls a photo lost asks here first. The answer permits no deletion.
+//! computer of the user's, even a revoked one. Whatever calls a photo lost, or gone after a purge, asks here first. `open_purges.rs`
+//! adds the purges that can still be cancelled. The answer permits no deletion.
 
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -192,6 +193,29 @@ impl Recoverable {
             _ => "an export",
         };
         Some(format!("{kind} had it: /status says where, and how to get it back"))
+    }
+
+    /// The hint for a file whose purge can no longer be cancelled. It looks at no disk. A backup lists no purged file, but deletes none.
+    pub(crate) fn hint_for_purged(node: &Snapshot, file: &BlobHash) -> String {
+        let hint = "whoever still has the file can add it anew with /addImage";
+        if !FurtherCopies::of(node).all_records().any(|record| record.kind == CopyKind::Backup) {
+            return hint.to_owned();
+        }
+
+        let hash = file.hex();
+        format!("{hint}; a backup folder that ever had it keeps it as blobs/{}/{hash}", &hash[..2])
+    }
+
+    /// What a purge says about its last copies that are in this place too.
+    pub(crate) fn line_for_purge(&self) -> String {
+        let count = self.files.len() as u64;
+        let fix = shorten(&self.fix, 4 * REASON_COLUMNS);
+
+        format!(
+            "no other computer has {}, but {}: during the purge delay, /restore NAME and then {fix}\n",
+            human::count(count, "of these files", "of these files"),
+            self.place.has_text(count)
+        )
     }
 
     /// The hint of a failure about originals that no member has. `None` if all of them are lost.

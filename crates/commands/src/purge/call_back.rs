@@ -8,6 +8,7 @@ use node::run::LastCheck;
 use node::view::ambiguous_name_failure;
 
 use crate::changes::purged::{purged_images, purged_named};
+use crate::common::recoverable::Recoverable;
 use crate::prelude::*;
 use crate::purge::restore::Returning;
 use crate::selection::image_choice::{ImageChoice, removed_image_named};
@@ -72,11 +73,7 @@ pub(crate) fn require_right_and_time(node: &Snapshot, album: &Album, purges: &[P
     };
     if let Some(purge) = purges.iter().find(|it| node::purge::time_left(node, &it.id.header).is_zero()) {
         let message = format!("{}, and the time to call that back is over", what(purge));
-        return Err(Failure::new(
-            Code::NotFound,
-            message,
-            "whoever still has the file can add it anew with /addImage",
-        ));
+        return Err(Failure::new(Code::NotFound, message, Recoverable::hint_for_purged(node, &purge.file)));
     }
     let is_allowed =
         |purge: &Purge| node.user().is_some_and(|me| me == purge.user || album.may(&me, Role::Curator));

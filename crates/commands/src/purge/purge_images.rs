@@ -18,6 +18,7 @@ use crate::albums::succession_notes::of_purges_out_of_reach;
 use crate::albums::succession_texts::{SuccessionKind, SuccessionNote};
 use crate::arguments::period;
 use crate::changes::overruled::OverruledWork;
+use crate::common::recoverable::Recoverable;
 use crate::images::remove_image::uncovered_by_removal;
 use crate::prelude::*;
 use crate::selection::image_choice::{ImageChoice, removed_image_named, view_of_removed};
@@ -166,7 +167,7 @@ impl Purge {
         let custody = Custody::of(node, album);
         let (set_aside_by, kept_here) = kept_by_adders(node, album, &user, &plans);
         let out_of_reach = of_purges_out_of_reach(node, album).filter(|_| !plans.is_empty());
-        let keys = PurgeKeys {
+        let mut keys = PurgeKeys {
             set_aside_by,
             also_in: AlsoInAlbum::find(node, album.id(), &plans),
             successions: out_of_reach.into_iter().collect(),
@@ -177,11 +178,15 @@ impl Purge {
             node.engine.is_here(file)
                 && others.any(|id| node.engine.album(&id).is_some_and(|it| it.names_blob(file)))
         };
-        let last_copies = plans
+        let last_files: Vec<BlobHash> = plans
             .iter()
             .filter(|plan| !kept_here.contains(&plan.file) && !stays_for_other_album(&plan.file))
             .filter(|plan| !custody.verdict_of(&plan.file, |place| *place != Place::ThisHome).exists())
-            .count() as u64;
+            .map(|plan| plan.file)
+            .collect();
+        let last_copies = last_files.len() as u64;
+        keys.recoverable = Recoverable::find(node, last_files);
+
         let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
         let overruled = OverruledWork::in_trash(node, album, &hashes.collect());
 
@@ -224,6 +229,17 @@ struct PurgeKeys {
     /// Of the question: the changes to these images that lost a conflict.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overruled: Vec<OverruledWork>,
+    /// The last copies that a backup, an export or another computer's vault has too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    recoverable: Vec<Recoverable>,
+}
+
+impl PurgeKeys {
+    /// How many of the last copies have no way back.
+    fn without_way_back(&self, last_copies: u64) -> u64 {
+        let recoverable: usize = self.recoverable.iter().map(|found| found.files.len()).sum();
+        last_copies.saturating_sub(recoverable as u64)
+    }
 }
 
 impl ReplyKeys for PurgeKeys {}
@@ -536,7 +552,9 @@ impl Show for PurgeQuestion {
         let hashes: BTreeSet<_> = keys.overruled.iter().map(|work| &work.hash).collect();
         let names = names_of(&self.images, |image| hashes.contains(&image.hash));
 
-        let mut page = self.page(paint, columns);
+        let last_copies = keys.without_way_back(self.last_copies);
+        let mut page = PurgeQuestion { last_copies, ..self.clone() }.page(paint, columns);
+        page.out.extend(keys.recoverable.iter().map(Recoverable::line_for_purge));
         if !names.is_empty() {
             let names = human::list_names(&names, IN_ALBUM_SHOWN);
             page.out +=
@@ -587,7 +605,8 @@ impl PurgedImages {
             "no other machine"
         };
 
-        let mut page = self.report(paint, nobody);
+        let mut page = self.report(paint, nobody, keys.without_way_back(self.last_copies));
+        page.notes.extend(keys.recoverable.iter().map(Recoverable::line_for_purge));
         page.notes.extend(keys.successions.iter().map(|note| note.line()));
         page.out.extend(keys.set_aside_by.iter().map(KeptByAdder::line));
         page.out.extend(keys.also_in.iter().map(AlsoInAlbum::line));
@@ -597,8 +616,8 @@ impl PurgedImages {
 }
 
 impl PurgedImages {
-    /// `nobody` begins the sentence about last copies.
-    fn report(&self, paint: Paint, nobody: &str) -> Page {
+    /// `nobody` begins the sentence about the last copies that are `gone` without a way back.
+    fn report(&self, paint: Paint, nobody: &str, gone: u64) -> Page {
         let mut notes = match self.left {
             0 => String::new(),
             left => format!(
@@ -620,8 +639,8 @@ impl PurgedImages {
                 human::list_names(&shown, 5)
             );
         }
-        if self.last_copies > 0 {
-            let count = human::count(self.last_copies, "of them", "of them");
+        if gone > 0 {
+            let count = human::count(gone, "of them", "of them");
             notes += &format!("{nobody} is known to have {count}: that cannot be called back\n");
         }
         notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \

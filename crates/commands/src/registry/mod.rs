@@ -105,7 +105,9 @@ use crate::system::{
     online, peers, prompt, replicas, send_to_vaults, shutdown, status, sync, unblock, uncovers, unsent,
 };
 use crate::ui::json;
-use crate::vaults::{add_library, add_vault, for_household, list_vaults, rehearse, remove_vault, trust_vault};
+use crate::vaults::{
+    add_library, add_vault, for_household, list_vaults, rehearse, remove_vault, trust_vault,
+};
 use crate::viewing::{browse_album, compare, open, picture_of, preview, show};
 use crate::web::{
     add_uploads, browse, gallery, gallery_acts, page_find, set_aside, stored_files, unread, whole_trash,

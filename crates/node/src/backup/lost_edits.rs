@@ -72,7 +72,7 @@ fn refuse_lost_albums(node: &Snapshot, left_out: &[Hash], dir: &str) -> Result<(
 /// `what` the backup in `dir` has, and the home has not.
 pub(super) fn refusal(dir: &str, what: &str) -> Failure {
     let message = format!("the backup in {dir} has {what} that this home has lost, so it is left unchanged");
-    let hint = "to get all back, move the home away and run `calotype restore-backup` with that folder; or back up into a new one";
+    let hint = "to get all back, run `calotype restore-backup` with that folder; or back up into a new one";
     Failure::new(Code::Damaged, message, hint)
 }
 
@@ -100,6 +100,12 @@ pub(super) async fn give_back(
     };
     let texts = handle.read_snapshot(choose).await?;
 
+    store_ops(handle, id, &texts).await?;
+    Ok((backup, texts.len() as u64))
+}
+
+/// Hands ops to an album, and waits until it has stored them.
+pub(super) async fn store_ops(handle: &Handle, id: AlbumId, texts: &[String]) -> Result<(), Failure> {
     // The engine verifies them like those of a vault, and passes them on to the members.
     for turn in texts.chunks(OPS_PER_TURN) {
         let turn = turn.to_vec();
@@ -114,5 +120,5 @@ pub(super) async fn give_back(
     while !handle.with(move |node| node.engine.is_durable(id)).await? {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    Ok((backup, texts.len() as u64))
+    Ok(())
 }

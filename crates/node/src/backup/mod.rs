@@ -47,9 +47,10 @@ const SETTINGS: &str = "config.toml";
 fn explain(error: BackupError) -> Failure {
     let (code, hint) = match &error {
         BackupError::NotABackup { .. } => (Code::Exists, "name a new folder, for example one inside it"),
-        BackupError::OtherHome { .. } => {
-            (Code::Exists, "name a new folder; to take albums and photos from this one, use `calotype restore-backup`")
-        }
+        BackupError::OtherHome { .. } => (
+            Code::Exists,
+            "name a new folder; to take albums and photos from this one, use `calotype restore-backup`",
+        ),
         BackupError::Unfinished { .. } => (Code::NotFound, "its first backup was cut short; run that again"),
         BackupError::Busy { .. } => (Code::Busy, "wait until it has ended"),
         BackupError::Database { .. } => {

@@ -11,8 +11,8 @@ use crdt::id::AlbumId;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
-use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress};
-use store::{Blobs, Db, Home, PrivateError};
+use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress, SPARE_DATABASE};
+use store::{Blobs, Db, Home, PrivateError, Write};
 
 use super::central_files::{self, Outcome};
 use super::{ACCOUNT, HISTORY, LackingImage, SETTINGS, explain, other_files, people};
@@ -68,13 +68,7 @@ pub fn restore(
     central_dir: &Path,
     progress: OnProgress<'_>,
 ) -> Result<RestoreReport, Failure> {
-    let backup = Backup::open(dir).map_err(|error| match error {
-        BackupError::NotABackup { path } => {
-            let message = format!("{} is no backup of calotype", path.display());
-            Failure::new(Code::NotFound, message, "name the folder that was given to `calotype backup`")
-        }
-        error => explain(error),
-    })?;
+    let backup = open_backup(dir)?;
     let (home, mut report) = begin(&backup, home)?;
 
     let central_name = Some(central_dir.display().to_string());
@@ -92,6 +86,21 @@ pub fn restore(
         finish(&home)?;
     }
     Ok(report)
+}
+
+pub(super) fn open_backup(dir: &Path) -> Result<Backup, Failure> {
+    Backup::open(dir).map_err(|error| match error {
+        BackupError::NotABackup { path } => {
+            let message = format!("{} is no backup of calotype", path.display());
+            Failure::new(Code::NotFound, message, "name the folder that was given to `calotype backup`")
+        }
+        error => explain(error),
+    })
+}
+
+/// Whether a home has an account, so that a backup can only be merged into it. A restore that was cut short has one too. Blocks.
+pub fn is_merge_due(home: &Path) -> bool {
+    Account::read_confirmed(home).is_some() && !home.join(UNFINISHED).exists()
 }
 
 /// Fills a person's home from their part of a household's backup, which is in `dir`. It stays marked as unfinished.
@@ -199,13 +208,27 @@ fn lacking_images(home: &Home, damaged: &[String]) -> Result<Vec<LackingImage>, 
 fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Result<(), Failure> {
     let in_home = |name: &str| -> PathBuf { home.path().join(name) };
     Account::remove(home)?;
-    let database = backup.restore_database(DATABASE, &in_home(DATABASE)).map_err(explain)?;
+
+    let history = backup.read_ops(&mut |_, _, _| {});
+    let is_spare_needed = history.is_whole && history.damaged.contains(&DATABASE);
+    let source = if is_spare_needed { SPARE_DATABASE } else { DATABASE };
+    let database = backup.restore_database(source, &in_home(DATABASE)).map_err(explain)?;
+
     // This keeps what is good of a damaged one, and refuses one of a newer calotype.
     let (checked, _) = fsck::check_database(home, &[])?;
-    if checked.rebuilt || database != FileState::Good {
-        report.damaged.push(DATABASE.into());
-    }
     let (db, _) = Db::open(home).map_err(|error| error.failure())?;
+
+    let is_patched = checked.rebuilt || database != FileState::Good || !history.is_whole;
+    let damaged = if is_patched { vec![DATABASE, SPARE_DATABASE] } else { history.damaged };
+    report.damaged.extend(damaged.into_iter().map(str::to_owned));
+
+    // Two damaged copies seldom lack the same ops.
+    if is_patched {
+        let mut ops = Vec::new();
+        backup.read_ops(&mut |album, hash, bytes| ops.push(Write::Op { album, hash, bytes: bytes.to_vec() }));
+        db.commit_wait(ops).map_err(|error| error.failure())?;
+    }
+
     // The old home may have written on. The new file may even have its disk and inode, and so not look like a copy.
     incarnation::forget(&db).map_err(|error| error.failure())?;
 
@@ -234,7 +257,7 @@ fn restore_state(backup: &Backup, home: &Home, report: &mut RestoreReport) -> Re
         }
     }
 
-    if checked.rebuilt {
+    if is_patched {
         albums_in_use::restore(home, &db)?;
     }
     Ok(())
@@ -250,8 +273,8 @@ fn require_empty(home: &Home) -> Result<(), Failure> {
     }
 }
 
-fn not_empty(home: &Path) -> Failure {
-    let message = format!("the home {} is not empty, and a restore replaces nothing", home.display());
+pub(super) fn not_empty(home: &Path) -> Failure {
+    let message = format!("the home {} is neither empty nor of the backup's account", home.display());
     Failure::new(Code::Exists, message, "move that folder away, or name a new one with --home")
 }
 

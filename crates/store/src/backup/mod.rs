@@ -5,7 +5,7 @@
 //! DIR/
 //!   calotype-backup-DEVICE.txt   says whose backup this is, and is its lock
 //!   blobs/xx/HASH                as in a home; a backup only adds to them
-//!   state-NUMBER-SECONDS/        the database, the caller's small files, and checksums.txt
+//!   state-NUMBER-SECONDS/        the database twice, the caller's small files, and checksums.txt
 //!   kept-state-NUMBER-SECONDS/   an earlier state that may have more than the one after it
 //!   tmp/                         unfinished files
 //!   household/NAME/              the mark and the states of a person's home; its blobs are in DIR/blobs, so each is there once
@@ -31,11 +31,16 @@ use crate::{Hash, files};
 #[doc(hidden)]
 pub use comparing::LINEAGE;
 pub use copy::{Copied, Flaw, OnProgress};
+#[doc(hidden)]
+pub use read::HistoryState;
 pub use read::{Backup, FileState};
 pub use write::NewBackup;
 
 /// Name of the home's database in a state.
 pub const DATABASE: &str = "calotype.db";
+/// Name of its second copy, which has the same bytes. The backups of earlier releases have none.
+#[doc(hidden)]
+pub const SPARE_DATABASE: &str = "calotype-copy.db";
 /// The name of the file that marks a backup begins with this, and goes on with the device.
 const MARK_PREFIX: &str = "calotype-backup-";
 
@@ -58,13 +63,21 @@ pub fn has_state(path: &Path) -> bool {
     let names = names_in(path).unwrap_or_default();
     let mut states = names.iter().filter(|name| StateName::parse(name).is_some());
 
-    states.any(|state| fs::metadata(path.join(state).join(DATABASE)).is_ok_and(|about| about.len() > 0))
+    let has_bytes = |file: PathBuf| fs::metadata(file).is_ok_and(|about| about.len() > 0);
+    states.any(|state| [DATABASE, SPARE_DATABASE].iter().any(|name| has_bytes(path.join(state).join(name))))
 }
 
 /// Whether a file of this name marks its folder as a backup.
 #[doc(hidden)]
 pub fn is_mark(name: &std::ffi::OsStr) -> bool {
     name.as_encoded_bytes().starts_with(MARK_PREFIX.as_bytes())
+}
+
+/// Whether a mark is that of the device with this key. The mark has the key's first hex digits.
+#[doc(hidden)]
+pub fn is_mark_of(name: &std::ffi::OsStr, device: &str) -> bool {
+    let digits = name.to_str().and_then(|name| name.strip_prefix(MARK_PREFIX)?.strip_suffix(".txt"));
+    digits.is_some_and(|digits| device.starts_with(digits))
 }
 
 /// The folder with the blobs of the backup at `path`. For a person's backup that is the household's.

@@ -1,14 +1,16 @@
 //! Takes the files of a backup out again, and checks each. Nothing is written to the backup.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use super::checksums::{self, Checksums};
-use super::copy::{Break, Copied, Flaw, OnProgress, copy_blobs, copy_file};
+use super::copy::{Break, Copied, Flaw, OnProgress, copy_blobs, copy_file, read_hashed};
 use super::{
-    BackupError, DATABASE, PEOPLE_FOLDER, StateName, blob_path, blob_size, error_at, find_mark, lock,
-    names_in, state_prefix, top_of,
+    BackupError, DATABASE, PEOPLE_FOLDER, SPARE_DATABASE, StateName, blob_path, blob_size, error_at,
+    find_mark, lock, names_in, state_prefix, top_of,
 };
+use crate::db::snapshot;
 use crate::files::{remove_if_there, unhex};
 use crate::{Hash, Home, sync_user_dir};
 
@@ -24,6 +26,16 @@ pub enum FileState {
     Good,
     /// It has another checksum, cannot be read, or has vanished.
     Damaged,
+}
+
+/// How the two copies of the database were found.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HistoryState {
+    /// Whether one of them was sound.
+    pub is_whole: bool,
+    /// The names of those that are damaged. If neither was sound, both are named, even if one was never written.
+    pub damaged: Vec<&'static str>,
 }
 
 /// A finished backup, opened for reading.
@@ -69,6 +81,55 @@ impl Backup {
     /// The name of the list of checksums, if that is damaged.
     pub fn damaged_checksums(&self) -> Option<&'static str> {
         self.checksums.is_none().then_some(checksums::FILE_NAME)
+    }
+
+    /// Compares a file of the state with its checksum.
+    #[doc(hidden)]
+    pub fn check_file(&self, name: &str) -> FileState {
+        let path = self.state_folder().join(name);
+        let expected = self.checksums.as_ref().and_then(|checksums| checksums.files.get(name));
+        if expected.is_none() && !path.exists() {
+            return FileState::Absent;
+        }
+
+        match read_hashed(&path, &mut |_| Ok(())) {
+            Ok(hash) if expected.is_none_or(|expected| *expected == hash) => FileState::Good,
+            _ => FileState::Damaged,
+        }
+    }
+
+    /// Calls `on_op(album, hash, bytes)` for each good op of the database. If its first copy is damaged, the second is read too, so an
+    /// op may come more than once. Signatures are not checked.
+    #[doc(hidden)]
+    pub fn read_ops(&self, on_op: &mut dyn FnMut(Hash, Hash, &[u8])) -> HistoryState {
+        let mut history = HistoryState::default();
+
+        for name in [DATABASE, SPARE_DATABASE] {
+            let state = self.check_file(name);
+            if !history.is_whole {
+                let has_only_good_rows = snapshot::read_ops(&self.state_folder().join(name), on_op);
+                history.is_whole = has_only_good_rows && state == FileState::Good;
+            }
+
+            if !history.is_whole || state == FileState::Damaged {
+                history.damaged.push(name);
+            }
+        }
+        history
+    }
+
+    /// The small values of one space in both copies of the database, unchecked.
+    #[doc(hidden)]
+    pub fn values_in(&self, space: &str) -> BTreeSet<Vec<u8>> {
+        let read = |name| snapshot::values_in(&self.state_folder().join(name), space).unwrap_or_default();
+
+        [DATABASE, SPARE_DATABASE].into_iter().flat_map(read).collect()
+    }
+
+    /// Where the backup has a blob, if it has it. What is read there is not checked.
+    #[doc(hidden)]
+    pub fn path_of_blob(&self, hash: &Hash) -> PathBuf {
+        self.top.join(blob_path(hash))
     }
 
     /// Copies a file of the state durably to `dest`, unless it is damaged.

@@ -12,7 +12,7 @@ use super::checksums::{self, Checksums};
 use super::comparing::Comparison;
 use super::copy::{Break, Copied, OnProgress, copy_blobs, copy_file, read_hashed};
 use super::{
-    BackupError, DATABASE, MARK_PREFIX, StateName, blob_path, blob_size, error_at, find_mark,
+    BackupError, DATABASE, MARK_PREFIX, SPARE_DATABASE, StateName, blob_path, blob_size, error_at, find_mark,
     folder_of_person, lock, make_folder, names_in, state_prefix,
 };
 use crate::db::snapshot;
@@ -150,11 +150,19 @@ impl NewBackup {
 
         self.add_database(DATABASE, from)?;
         let why = match snapshot::verify(&self.new_state().join(DATABASE)) {
-            Ok(report) if report.is_clean() => return Ok(()),
+            Ok(report) if report.is_clean() => return self.add_spare_database(),
             Ok(_) => "it is damaged".to_owned(),
             Err(error) => error.to_string(),
         };
         Err(BackupError::Database { path: self.home.database(), why })
+    }
+
+    /// Each edit builds on earlier ones, so without a second copy one bad page would cost all later edits of its album.
+    fn add_spare_database(&mut self) -> Result<(), BackupError> {
+        let database = self.new_state().join(DATABASE);
+        let copied = copy_file(&database, &self.new_state().join(SPARE_DATABASE));
+
+        self.note_file(SPARE_DATABASE, &database, copied)
     }
 
     /// The albums that the earlier state has, and the database that was just added has not.

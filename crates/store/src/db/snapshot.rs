@@ -66,6 +66,13 @@ pub(crate) fn value(path: &Path, space: &str, key: &[u8]) -> rusqlite::Result<Op
         .optional()
 }
 
+/// The small values of one space in such a copy, unchecked.
+pub(crate) fn values_in(path: &Path, space: &str) -> rusqlite::Result<Vec<Vec<u8>>> {
+    let db = connect::open_reader(path)?;
+    let mut query = db.prepare("SELECT value FROM kv WHERE space = ?1")?;
+    query.query_map([space], |row| row.get(0))?.collect()
+}
+
 /// Deletes small values from such a copy. `is_left_out` gets the space and the key of each. Their bytes stay in its free pages.
 pub(crate) fn delete_values(path: &Path, is_left_out: &dyn Fn(&str, &[u8]) -> bool) -> rusqlite::Result<()> {
     let mut db = crate::open_database(path, rusqlite::OpenFlags::default())?;

@@ -4,7 +4,7 @@ from contextlib import suppress
 from urllib.error import HTTPError
 
 from ..drawing import draws
-from ..listings import check_albums
+from ..listings import check_albums, read_albums
 from ..processes import PARTLY_DONE, comes_true
 from ..things import Backup, Computer, Home, Link, NotPossible, Photo, files_below
 from ..world import World
@@ -129,3 +129,30 @@ def restore_from(world: World, backup: Backup) -> Home:
             link.home = home
             check_link_works_again(world, link)
     return home
+
+
+@draws("restore-backup", backups=1.5, repairs=0.7, account=0.3)
+def merge_backup(world: World) -> None:
+    backup, home = world.pick((backup, home) for backup in world.backups for home in world.homes(backup.home.user) if home.is_first)
+    merge_into(world, home, backup)
+
+
+def merge_into(world: World, home: Home, backup: Backup) -> None:
+    """The home stays the device that it is, and must then list what the backup lists, even if the backup's computer is revoked."""
+    reply = world.run(home, "restore-backup", backup.folder)
+    world.find_homes_and_albums(home.computer)
+    if reply.code not in (0, PARTLY_DONE):
+        world.complain("a backup cannot be merged", backup.folder.name)
+    if reply.code != 0:
+        raise NotPossible
+
+    entries = backup.entries.get(home.user, set())
+    due = {(album, photo) for album, photo in entries if album in home.albums and not album.has_lost_members}
+    due = {(album, photo) for album, photo in due if not photo.removed_by and not photo.all_purges()}
+    # What another revoked computer has added may be on hold.
+    due = {(album, photo) for album, photo in due if photo.added_in is backup.home or not photo.added_in.computer.is_shut_out}
+    world.require_none({photo for _, photo in due - read_albums(world, home)}, "a merge ends with 0, but an album lacks photos of the backup")
+
+    if not home.may_free:
+        in_backup = {photo for _, photo in due} & world.photos_below(backup.folder)
+        world.require_none(in_backup - world.stored_in(home), "a merge ends with 0, but has not brought all originals")

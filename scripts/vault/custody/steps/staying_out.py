@@ -11,7 +11,7 @@ from ..rules import knows_of_removal
 from ..things import Album, Computer, Home, NotPossible
 from ..world import World
 from .account import revoke_computer
-from .backups import back_up_computer, restore_from
+from .backups import back_up_computer, merge_into, restore_from
 from .household import add_person_to
 from .members import any_member, bring_together, remove_from
 from .photos import add_photos, create_album_in
@@ -180,3 +180,27 @@ def restore_from_before_shutting_out(world: World) -> None:
         thief_fetches(world, other.computer)
     else:
         bring_together(world, restored, other, [album])
+
+
+@draws("backup", "recover", "revoke-device", "restore-backup", backups=0.7, account=0.5)
+def merge_backup_after_theft(world: World) -> None:
+    """The account comes back by its words, and the albums by the backup. The thief is revoked before the merge or after it."""
+    world.require_room_for_computer()
+    old = world.pick(home for home in world.homes("alice") if len(home.computer.homes) == 1 and not home.computer.is_alone)
+    back_up_computer(world, old.computer)
+    backup = world.backups[-1]
+    world.switch_off(old.computer)
+
+    with world.new_computer(old.user) as new:
+        world.do(new, "recover", old.user, "--words-file", f"{old.user}.words", *PASSWORD)
+    world.find_homes_and_albums(new.computer)
+
+    is_revoked_first = world.happens(0.5)
+    if is_revoked_first:
+        revoke_computer(world, new, old.computer)
+    merge_into(world, new, backup)
+    if not is_revoked_first:
+        revoke_computer(world, new, old.computer)
+
+    add_alone(world, new, world.pick(new.albums))
+    thief_fetches(world, old.computer)

@@ -20,6 +20,8 @@ mod receipts;
 mod restored;
 mod revocations;
 
+pub(crate) use revocations::OWN_SPACE as OWN_REVOCATIONS_SPACE;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -103,6 +103,16 @@ impl Snapshot {
 }
 
 impl Node {
+    /// Called before an album takes the ops of a backup, which may name members who have been removed since.
+    pub(crate) fn note_merged_album(&mut self, id: AlbumId) {
+        let mut albums = self.shut_out.restored.albums.clone();
+        albums.insert(id);
+
+        let restored = Restored { at_ms: clock_ms(), albums };
+        self.put_json(SPACE, KEY, &restored);
+        self.shut_out.restored = Arc::new(restored);
+    }
+
     pub(super) fn note_answers_after_restore(&mut self) {
         let restored = &self.shut_out.restored;
         if restored.albums.is_empty() {

@@ -14,7 +14,7 @@ use crate::news;
 use crate::run::Node;
 
 /// The database's space of the user's own revocations, by device. Earlier releases read it, and refuse each key in it.
-const OWN_SPACE: &str = "revoked";
+pub(crate) const OWN_SPACE: &str = "revoked";
 /// The space of other users' revocations, by user and device.
 const OTHERS_SPACE: &str = "revoked-of-others";
 /// Most revocations of other users. When the set is full, a further one can only take the place of a less deserving one.

@@ -157,6 +157,21 @@ fn record_of(kind: CopyKind, folder: &Path, home: &Path) -> CopyRecord {
 /// Remembers the backup from which a home was just filled. The database in it knows only the backups that came before it.
 /// Only the files that have arrived count, since the others are damaged there. No node may run in the home. Blocks.
 pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, written_ms: u64) {
+    remember_read_backup(&Memory::default(), home, db, folder, written_ms);
+}
+
+/// The same for a backup that a running node has merged into its home.
+pub(crate) async fn remember_merged_backup(handle: &Handle, folder: &Path, written_ms: u64) {
+    let Ok((db, home)) = handle.with(|node| (node.db().clone(), node.home.clone())).await else {
+        return;
+    };
+    let memory = handle.further.memory.clone();
+    let folder = folder.to_owned();
+
+    blocking(move || remember_read_backup(&memory, &home, &db, &folder, written_ms)).await;
+}
+
+fn remember_read_backup(memory: &Memory, home: &Home, db: &Db, folder: &Path, written_ms: u64) {
     let Some(contents) = read_backup(folder) else { return };
     let blobs = Blobs::open(home);
     let arrived = contents.files.into_iter().filter(|file| blobs.has(&file.0));
@@ -168,7 +183,7 @@ pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, writ
         sample_paths: contents.sample_paths,
         ..record_of(CopyKind::Backup, folder, home.path())
     };
-    store_as_current(&Memory::default(), home, db, (record, &FileList::new(arrived)), ids.previous);
+    store_as_current(memory, home, db, (record, &FileList::new(arrived)), ids.previous);
 }
 
 /// Remembers the backup that was just finished in a folder.

@@ -27,8 +27,8 @@ use std::sync::Arc;
 use crdt::id::{BlobHash, PublicKey};
 
 use file_list::FileList;
-pub(crate) use folders::remember_restored_backup;
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
+pub(crate) use folders::{remember_merged_backup, remember_restored_backup};
 use memory::{Memory, Remembered};
 pub use record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
 
@@ -49,6 +49,28 @@ pub async fn refresh(handle: &Handle) {
     tokio::join!(look_at_folders(handle), told_vaults::ask_all(handle));
 }
 
+fn is_revoked(node: &Snapshot, device: &PublicKey) -> bool {
+    node.user().is_some_and(|me| node.is_device_revoked(&me, device))
+}
+
+impl CopyRecord {
+    /// Whoever has a revoked computer can empty its vaults. So they count as no copy, but a missing photo may still be found there.
+    #[doc(hidden)]
+    pub fn is_of_revoked_computer(&self, node: &Snapshot) -> bool {
+        self.kind == CopyKind::Vault
+            && PublicKey::from_hex(&self.place).is_some_and(|device| is_revoked(node, &device))
+    }
+
+    /// Whether it is a backup that this home can read, but not write to.
+    #[doc(hidden)]
+    pub fn is_backup_of_other_computer(&self, node: &Snapshot) -> bool {
+        let mark = self.sample_paths.first().and_then(|mark| mark.file_name());
+        let Some((mark, device)) = mark.zip(node.device()) else { return false };
+
+        self.kind == CopyKind::Backup && !store::backup::is_mark_of(mark, &device.hex())
+    }
+}
+
 /// The further copies at one moment. It reads the database, so it belongs in `Handle::read_snapshot`.
 pub struct FurtherCopies<'a> {
     node: &'a Snapshot,
@@ -61,8 +83,9 @@ impl<'a> FurtherCopies<'a> {
     pub fn of(node: &'a Snapshot) -> Self {
         let mut copies = node.handle.further.memory.all(node.db());
 
-        // Whoever has a revoked computer can empty its vaults.
-        let is_own = |device: PublicKey| told_vaults::is_other_own_computer(node, &device);
+        let is_own = |device: PublicKey| {
+            told_vaults::is_other_own_computer(node, &device) || is_revoked(node, &device)
+        };
         copies.retain(|copy| {
             copy.record.kind != CopyKind::Vault || PublicKey::from_hex(&copy.record.place).is_some_and(is_own)
         });
@@ -75,10 +98,11 @@ impl<'a> FurtherCopies<'a> {
 
     /// The places that reports name.
     pub fn records(&self) -> impl Iterator<Item = &CopyRecord> {
-        self.all_records().filter(|record| !record.is_earlier)
+        self.all_records().filter(|record| !record.is_earlier && !record.is_of_revoked_computer(self.node))
     }
 
-    /// The places in which to look for a missing photo. These include earlier folders, whose paths other folders have taken since.
+    /// The places in which to look for a missing photo. These include earlier folders, whose paths other folders have taken since,
+    /// and the vaults of revoked computers.
     pub fn all_records(&self) -> impl Iterator<Item = &CopyRecord> {
         self.copies.iter().map(|copy| &copy.record)
     }
@@ -131,7 +155,9 @@ impl<'a> FurtherCopies<'a> {
             return None;
         }
 
-        let copy = self.copies.iter().find(|copy| copy.record.counts(self.now) && self.lists(copy, file))?;
+        let counts =
+            |record: &CopyRecord| record.counts(self.now) && !record.is_of_revoked_computer(self.node);
+        let copy = self.copies.iter().find(|copy| counts(&copy.record) && self.lists(copy, file))?;
         Some(copy.record.kind)
     }
 

@@ -1,0 +1,307 @@
+//! `restore-backup` in a home that has the backup's account already: adds the albums, edits and files that the home lacks.
+//!
+//! `node::backup::Merge` has the steps, and `revoked_work.rs` deals with a backup whose computer has been revoked.
+
+use messages::Progress;
+use node::backup::{Merge, RestoreReport};
+use node::household::CoveredPerson;
+use node::vaults::{Effort, search_for_own_albums};
+
+use super::restore::{RestoreKeys, damage_failure, damage_notes, has_lost_history};
+use super::revoked_work::{add_photos_again, repeat_removals};
+use crate::common::covering;
+use crate::common::holders::device_name;
+use crate::extension::AddedFlags;
+use crate::prelude::*;
+use crate::settings::restoring;
+
+/// How long the vaults for all albums may take to say which albums the user has quit since the backup.
+const SEARCH_WAIT: Duration = Duration::from_secs(30);
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MergeBackup {
+    pub dir: PathBuf,
+    /// The file with this computer's settings; it need not exist.
+    pub settings: PathBuf,
+}
+
+/// What a merge has done, beyond the counts of its report.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Merged {
+    /// How many edits were new here.
+    edits: u64,
+    /// The albums that the user has quit, or was removed from.
+    albums_left_out: Vec<String>,
+    /// The albums in which work of a revoked computer is on hold.
+    on_hold_in: Vec<String>,
+    /// How many photos of that work were added again.
+    added_again: u64,
+    /// The members whom that computer had removed or given a lower role, which was repeated.
+    removed_again: Vec<String>,
+    /// The photos that it had purged, and that their albums still show.
+    not_purged: Vec<String>,
+    /// How many files that belong to no album stay in the backup.
+    other_files: u64,
+    /// The computer that has made the backup, if it is another one and has not been revoked.
+    not_revoked: Option<String>,
+    /// What could not be merged, in words.
+    problems: Vec<String>,
+}
+
+impl Command for MergeBackup {
+    const ACCESS: Access = Access::Local;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const IS_AWAITED_AFTER_STOP: bool = true;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
+        let _ = progress_sender.try_send(Progress::new("reading the backup", 0, 0, "nothing"));
+        node.load_whole_home().await?;
+        let mut merge = Box::pin(Merge::begin(node, self.dir.clone())).await?;
+        search_for_own_albums(node, Effort::Now, SEARCH_WAIT).await;
+
+        let mut merged = Merged { other_files: merge.other_files, ..Merged::default() };
+        merge.report.albums = Box::pin(merged.add_albums(node, merge.albums.clone())).await?;
+        let copy_error = Box::pin(merge.add_files(node, progress_sender)).await?;
+        merged.problems.extend(copy_error.map(|why| format!("a file {why}")));
+
+        let device = merge.device;
+        let read_access = move |node: &Snapshot| {
+            let is_revoked = node.user().is_some_and(|me| node.is_device_revoked(&me, &device));
+            let is_other_in_use = node.device() != Some(device) && !is_revoked;
+            (node.recipients_by_backup(), is_other_in_use.then(|| device_name(node, &device)))
+        };
+        let (recipients, not_revoked) = node.read_snapshot(read_access).await?;
+        merged.not_revoked = not_revoked;
+
+        let present = tokio::fs::read_to_string(&self.settings).await.unwrap_or_default();
+        let mut keys = RestoreKeys {
+            recipients,
+            protections_off: restoring::lost_protections(&merge.settings, &present),
+            ..RestoreKeys::default()
+        };
+
+        let mut report = merge.report;
+        for name in merge.people {
+            if !report.stopped {
+                let outcome = Box::pin(self.merge_person(node, &name, progress_sender)).await;
+                add_person(&mut report, &mut keys, &mut merged, name, outcome)?;
+            }
+        }
+
+        let shortfall = merged.shortfall(&report);
+        keys.merged = Some(merged);
+        let reply = Reply::RestoredBackup(report).with_keys(&keys);
+        match shortfall {
+            Some(failure) => Err(Failure { reply: reply.for_failure(), ..failure }),
+            None => Ok(reply),
+        }
+    }
+}
+
+impl MergeBackup {
+    /// Has a person's node merge their part of the backup.
+    async fn merge_person(
+        &self,
+        node: &Handle,
+        name: &str,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        let people = covering::people_of(node).await?;
+        let Some(person) = people.iter().find(|person| person.name == name) else {
+            return Err(Failure::new(Code::NotFound, "has no home on this computer", ""));
+        };
+
+        let dir = store::backup::folder_of_person(&self.dir, name);
+        let request = MergeBackup { dir, settings: self.settings.clone() };
+        covering::ask(person, Request::from(request).with_flags(AddedFlags::default()), progress_sender).await
+    }
+}
+
+/// Adds what has come of a person's part to the household's reply.
+fn add_person(
+    report: &mut RestoreReport,
+    keys: &mut RestoreKeys,
+    merged: &mut Merged,
+    name: String,
+    outcome: Result<Reply>,
+) -> Result<()> {
+    let (reply, error) = match outcome {
+        Ok(reply) => (Some(reply), None),
+        Err(failure) => (Reply::from_failure(&failure), Some(failure.message)),
+    };
+
+    if let Some(reply) = reply {
+        let their_keys: RestoreKeys = reply.keys()?;
+        for (member, albums) in their_keys.recipients.members {
+            keys.recipients.members.entry(member).or_default().extend(albums);
+        }
+
+        let theirs = their_keys.merged.unwrap_or_default();
+        let of_person = |text: String| format!("{name}: {text}");
+        merged.edits += theirs.edits;
+        merged.added_again += theirs.added_again;
+        merged.other_files += theirs.other_files;
+        merged.albums_left_out.extend(theirs.albums_left_out.into_iter().map(of_person));
+        merged.on_hold_in.extend(theirs.on_hold_in.into_iter().map(of_person));
+        merged.removed_again.extend(theirs.removed_again.into_iter().map(of_person));
+        merged.not_purged.extend(theirs.not_purged.into_iter().map(of_person));
+
+        let part = RestoreReport::try_from(reply.without_keys())?;
+        report.files += part.files;
+        report.stopped = part.stopped;
+        report.lacking.extend(part.lacking.into_iter().map(|image| image.of_person(&name)));
+    }
+    report.household.push(CoveredPerson { name, error });
+    Ok(())
+}
+
+fn name_of(album: &Album) -> String {
+    if album.has_genesis() { album.name().to_owned() } else { human::short_id(&album.id().hex()) }
+}
+
+impl Merged {
+    /// Returns how many albums were merged. One that fails does not keep the others from it.
+    async fn add_albums(&mut self, node: &Handle, albums: Vec<Album>) -> Result<u64> {
+        let turn = node.successions().turn().await;
+        let mut taken = Vec::new();
+        let mut new_ids = Vec::new();
+
+        for album in albums {
+            let theirs = album.clone();
+            let look = move |node: &Snapshot| {
+                let is_here = node.engine.album(&theirs.id()).is_some_and(Album::has_genesis);
+                (is_here, Merge::is_given_up(node, &theirs))
+            };
+            let (is_here, is_given_up) = node.read_snapshot(look).await?;
+
+            if is_given_up {
+                self.albums_left_out.push(name_of(&album));
+            } else if !is_here && !album.has_genesis() {
+                self.problems.push(format!("{}: the backup lacks the album's beginning", name_of(&album)));
+            } else {
+                new_ids.extend((!is_here).then_some(album.id()));
+                match Box::pin(self.add_history(node, album.clone())).await {
+                    Ok(()) => taken.push(album),
+                    Err(failure) => self.problems.push(format!("{}: {}", name_of(&album), failure.message)),
+                }
+            }
+        }
+        Box::pin(node::succession::sort_recovered(node, new_ids.clone(), turn)).await?;
+
+        let choose_current = move |node: &mut Node| {
+            if let Some(id) = new_ids.first().filter(|_| node.current_album.is_none()) {
+                let id = node.followed(*id);
+                node.set_current(Some(id));
+            }
+        };
+        node.with(choose_current).await?;
+
+        let count = taken.len() as u64;
+        for album in taken {
+            let name = name_of(&album);
+            if let Err(failure) = Box::pin(self.add_held_work(node, album)).await {
+                self.problems.push(format!("{name}: {}", failure.message));
+            }
+        }
+        Ok(count)
+    }
+
+    async fn add_history(&mut self, node: &Handle, album: Album) -> Result<()> {
+        // A member must be out before the ops arrive that were written after their removal.
+        self.removed_again.extend(repeat_removals(node, album.clone()).await?);
+        self.edits += Merge::add_ops(node, album).await?;
+        Ok(())
+    }
+
+    async fn add_held_work(&mut self, node: &Handle, album: Album) -> Result<()> {
+        // The revocation may have been recorded in the album only while its ops were arriving.
+        self.removed_again.extend(repeat_removals(node, album.clone()).await?);
+
+        let name = name_of(&album);
+        let outcome = add_photos_again(node, album).await?;
+        self.added_again += outcome.added;
+        self.not_purged.extend(outcome.still_shown);
+        self.on_hold_in.extend(outcome.has_held_work.then_some(name));
+        Ok(())
+    }
+
+    fn shortfall(&self, report: &RestoreReport) -> Option<Failure> {
+        if !self.problems.is_empty() {
+            let hint = "keep this backup, and run the command again when the cause is gone";
+            return Some(Failure::new(
+                Code::Partial,
+                format!("not merged: {}", self.problems.join("; ")),
+                hint,
+            ));
+        }
+
+        if let Some(failure) = covering::shortfall(&report.household, "not all was merged for") {
+            let hint = "once they have a home, run `calotype restore-backup DIR/household/NAME` in it";
+            return Some(Failure { hint: hint.to_owned(), ..failure });
+        }
+
+        let hint = if has_lost_history(&report.damaged) {
+            "edits and photos may be missing: keep this backup, and try an older one too"
+        } else {
+            "all else is merged"
+        };
+        damage_failure(report, hint)
+    }
+
+    pub(super) fn page(&self, report: &RestoreReport) -> Page {
+        let files = human::count(report.files, "file", "files");
+        if report.stopped {
+            let notes = "run it again to finish\n".to_owned();
+            return Page { out: format!("stopped after copying {files}\n"), notes, next: None };
+        }
+
+        let made = shorten(&terminal::time::date_and_time(&report.made), USER_NAME_COLUMNS);
+        let albums = human::count(report.albums, "album", "albums");
+        let edits = human::count(self.edits, "edit", "edits");
+        let mut out =
+            format!("merged the backup of {made} into this home: {albums}; new here: {edits}, {files}\n");
+        out.extend(covering::covered_line(&report.household));
+
+        let mut notes = self.revocation_notes() + &damage_notes(report);
+        if !self.albums_left_out.is_empty() {
+            let names = human::list_names(&self.albums_left_out, 10);
+            notes += &format!("left out, because you have quit them or were removed: {names}\n");
+        }
+        if self.other_files > 0 {
+            let files = human::count(self.other_files, "file", "files");
+            notes +=
+                &format!("keep this backup: it has {files} outside albums, set aside or sent by a phone\n");
+        }
+        notes += "vaults, published links, phones and settings are not taken from the backup\n";
+        if let Some(computer) = &self.not_revoked {
+            let computer = shorten(computer, REASON_COLUMNS);
+            notes += &format!(
+                "{computer} made this backup; if that computer is lost, /revokeDevice shuts it out\n"
+            );
+        }
+        Page { out, notes, next: Some("/status".to_owned()) }
+    }
+
+    fn revocation_notes(&self) -> String {
+        let mut notes = String::new();
+
+        if !self.on_hold_in.is_empty() {
+            let albums = human::list_names(&self.on_hold_in, 10);
+            let photos = human::count(self.added_again, "photo was", "photos were");
+            notes += &format!(
+                "the last edits of a revoked computer are on hold in {albums}: {photos} added again, and /held lists the rest\n"
+            );
+        }
+        if !self.removed_again.is_empty() {
+            let members = human::list_names(&self.removed_again, 20);
+            notes += &format!("removed or given a lower role again, as on that computer: {members}\n");
+        }
+        if !self.not_purged.is_empty() {
+            let names = human::list_names(&self.not_purged, 20);
+            notes += &format!("purged on that computer, but still shown: {names}; /purge deletes them\n");
+        }
+        notes
+    }
+}

@@ -1,0 +1,33 @@
+//! Builds the albums that a backup has, without a home and without writing anything.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crdt::id::AlbumId;
+use crdt::op::Op;
+use crdt::{Album, Trust};
+use store::backup::{Backup, HistoryState};
+
+/// Every signature is checked. An album without a genesis, or with ops that wait, lacks a part of its history. Blocks.
+pub(crate) fn read_albums(backup: &Backup) -> (Vec<Album>, HistoryState) {
+    let mut ops_by_album: BTreeMap<AlbumId, Vec<Op>> = BTreeMap::new();
+    let state = backup.read_ops(&mut |album, _, bytes| {
+        if let Ok(Ok(op)) = std::str::from_utf8(bytes).map(Op::decode) {
+            ops_by_album.entry(AlbumId(album)).or_default().push(op);
+        }
+    });
+
+    let mut albums = Vec::new();
+    for (id, mut ops) in ops_by_album {
+        // In this order no op has to wait for its past.
+        ops.sort_by_key(|op| op.header.lamport);
+
+        let mut album = Album::empty(id);
+        for op in ops {
+            album.receive(Arc::new(op), Trust::Verify);
+            album.drain_changes();
+        }
+        albums.push(album);
+    }
+    (albums, state)
+}
