@@ -58,6 +58,44 @@ pub(crate) fn spell_out(
     }
 }
 
+/// Refuses an option in the style of ImageMagick, such as `-resize 50%`. The parser would take its letters for short flags.
+///
+/// The dash is not just dropped, because some of these options mean something else there.
+pub(crate) fn refuse_dashed_filter(
+    words: &[OsString],
+    parser: impl FnOnce() -> &'static clap::Command,
+) -> Result<(), clap::Error> {
+    let texts: Vec<String> = words.iter().map(|word| word.to_str().unwrap_or_default().to_owned()).collect();
+    let is_dashed_filter = |text: &String| {
+        let name = text.strip_prefix('-').filter(|name| name.len() > 3 && !name.starts_with('-'));
+        name.is_some_and(vocabulary::names_filter)
+    };
+    let Some(position) = texts.iter().take_while(|text| *text != "--").position(is_dashed_filter) else {
+        return Ok(());
+    };
+
+    let command = argument_positions(&texts, parser()).first().map(|position| texts[*position].as_str());
+    if !matches!(command, Some("filter" | "preview" | "apply")) {
+        return Ok(());
+    }
+
+    let option = &texts[position];
+    let value = texts.get(position + 1).filter(|next| next.starts_with(|c: char| c.is_ascii_digit()));
+    let recipe = match (option.as_str(), value) {
+        // Here `flip` alone swaps left and right.
+        ("-flip", _) => "flip v".to_owned(),
+        (_, Some(value)) => format!("{} {value}", &option[1..]),
+        (_, None) => option[1..].to_owned(),
+    };
+
+    let tip = match vocabulary::read(&[&recipe]) {
+        Ok(_) => format!("type {} instead, as the last words of the command", terminal::clean(&recipe)),
+        Err(misread) => failure_of(&misread).hint,
+    };
+    let text = format!("a filter is written without a dash, unlike {option}\n\ntip: {tip}");
+    Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, text))
+}
+
 /// What is no recipe stays as it is, for the command to refuse.
 fn spelled(recipe: &str, lengths: Lengths) -> String {
     vocabulary::read(&[recipe]).map_or_else(|_| recipe.to_owned(), |wording| wording.text(lengths))
@@ -266,6 +304,29 @@ mod tests {
             "say filter a.jpg blur 3",
         ] {
             assert_eq!(spelled_out(line), line);
+        }
+    }
+
+    #[test]
+    fn an_option_of_imagemagick_is_refused_with_the_words_that_work() {
+        let hint_for = |line: &str| {
+            let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            let error = refuse_dashed_filter(&words, || parser_for(Spelling::Shell)).err()?;
+            Some(crate::cli::usage::failure(&error, Spelling::Shell).hint)
+        };
+
+        for (line, words) in [
+            ("filter a.jpg -resize 50%", "type resize 50% instead"),
+            ("apply a.jpg -auto-level b.jpg", "type auto-level instead"),
+            ("preview a.jpg -flip", "type flip v instead"),
+            ("filter a.jpg -crop 800x600+100+50", "crop:100,50,800,600"),
+        ] {
+            assert!(hint_for(line).unwrap().contains(words), "{line}");
+        }
+        for line in
+            ["filter a.jpg blur -atrip", "filter a.jpg sepia --rotate", "filter -- -blur sepia", "say -blur"]
+        {
+            assert_eq!(hint_for(line), None, "{line}");
         }
     }
 

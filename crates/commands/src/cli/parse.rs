@@ -34,6 +34,7 @@ where
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let mut arguments = words.split_off(words.len().min(1));
     let typed_words = arguments.clone();
+    crate::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
     dashed_words::protect(&mut arguments, Cli::command);
     crate::arguments::recipe_words::spell_out(&mut arguments, Lengths::Fixed, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
@@ -92,6 +93,7 @@ fn parse_words(
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(built_prompt_parser().clone())));
     let typed_words = words.clone();
+    crate::arguments::recipe_words::refuse_dashed_filter(&words, built_prompt_parser)?;
     crate::arguments::recipe_words::spell_out(&mut words, lengths, built_prompt_parser);
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock().unwrap_or_else(PoisonError::into_inner);

@@ -30,18 +30,20 @@ pub struct Length {
     unit: u32,
 }
 
-/// All filters that have a length.
-pub const LENGTHS: [Length; 9] = [
+/// All filters whose length grows with the photo.
+pub const LENGTHS: [Length; 8] = [
     Length::sigma("blur", 0, 2),
     Length::sigma("sharpen", 1, 1),
     Length::sigma("pencil", 0, 5),
     Length::whole("box", 5, 1, 500),
-    Length::whole("median", 2, 1, 50),
     Length::whole("oil", 4, 1, PAINT_RADIUS_MAX),
     Length::whole("kuwahara", 4, 1, PAINT_RADIUS_MAX),
     Length::whole("cartoon", 5, 1, PAINT_RADIUS_MAX),
     Length::whole("pixelate", 16, 2, 1000),
 ];
+
+/// Noise and specks are a few pixels wide in a photo of any size. So `median:auto` is always the example.
+const MEDIAN: Length = Length::whole("median", 2, 1, 50);
 
 impl Length {
     const fn sigma(filter: &'static str, position: usize, example: u32) -> Length {
@@ -53,13 +55,14 @@ impl Length {
     }
 
     pub(super) fn of(filter: &str) -> Option<Length> {
-        LENGTHS.into_iter().find(|length| length.filter == filter)
+        LENGTHS.into_iter().chain([MEDIAN]).find(|length| length.filter == filter)
     }
 
     /// `percent` of the value that suits a photo with this long side.
     fn for_side(self, side: u32, percent: u32) -> u32 {
-        let exact = u64::from(self.example) * u64::from(side.max(EXAMPLE_SIDE)) * u64::from(percent)
-            / (u64::from(EXAMPLE_SIDE) * 100);
+        let side = if self == MEDIAN { EXAMPLE_SIDE } else { side.max(EXAMPLE_SIDE) };
+        let exact =
+            u64::from(self.example) * u64::from(side) * u64::from(percent) / (u64::from(EXAMPLE_SIDE) * 100);
 
         let unit = u64::from(self.unit);
         let rounded = (exact + unit / 2) / unit * unit;
@@ -104,7 +107,8 @@ impl<'a> StepWithLength<'a> {
         let example = self.length.example;
         let Ok(length) = self.typed_length().map_or(Ok(example), decimal::parse) else { return false };
 
-        side >= 2 * EXAMPLE_SIDE && length <= example * 3 / 2 && self.length.for_side(side, 100) >= 2 * length
+        let has_grown = side >= 2 * EXAMPLE_SIDE && self.length != MEDIAN;
+        has_grown && length <= example * 3 / 2 && self.length.for_side(side, 100) >= 2 * length
     }
 
     pub(super) fn with_length(&self, length: &str) -> String {

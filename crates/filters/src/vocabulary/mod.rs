@@ -10,12 +10,15 @@
 //! | stored | `grayscale+blur:8+crop:500,0,3000,3000` | albums; only this form is a [`Recipe`](crate::Recipe) |
 //!
 //! [`read`] makes a [`Wording`] of typed words: `tokens.rs` cuts them up, `words.rs` and `labels.rs` say what they mean, `parts.rs`
-//! groups them by step, and `steps.rs` writes each step. `open.rs` then completes the open form for a photo's size.
+//! groups them by step, and `steps.rs` writes each step, unless `refusals.rs` objects. `open.rs` then completes the open form for a
+//! photo's size.
 
+mod amounts;
 mod labels;
 mod lengths;
 mod open;
 mod parts;
+mod refusals;
 mod sides;
 mod steps;
 #[cfg(test)]
@@ -29,6 +32,7 @@ pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronge
 pub use self::sides::read_for_editor;
 use self::steps::StepWording;
 use self::tokens::Token;
+use self::words::{Meaning, Name, meaning_of};
 use crate::draft::Draft;
 use crate::error::RecipeError;
 
@@ -84,6 +88,8 @@ pub struct Misread {
     pub meant_word: Option<&'static str>,
     /// The whole recipe without its typing errors, if that is valid.
     pub meant_recipe: Option<String>,
+    /// What to type instead of words that are known, but cannot be honoured.
+    advice: Option<String>,
 }
 
 impl Misread {
@@ -94,14 +100,14 @@ impl Misread {
             (None, RecipeError::Arity { filter: "crop", .. }) => {
                 format!("{}, or crop square, or crop 16:9", self.error.hint())
             }
-            (None, error) => error.hint(),
+            (None, error) => self.advice.clone().unwrap_or_else(|| error.hint()),
         }
     }
 }
 
 impl From<RecipeError> for Misread {
     fn from(error: RecipeError) -> Misread {
-        Misread { error, meant_word: None, meant_recipe: None }
+        Misread { error, meant_word: None, meant_recipe: None, advice: None }
     }
 }
 
@@ -128,6 +134,11 @@ pub fn read(typed_words: &[&str]) -> Result<Wording, Box<Misread>> {
     Err(misread)
 }
 
+/// Whether a word is the name of a filter, or one of its synonyms.
+pub fn names_filter(word: &str) -> bool {
+    matches!(meaning_of(word), Some(Meaning::Name(Name::Filter(_) | Name::Directed(..))))
+}
+
 /// The name in a step `like:NAME`, which is empty if it was left out. `None` for any other step.
 pub fn liked_name(step: &str) -> Option<&str> {
     let (filter, name) = step.split_once(':').unwrap_or((step, ""));
@@ -149,6 +160,7 @@ fn read_tokens(tokens: &[Token]) -> Result<Wording, Box<Misread>> {
     tokens::check_plus_signs(tokens).map_err(to_misread)?;
 
     let parts = parts::group(tokens);
+    refusals::check_background(&parts)?;
     let is_joined = parts.iter().skip(1).all(|part| part.is_joined);
 
     let mut steps = Vec::new();

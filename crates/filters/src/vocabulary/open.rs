@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `blur:auto`, `blur:50%` | the length that suits the picture, or a share of it (`lengths.rs`) |
 //! | `crop:16:9`, `crop:800x600`, `crop:80%` | the middle of the picture |
+//! | `crop:4by6` | the same for a print, which is wide or upright as the picture is |
 //! | `resize:50%` | a share of its size |
 //! | `resize:auto` | small enough for a style; the step is dropped if the picture is that already |
 
@@ -110,9 +111,12 @@ fn size_of_crop(value: &str, size: PhotoSize) -> Option<(u32, u32)> {
     }
 
     let number = |text: &str| text.parse::<u32>().ok().filter(|number| (1..=LENGTH_MAX).contains(number));
-    let (across, down) = value.split_once([':', 'x'])?;
+    let (across, down) = value.split_once("by").or(value.split_once([':', 'x']))?;
     let (across, down) = (number(across)?, number(down)?);
-    let (across, down) = if size.is_sideways { (down, across) } else { (across, down) };
+
+    let has_other_shape = (across > down) != (size.width > size.height);
+    let is_swapped = if value.contains("by") { has_other_shape } else { size.is_sideways };
+    let (across, down) = if is_swapped { (down, across) } else { (across, down) };
 
     if value.contains('x') {
         return Some((across, down));

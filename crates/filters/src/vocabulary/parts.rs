@@ -19,6 +19,8 @@ pub(super) enum Head {
 pub(super) struct Part {
     /// `None` if its words name no filter.
     pub head: Option<Head>,
+    /// What was typed for the head.
+    pub name: String,
     pub numbers: Vec<String>,
     /// Each with the word that was typed for it.
     pub qualifiers: Vec<(Qualifier, String)>,
@@ -27,13 +29,14 @@ pub(super) struct Part {
     /// Whether it follows a `+`, `and` or `then`.
     pub is_joined: bool,
     /// Whether it follows one of those, or a comma.
-    is_separated: bool,
+    pub is_separated: bool,
 }
 
 /// A token or a phrase, with its meaning.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Item {
-    Head(Head),
+    /// With the words that were typed for it.
+    Head(Head, String),
     Number(String),
     Qualifier(Qualifier, String),
     /// With the word that was typed for it.
@@ -53,7 +56,7 @@ impl Part {
     }
 
     /// Whether it is this filter's name and nothing else.
-    fn is_only(&self, filter: &'static str) -> bool {
+    pub(super) fn is_only(&self, filter: &'static str) -> bool {
         self.is_filter(filter) && self.numbers.is_empty() && self.words.is_empty()
     }
 
@@ -119,7 +122,7 @@ impl Part {
         let is_described = matches!(self.head, Some(Head::Name(Name::Directed(..) | Name::Look(_))));
         let is_only_noun = next.qualifiers.is_empty()
             && ((is_described && next.is_only("saturation"))
-                || (self.is_filter("posterize") && next.is_only("levels")));
+                || (self.is_filter("posterize") && (next.is_only("levels") || next.is_only("saturation"))));
 
         match (&self.head, &next.head) {
             _ if is_only_noun => {}
@@ -180,14 +183,15 @@ fn split_into_parts(items: &[Item]) -> Vec<Part> {
     for (position, item) in items.iter().enumerate() {
         let later = &items[position + 1..];
         let is_between_numbers = !part.numbers.is_empty() && matches!(later.first(), Some(Item::Number(_)));
-        let is_before_background = later.first() == Some(&Item::Head(Head::Name(Name::Filter("background"))));
+        let is_before_background =
+            matches!(later.first(), Some(Item::Head(Head::Name(Name::Filter("background")), _)));
         let means_grayscale =
             matches!(item, Item::Color("gray", _)) && !is_before_background && !part.is_filter("background");
 
         let begins_part = match item {
             Item::Comma if is_between_numbers => continue,
             Item::Comma | Item::Join => !part.is_empty(),
-            Item::Head(_) => part.head.is_some(),
+            Item::Head(..) => part.head.is_some(),
             Item::Color(..) => part.head.is_some() && (is_before_background || means_grayscale),
             Item::Qualifier(..) => part.head.is_some() && leads_to_name(&items[position..]),
             Item::Number(_) | Item::Unknown(_) => false,
@@ -199,10 +203,12 @@ fn split_into_parts(items: &[Item]) -> Vec<Part> {
         match item {
             Item::Comma => part.is_separated = true,
             Item::Join => (part.is_separated, part.is_joined) = (true, true),
-            Item::Head(head) => part.head = Some(head.clone()),
+            Item::Head(head, name) => (part.head, part.name) = (Some(head.clone()), name.clone()),
             Item::Number(number) => part.numbers.push(number.clone()),
             Item::Qualifier(qualifier, word) => part.qualifiers.push((*qualifier, word.clone())),
-            Item::Color(..) if means_grayscale => part.head = Some(Head::Name(Name::Filter("grayscale"))),
+            Item::Color(_, name) if means_grayscale => {
+                (part.head, part.name) = (Some(Head::Name(Name::Filter("grayscale"))), name.clone());
+            }
             Item::Color(color, _) if is_before_background || part.is_filter("background") => {
                 part.words.push((*color).to_owned());
             }
@@ -221,7 +227,7 @@ fn leads_to_name(items: &[Item]) -> bool {
 
     let first_other =
         items.iter().find(|item| !matches!(item, Item::Qualifier(More | Less | Weak | Strong, _)));
-    matches!(first_other, Some(Item::Head(_)))
+    matches!(first_other, Some(Item::Head(..)))
 }
 
 fn items_of(tokens: &[Token]) -> Vec<Item> {
@@ -234,7 +240,7 @@ fn items_of(tokens: &[Token]) -> Vec<Item> {
         match token {
             Token::Comma => items.push(Item::Comma),
             Token::Plus => items.push(Item::Join),
-            Token::Step(step) => items.push(Item::Head(Head::Step(step.clone()))),
+            Token::Step(step) => items.push(Item::Head(Head::Step(step.clone()), step.clone())),
             Token::Word(word) => match longest_phrase(rest) {
                 Some((count, meaning, phrase)) => {
                     token_count = count;
@@ -267,7 +273,7 @@ fn longest_phrase(tokens: &[Token]) -> Option<(usize, Meaning, String)> {
 
 fn add_meaning(meaning: Meaning, phrase: String, items: &mut Vec<Item>) {
     match meaning {
-        Meaning::Name(name) => items.push(Item::Head(Head::Name(name))),
+        Meaning::Name(name) => items.push(Item::Head(Head::Name(name), phrase)),
         Meaning::Color(color) => items.push(Item::Color(color, phrase)),
         Meaning::Value(value) => items.extend(value_items(value, &phrase).unwrap_or_default()),
         Meaning::Qualifier(qualifier) => items.push(Item::Qualifier(qualifier, phrase)),
@@ -280,7 +286,7 @@ fn add_meaning(meaning: Meaning, phrase: String, items: &mut Vec<Item>) {
 fn add_other_word(word: &str, next: Option<&Token>, items: &mut Vec<Item>) {
     let follows_naming_filter = matches!(
         items.last(),
-        Some(Item::Head(Head::Name(Name::Filter(filter)))) if NAMING_FILTERS.contains(filter)
+        Some(Item::Head(Head::Name(Name::Filter(filter)), _)) if NAMING_FILTERS.contains(filter)
     );
     let is_in_size = word.eq_ignore_ascii_case("x")
         && matches!(items.last(), Some(Item::Number(_)))

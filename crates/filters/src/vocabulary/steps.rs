@@ -1,10 +1,9 @@
 //! Writes the step that a part of a typed recipe stands for.
 
-use super::lengths::{self, Length};
 use super::parts::{Head, Part};
 use super::tokens::NAMING_FILTERS;
 use super::words::{Meaning, Name, Qualifier, meaning_of, nearest_phrase};
-use super::{Lengths, Misread};
+use super::{Lengths, Misread, amounts, lengths, refusals};
 use crate::decimal;
 use crate::error::RecipeError;
 use crate::limits::LENGTH_MAX;
@@ -14,35 +13,11 @@ use crate::step::{CATALOG, Step};
 const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
 /// In `crop 4x6` the numbers are proportions. Larger ones are pixels.
 const RATIO_MAX: u32 = 32;
+/// The usual sizes of prints, in inches and in centimetres. People say `4x6` for a wide print too.
+const PRINT_SIZES: [&str; 12] =
+    ["4x6", "5x7", "6x8", "8x10", "8x12", "11x14", "16x20", "9x13", "10x15", "13x18", "15x20", "20x30"];
 /// In `scale 2` the number is a factor. From this many thousandths on, it counts pixels.
 const FACTOR_LIMIT: u32 = 10_000;
-
-/// Filters that add something which a photo may have too much of, each with the filter that does the opposite.
-const ONLY_ADDING: [(&str, Option<&str>); 5] = [
-    ("blur", Some("sharpen")),
-    ("sharpen", Some("blur")),
-    ("pixelate", None),
-    ("sepia", None),
-    ("vignette", None),
-];
-
-/// A weak, a usual and a strong value.
-type Amounts = [&'static str; 3];
-
-/// The values for more of a filter, and for less of it if it can go both ways.
-const AMOUNTS: &[(&str, Amounts, Option<Amounts>)] = &[
-    ("brightness", ["10", "20", "40"], Some(["-10", "-20", "-40"])),
-    ("contrast", ["8", "15", "30"], Some(["-8", "-15", "-30"])),
-    ("saturation", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
-    ("warmth", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
-    ("shadows", ["20", "40", "70"], Some(["-20", "-40", "-70"])),
-    ("highlights", ["20", "40", "70"], Some(["-20", "-40", "-70"])),
-    ("exposure", ["0.3", "0.7", "1.5"], Some(["-0.3", "-0.7", "-1.5"])),
-    ("gamma", ["1.2", "1.4", "1.8"], Some(["0.85", "0.7", "0.5"])),
-    ("vignette", ["25", "50", "80"], None),
-    ("enhance", ["50", "100", "100"], None),
-    ("sharpen", ["0.5", "1", "2"], None),
-];
 
 /// One step, or the steps of a look.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,7 +62,7 @@ pub(super) fn write(part: Part) -> Result<StepWording, Box<Misread>> {
         _ => None,
     };
     check_words(&part, filter)?;
-    check_direction(&part, filter)?;
+    refusals::check(&part, filter)?;
 
     let short_text = match &part.head {
         Some(Head::Name(Name::Filter(filter))) => filter_step(filter, None, &part),
@@ -135,29 +110,6 @@ fn check_words(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misr
     Err(Box::new(error.into()))
 }
 
-/// Fails for `reduce blur` and `less sharp`, since even a weak filter would do the opposite of what they say.
-fn check_direction(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misread>> {
-    let Some((filter, opposite)) = ONLY_ADDING.into_iter().find(|(name, _)| Some(*name) == filter) else {
-        return Ok(());
-    };
-
-    for (qualifier, word) in &part.qualifiers {
-        // `low blur` asks for a weak blur, and in `blur - sepia` the dash only separates two steps.
-        let is_harmless = word.eq_ignore_ascii_case("low") || word == "-";
-
-        if matches!(qualifier, Qualifier::Less | Qualifier::Down) && !is_harmless {
-            let error = RecipeError::NotANumber {
-                filter,
-                parameter: "direction",
-                wanted: "possible, because this filter can only add its effect",
-                found: word.clone(),
-            };
-            return Err(Box::new(Misread { error, meant_word: opposite, meant_recipe: None }));
-        }
-    }
-    Ok(())
-}
-
 fn misplaced_value(filter: &'static str, word: &str) -> RecipeError {
     RecipeError::NotANumber {
         filter,
@@ -182,7 +134,7 @@ fn unknown_word(word: &str, part: &Part, filter: Option<&'static str>) -> Misrea
         }
         _ => RecipeError::UnknownFilter { name: word.to_owned(), suggestion: meant_word },
     };
-    Misread { error, meant_word, meant_recipe: None }
+    Misread { meant_word, ..Misread::from(error) }
 }
 
 /// `direction` is that of a name such as `darker`.
@@ -248,8 +200,12 @@ fn flip_direction(part: &Part) -> String {
 
 fn crop_values(part: &Part) -> String {
     let is_small = |number: &String| number.parse::<u32>().is_ok_and(|number| number <= RATIO_MAX);
+    let is_print = |one: &str, other: &str| PRINT_SIZES.contains(&format!("{one}x{other}").as_str());
 
     match &part.numbers[..] {
+        [one, other] if part.has(Qualifier::Size) && (is_print(one, other) || is_print(other, one)) => {
+            format!("{one}by{other}")
+        }
         [width, height] if part.has(Qualifier::Ratio) || part.numbers.iter().all(is_small) => {
             format!("{width}:{height}")
         }
@@ -312,18 +268,14 @@ fn amount_in_words(filter: &str, direction: Option<Qualifier>, goes_down: bool, 
         (false, true) => 2,
     };
 
-    let (more, less) = match AMOUNTS.iter().find(|(name, ..)| *name == filter) {
-        Some((_, more, less)) => (*more, *less),
-        None if Length::of(filter).is_some() => (["50%", "", "200%"], None),
-        None => return "",
-    };
+    let Some((more, less)) = amounts::of(filter) else { return "" };
     match less {
         Some(less) if goes_down => less[strength],
         Some(_) if is_more || direction.is_some() => more[strength],
         // A filter that goes only one way can only be made weaker or stronger.
         None if goes_down => more[0],
         None if is_more && strength == 1 => more[2],
-        _ if strength == 1 => "",
+        _ if strength == 1 && direction.is_none() => "",
         _ => more[strength],
     }
 }
@@ -345,8 +297,7 @@ fn step_with_number(
         "exposure" if is_percent => "brightness",
         _ => filter,
     };
-    let is_signed =
-        filter != "gamma" && AMOUNTS.iter().any(|(name, _, less)| *name == filter && less.is_some());
+    let is_signed = filter != "gamma" && amounts::goes_both_ways(filter);
 
     let value = match filter {
         _ if is_signed && goes_down => format!("-{}", number.trim_start_matches('-')),

@@ -116,11 +116,72 @@ fn asking_for_less_of_an_effect_does_not_add_it() {
         ("less sharp", Some("blur")),
         ("vignette down", None),
         ("brighter, less sepia", None),
+        ("less vivid", Some("less saturation")),
+        ("reduce haze", Some("dehaze")),
+        ("less cartoon", None),
+        ("less blur:auto", None),
     ] {
         let misread = read(&[typed]).unwrap_err();
         assert!(misread.error.to_string().ends_with("can only add its effect"), "{typed}: {misread:?}");
         assert_eq!((misread.meant_word, misread.meant_recipe), (opposite, None), "{typed}");
     }
+}
+
+#[test]
+fn words_that_would_give_another_picture_are_refused_with_words_that_work() {
+    for (typed, advised) in [
+        ("darken the background", "darken behind"),
+        ("background black and white", "black and white behind"),
+        ("clarity +20", "clarity"),
+        ("denoise 50", "denoise"),
+        ("trim 5%", "crop 95%"),
+        ("crop by 10%", "crop 90%"),
+        ("crop 800x600+100+50", "crop:100,50,800,600"),
+        ("slightly vivid", "slightly more saturation"),
+        ("rotate a bit left", "straighten 2"),
+        ("a little smaller", "resize 80%"),
+    ] {
+        let hint = read(&[typed]).expect_err(typed).hint();
+        assert!(hint.contains(advised), "{typed}: {hint}");
+        assert!(read(&[advised]).is_ok(), "{advised}");
+    }
+
+    let still_understood = [
+        ("sepia, background", "sepia+background:white"),
+        ("very vivid", LOOKS[0].recipe),
+        ("denoise 2", "median:2"),
+        ("sharpness 50%", "sharpen:0.5"),
+        ("crop 50%", "crop:1000,750,2000,1500"),
+        ("crop 100,50 800x600", "crop:100,50,800,600"),
+        ("posterize 4 colours", "posterize:4"),
+    ];
+    check_all(Lengths::Fixed, PHONE, &still_understood);
+}
+
+#[test]
+fn a_print_size_follows_the_shape_of_the_photo() {
+    for typed in ["crop 4x6", "crop 6x4", "crop 10 x 15"] {
+        assert_eq!(stored(typed, Lengths::Fixed, PHONE), "crop:0,166,4000,2667");
+        assert_eq!(stored(typed, Lengths::Fixed, PHONE.turned(90)), "crop:0,166,4000,2667");
+        assert_eq!(stored(typed, Lengths::Fixed, PhotoSize::new(3000, 4000)), "crop:166,0,2667,4000");
+    }
+    check_all(
+        Lengths::Fixed,
+        PHONE,
+        &[("crop 4:6", "crop:1000,0,2000,3000"), ("crop 9x16", "crop:1156,0,1688,3000")],
+    );
+}
+
+#[test]
+fn noise_is_reduced_with_the_same_radius_in_any_photo() {
+    for lengths in [Lengths::Fixed, Lengths::Growing] {
+        check_all(
+            lengths,
+            PHONE,
+            &[("reduce noise", "median:1"), ("median", "median:2"), ("median:auto", "median:2")],
+        );
+    }
+    assert_eq!(stronger("median:1", PHONE), None);
 }
 
 #[test]

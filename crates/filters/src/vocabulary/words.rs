@@ -95,7 +95,7 @@ const SYNONYMS: &[(&str, &str)] = &[
         "blur",
         "blurry, blurred, blurrier, gaussian, gaussian blur, soften, softer, smooth, soft focus, defocus",
     ),
-    ("median", "denoise, despeckle, noise reduction, reduce noise, remove noise, less noise"),
+    ("median", "despeckle"),
     ("sepia", "sepia tone, sepia toned, vintage, retro, antique, old photo"),
     (
         "grayscale",
@@ -132,6 +132,7 @@ const DIRECTED: &[(&str, &str, &str)] = &[
     ("warmth", "warm, warmer", "cool, cooler, cold, colder"),
     ("shadows", "recover shadows, open shadows", ""),
     ("highlights", "", "recover highlights"),
+    ("median", "denoise, noise reduction, reduce noise, remove noise, less noise", ""),
     ("backdrop", "bokeh, portrait mode", ""),
     ("resize", "bigger, larger, enlarge, upscale, scale up", "smaller"),
 ];

@@ -1,0 +1,182 @@
+//! Refuses words that were understood, but whose step would give another picture than they ask for. Each refusal names words that
+//! work.
+
+use super::Misread;
+use super::amounts;
+use super::parts::{Head, Part};
+use super::words::{Name, Qualifier};
+use crate::decimal;
+use crate::error::RecipeError;
+
+/// Whoever types `crop 10%` wants to cut that much off. From this percentage on, it may be what is to stay.
+const KEPT_PERCENT_MIN: u32 = 25;
+
+/// The filters and styles that a photo may have too much of, each with the words that lessen it.
+const OPPOSITES: [(&str, &str); 5] = [
+    ("blur", "sharpen"),
+    ("sharpen", "blur"),
+    ("grayscale", "more saturation"),
+    ("haze", "dehaze"),
+    ("Vivid", "less saturation"),
+];
+
+/// Synonyms that count on another scale in other programs. Each row has the largest number that can be meant on the filter's own.
+const OTHER_SCALES: [(&str, u32); 4] = [
+    ("clarity, hdr", 0),
+    ("sharpness, sharpening", 3),
+    ("denoise, noise reduction, reduce noise, remove noise, less noise", 5),
+    ("soften, softer, smooth", 10),
+];
+
+type Checked = Result<(), Box<Misread>>;
+
+/// `filter` is the one that the part names, if that is no style and no look.
+pub(super) fn check(part: &Part, filter: Option<&'static str>) -> Checked {
+    check_direction(part, filter)?;
+    check_strength(part, filter)?;
+
+    match filter {
+        Some("crop") => check_crop(part),
+        Some(filter) => check_scale(part, filter),
+        None => Ok(()),
+    }
+}
+
+/// Fails for `darken the background`. As a step of its own, `background` would make it white.
+pub(super) fn check_background(parts: &[Part]) -> Checked {
+    for (first, second) in parts.iter().zip(parts.iter().skip(1)) {
+        let effect = match (first.is_only("background"), second.is_only("background")) {
+            _ if second.is_separated => continue,
+            (true, false) => second,
+            (false, true) => first,
+            _ => continue,
+        };
+
+        let advice = format!(
+            "for only the background, type {} behind; for another one, background white",
+            effect.name
+        );
+        return Err(refusal("background", "the effect", "a colour or a photo", &effect.name, advice));
+    }
+    Ok(())
+}
+
+/// The error reads `FILTER: PARAMETER "FOUND" is not WANTED`.
+fn refusal(
+    filter: &'static str,
+    parameter: &'static str,
+    wanted: &'static str,
+    found: &str,
+    advice: String,
+) -> Box<Misread> {
+    let error = RecipeError::NotANumber { filter, parameter, wanted, found: found.to_owned() };
+    Box::new(Misread { advice: Some(advice), ..Misread::from(error) })
+}
+
+/// What errors call the part's filter, style or look.
+fn name_of(part: &Part) -> &'static str {
+    match part.head {
+        Some(Head::Name(Name::Filter(name) | Name::Directed(name, _) | Name::Style(name))) => name,
+        Some(Head::Name(Name::Look(look))) => look.label,
+        Some(Head::Step(_)) | None => "this step",
+    }
+}
+
+/// Fails for `reduce blur` and `less vivid`, since even a weak effect would do the opposite of what they say.
+fn check_direction(part: &Part, filter: Option<&'static str>) -> Checked {
+    let has_directions = |filter: &str| {
+        amounts::goes_both_ways(filter)
+            || matches!(filter, "rotate" | "straighten" | "flip" | "resize" | "crop")
+    };
+    if filter.is_some_and(has_directions) {
+        return Ok(());
+    }
+
+    for (qualifier, word) in &part.qualifiers {
+        // `low blur` asks for a weak blur, and in `blur - sepia` the dash only separates two steps.
+        let is_harmless = word.eq_ignore_ascii_case("low") || word == "-";
+
+        if matches!(qualifier, Qualifier::Less | Qualifier::Down) && !is_harmless {
+            let name = name_of(part);
+            let wanted = "possible, because this filter can only add its effect";
+            let mut misread = refusal(name, "direction", wanted, word, "/undo takes an edit back".to_owned());
+
+            misread.meant_word = OPPOSITES.iter().find(|(other, _)| *other == name).map(|(_, words)| *words);
+            return Err(misread);
+        }
+    }
+    Ok(())
+}
+
+/// Fails for `slightly sepia` and `rotate a bit`, which would give the whole effect.
+fn check_strength(part: &Part, filter: Option<&'static str>) -> Checked {
+    let asks_for_little = |(qualifier, word): &&(Qualifier, String)| {
+        *qualifier == Qualifier::Weak || (*qualifier == Qualifier::Less && word.eq_ignore_ascii_case("low"))
+    };
+    let Some((_, word)) = part.qualifiers.iter().find(asks_for_little) else { return Ok(()) };
+
+    // A number says exactly what `slightly` means.
+    if !part.numbers.is_empty() || filter.is_some_and(amounts::has_strengths) {
+        return Ok(());
+    }
+
+    let advice = match name_of(part) {
+        "rotate" | "straighten" => "give the degrees, as in straighten 2".to_owned(),
+        "resize" => "give the size, as in resize 80%".to_owned(),
+        "Vivid" => "for a weaker effect, type slightly more saturation".to_owned(),
+        _ => format!("leave out {word}"),
+    };
+    Err(refusal(name_of(part), "strength", "possible, because it has only one", word, advice))
+}
+
+/// Fails for `clarity +20`, where 20 is a little in other programs and far too much here.
+fn check_scale(part: &Part, filter: &'static str) -> Checked {
+    let has_name = |list: &str| list.split(", ").any(|name| name.eq_ignore_ascii_case(&part.name));
+    let Some(&(_, number_max)) = OTHER_SCALES.iter().find(|(names, _)| has_name(names)) else {
+        return Ok(());
+    };
+    let Some(number) = part.numbers.first() else { return Ok(()) };
+
+    // A percentage is a share of the usual strength.
+    let is_share = part.has(Qualifier::Percent) && amounts::has_strengths(filter);
+    let is_small = decimal::parse(number).is_ok_and(|thousandths| thousandths <= number_max * 1000);
+    if is_share || is_small {
+        return Ok(());
+    }
+
+    let advice = format!("type {} without a number; /filters shows the scale of {filter}", part.name);
+    Err(refusal(filter, "value", "on the scale of this filter", number, advice))
+}
+
+fn check_crop(part: &Part) -> Checked {
+    match &part.numbers[..] {
+        [share] if part.has(Qualifier::Percent) => {
+            let Some(percent) = share.parse::<u32>().ok().filter(|percent| (1..100).contains(percent)) else {
+                return Ok(());
+            };
+
+            let names_what_goes = ["trim", "cut"].iter().any(|name| name.eq_ignore_ascii_case(&part.name));
+            if percent >= KEPT_PERCENT_MIN && !names_what_goes {
+                return Ok(());
+            }
+
+            let advice =
+                format!("crop {}% cuts {percent}% off, and crop:{percent}% keeps only that", 100 - percent);
+            Err(refusal("crop", "share", "clearly what is to stay", &format!("{share}%"), advice))
+        }
+
+        // ImageMagick writes the size before the corner: `800x600+100+50`.
+        [width, height, x, y] => {
+            let is_size_first = |(qualifier, word): &(Qualifier, String)| {
+                *qualifier == Qualifier::Size && !word.eq_ignore_ascii_case(&format!("{x}x{y}"))
+            };
+            if !part.qualifiers.iter().any(is_size_first) {
+                return Ok(());
+            }
+
+            let advice = format!("the corner comes first: crop:{x},{y},{width},{height}");
+            Err(refusal("crop", "size", "in its place", &format!("{width}x{height}"), advice))
+        }
+        _ => Ok(()),
+    }
+}
