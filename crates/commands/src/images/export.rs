@@ -10,6 +10,7 @@ use crate::images::export_follow::{Followed, RECOVERED_REMARK, REMOVED_REMARK, W
 use crate::images::export_shown::ExportShown;
 use crate::images::export_tree::ExportTree;
 use crate::images::export_web::{ExportWeb, WebPage};
+use crate::images::finished::JpegWish;
 use crate::images::watched_output::WatchedForOthers;
 use crate::images::writing::{ArchiveWriter, ImageToWrite, ImageWriter, images_to_write, write_images};
 use crate::prelude::*;
@@ -24,7 +25,8 @@ use crate::selection::select::{SelectFlags, StackFlags};
 /// the file's hash (DSC_0001~56ef31.jpg). --zip writes one ZIP archive instead of a folder.
 ///
 /// --shown exports the photos as the album shows them, for example for a print shop. Each photo becomes one upright,
-/// full-size file with its edit applied, under the photo's name.
+/// full-size file with its edit applied, under the photo's name. --jpeg does the same, and converts each picture that is no
+/// JPEG. --size also makes it small enough for a message. An animation gives its first frame, and videos stay as they are.
 ///
 /// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
 /// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
@@ -54,6 +56,7 @@ use crate::selection::select::{SelectFlags, StackFlags};
   calotype export --zip trip.zip --min-rating 4
   calotype export ~/best --sort rating --limit 20
   calotype export ~/prints --shown --tag print
+  calotype export ~/to-send --size 2048
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/usb/trip --taken 2024
@@ -85,7 +88,7 @@ pub struct Arguments {
 #[derive(Default, Args, Serialize, Deserialize)]
 #[command(mut_arg(AllAlbumsFlag::ID, |flag| {
     flag.help("Export each album to its own folder, with its metadata, comments and chat")
-        .conflicts_with_all(["zip", "web", "follow", "shown", "lightroom"])
+        .conflicts_with_all(["zip", "web", "follow", "shown", "jpeg", "size", "lightroom"])
 }))]
 #[serde(default)]
 pub(crate) struct ExportFlags {
@@ -93,9 +96,29 @@ pub(crate) struct ExportFlags {
     #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     shown: bool,
+    /// As --shown, and write each picture as a JPEG
+    #[arg(long, conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    jpeg: bool,
+    /// As --jpeg, with at most this many pixels on the long side
+    #[arg(long, value_name = "PIXELS", conflicts_with_all = ["web", "follow", "sidecars", "no_stacks"])]
+    #[arg(value_parser = clap::value_parser!(u32).range(16..=65_535))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    size: Option<u32>,
     #[command(flatten)]
     #[serde(rename = "tree", skip_serializing_if = "AllAlbumsFlag::is_unset")]
     all_albums: AllAlbumsFlag,
+}
+
+impl ExportFlags {
+    fn jpeg_wish(&self) -> Option<JpegWish> {
+        (self.jpeg || self.size.is_some()).then_some(JpegWish { long_side: self.size })
+    }
+
+    /// A converted photo is meant to be passed on, so it must not show what an edit leaves out.
+    fn wants_finished_files(&self) -> bool {
+        self.shown || self.jpeg_wish().is_some()
+    }
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Args, Serialize, Deserialize)]
@@ -237,8 +260,8 @@ impl TakesFlags for Export {
     ) -> Result<Reply> {
         if flags.all_albums.is_set() {
             run_boxed(ExportTree::instead_of(self)?, node, progress_sender).await
-        } else if flags.shown {
-            run_boxed(ExportShown::for_folder(self), node, progress_sender).await
+        } else if flags.wants_finished_files() {
+            run_boxed(ExportShown::for_folder(self, flags.jpeg_wish()), node, progress_sender).await
         } else {
             run_boxed(self, node, progress_sender).await
         }
@@ -280,8 +303,8 @@ impl TakesFlags for ExportZip {
     ) -> Result<Reply> {
         if flags.all_albums.is_set() {
             Err(Failure::new(Code::Usage, "an archive cannot hold all albums", "export into a folder"))
-        } else if flags.shown {
-            run_boxed(ExportShown::for_archive(self), node, progress_sender).await
+        } else if flags.wants_finished_files() {
+            run_boxed(ExportShown::for_archive(self, flags.jpeg_wish()), node, progress_sender).await
         } else {
             run_boxed(self, node, progress_sender).await
         }

@@ -1,19 +1,25 @@
 //! `export --shown`: writes one finished file for each photo, into a folder or an archive.
 
+use codec::UndecodedMedia;
+use futures_util::{StreamExt as _, stream};
 use node::blobs::discard_if_damaged;
 
 use super::cut_warning::CutWarning;
 use super::export::{Export, ExportLayout, ExportReport, ExportZip, nothing_to_pack};
 use super::files::write_failure;
-use super::finished::{FileRecipient, FinishedFile, Finishing};
+use super::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, finished_images};
 use super::writing::{ArchiveWriter, ImageToWrite, WriteOutcome, write_images};
 use crate::common::transfers;
 use crate::outsiders::cuts::Edits;
+use crate::outsiders::left_out::undecoded_kind;
 use crate::prelude::*;
 use crate::progress::report_progress;
 use crate::selection::select::SelectFlags;
+
+/// How many pictures are made at the same time. The decoder bounds their memory.
+const PICTURES_AT_ONCE: usize = 4;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[doc(hidden)]
@@ -23,6 +29,8 @@ pub struct ExportShown {
     is_archive: bool,
     select: SelectFlags,
     by_date: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    jpeg: Option<JpegWish>,
 }
 
 struct Listing {
@@ -59,15 +67,22 @@ impl Command for ExportShown {
 }
 
 impl ExportShown {
-    pub(super) fn for_folder(export: Export) -> Self {
+    pub(super) fn for_folder(export: Export, jpeg: Option<JpegWish>) -> Self {
         let Export { album, dir, select, layout } = export;
         let select = SelectFlags { stacks: true, ..select };
-        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date }
+        ExportShown { album, path: dir, is_archive: false, select, by_date: layout.by_date, jpeg }
     }
 
-    pub(super) fn for_archive(export: ExportZip) -> Self {
+    pub(super) fn for_archive(export: ExportZip, jpeg: Option<JpegWish>) -> Self {
         let ExportZip { album, zip, select, layout } = export;
-        ExportShown { is_archive: true, ..Self::for_folder(Export { album, dir: zip, select, layout }) }
+        ExportShown { is_archive: true, ..Self::for_folder(Export { album, dir: zip, select, layout }, jpeg) }
+    }
+
+    /// Whoever has asked for small JPEGs must not get another picture unnoticed. A film is no picture.
+    fn may_go_as_stored(&self, album: &Album, file: &BlobHash) -> bool {
+        let Some((wish, view)) = self.jpeg.zip(album.images_of_blob(file).pop()) else { return true };
+
+        wish.is_met_by(&view.image) || undecoded_kind(&view).is_some_and(UndecodedMedia::is_film)
     }
 
     fn list(&self, node: &Snapshot) -> Result<Listing> {
@@ -103,7 +118,15 @@ impl ExportShown {
             pictures.push(picture);
         }
 
-        let mut images = finished_images(album, &stacks, &pictures);
+        let mut images = finished_images(album, &stacks, &pictures, self.jpeg);
+        let as_stored = |(image, finishing): &mut (ImageToWrite, Option<Finishing>)| {
+            finishing.is_none() && !self.may_go_as_stored(album, &image.hash)
+        };
+        for (image, _) in images.extract_if(.., as_stored) {
+            let why = "calotype cannot make a JPEG of this type of file";
+            refused.push((image.shown_name, Failure::new(Code::NotAnImage, why, "/save writes it as it is")));
+        }
+
         for (image, _) in &mut images {
             image.lay_out(node, album, ExportLayout { by_date: self.by_date, ..ExportLayout::default() });
         }
@@ -117,7 +140,7 @@ impl ExportShown {
     }
 }
 
-/// Writes the files that have to be made, one at a time, and then copies the others.
+/// Writes the files that have to be made, and then copies the others.
 async fn write(
     node: &Handle,
     mut writer: impl FinishedWriter,
@@ -126,20 +149,24 @@ async fn write(
 ) -> Result<Reply> {
     let Listing { mut report, images, mut refused, warning } = listing;
     let total = images.len() as u64;
+
     let mut as_stored = Vec::new();
-
+    let mut to_make = Vec::new();
     for (image, finishing) in images {
-        let Some(finishing) = finishing else {
-            as_stored.push(image);
-            continue;
-        };
-        if report_progress(progress_sender, "exporting", report.written + report.already, total, "images")
-            .is_break()
-        {
-            break;
+        match finishing {
+            Some(finishing) => to_make.push((image, finishing)),
+            None => as_stored.push(image),
         }
+    }
 
-        let file = match Box::pin(make(node, &image, finishing, progress_sender)).await {
+    let mut made = make_all(node.clone(), to_make, progress_sender.clone());
+    loop {
+        // If the user stops the command, the files that are under way are still written.
+        let _ =
+            report_progress(progress_sender, "exporting", report.written + report.already, total, "images");
+        let Some((image, outcome)) = made.next().await else { break };
+
+        let file = match outcome {
             Ok(file) => file,
             Err(failure) if failure.code == Code::NotFound => {
                 report.missing.push(image.shown_name);
@@ -164,6 +191,23 @@ async fn write(
 
     let result = write_images(node, progress_sender, as_stored, move || Ok(writer), report).await;
     warning.add_to(with_refused(result, &refused))
+}
+
+/// Makes several files at the same time, and gives them in their order. It begins no further one once the user has stopped.
+fn make_all(
+    node: Handle,
+    images: Vec<(ImageToWrite, Finishing)>,
+    progress_sender: ProgressSender,
+) -> stream::BoxStream<'static, (ImageToWrite, Result<FinishedFile>)> {
+    let begin = move |(image, finishing): (ImageToWrite, Finishing)| {
+        let (node, progress_sender) = (node.clone(), progress_sender.clone());
+
+        (!progress_sender.is_closed()).then_some(async move {
+            let outcome = Box::pin(make(&node, &image, finishing, &progress_sender)).await;
+            (image, outcome)
+        })
+    };
+    stream::iter(images.into_iter().map_while(begin)).buffered(PICTURES_AT_ONCE).boxed()
 }
 
 async fn make(

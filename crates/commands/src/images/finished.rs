@@ -3,16 +3,17 @@
 //! edited nor turned is not finished: it stays byte for byte.
 //!
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
-//! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG.
+//! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
+//! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large.
 
 use codec::Media;
-use crdt::fact::Image;
+use crdt::fact::{Image, Shape};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::turned_jpeg;
 use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
-use super::turning::turned;
+use super::turning::{shrunk, turned};
 use crate::common::transfers;
 use crate::prelude::*;
 
@@ -36,6 +37,23 @@ pub struct Finishing {
     /// Whether the original may state a place that its edit lacks.
     #[serde(skip)]
     loses_place: bool,
+    /// Present if the picture has to be written anew to fulfil this wish.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    conversion: Option<JpegWish>,
+}
+
+/// The wish that all pictures go out as JPEGs.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(crate) struct JpegWish {
+    /// The most pixels that the long side may have. A smaller picture is not enlarged.
+    pub long_side: Option<u32>,
+}
+
+impl JpegWish {
+    pub(crate) fn is_met_by(self, picture: &Image) -> bool {
+        let fits = |shape: &Shape| self.long_side.is_none_or(|side| shape.width.max(shape.height) <= side);
+        media_of(picture) == Some(Media::Jpeg) && picture.shape.as_ref().is_some_and(fits)
+    }
 }
 
 /// Who gets a finished file.
@@ -70,9 +88,16 @@ fn media_after_turn(stored: Media) -> Option<Media> {
 impl Finishing {
     /// For a picture in the stack of `photo`. It gets the date and the place of `named`, which is one of the two. `None` if the stored
     /// file is finished, or nothing can be done with it, as with a film.
-    pub(crate) fn of(album: &Album, picture: &Image, photo: &Image, named: &Image) -> Option<Self> {
+    pub(crate) fn of(
+        album: &Album,
+        picture: &Image,
+        photo: &Image,
+        named: &Image,
+        wish: Option<JpegWish>,
+    ) -> Option<Self> {
         let turn = album.turn(&picture.hash);
-        if turn == 0 && picture.version.is_none() {
+        let conversion = wish.filter(|wish| !wish.is_met_by(picture));
+        if turn == 0 && picture.version.is_none() && conversion.is_none() {
             return None;
         }
 
@@ -84,7 +109,7 @@ impl Finishing {
             .version
             .as_ref()
             .is_some_and(|version| versions::clip::is_clip_engine(&version.pixel_engine));
-        if is_clip && taken.is_none() && place.is_none() {
+        if is_clip && taken.is_none() && place.is_none() && conversion.is_none() {
             return None;
         }
 
@@ -96,6 +121,7 @@ impl Finishing {
 
         let stored = media_of(picture)?;
         let media = match stored {
+            _ if conversion.is_some() => Media::Jpeg,
             Media::Webp if !is_clip && media_of(photo) != Some(Media::Webp) => Media::Png,
             _ => media_after_turn(stored)?,
         };
@@ -110,6 +136,7 @@ impl Finishing {
             taken,
             place,
             loses_place,
+            conversion,
         })
     }
 
@@ -142,6 +169,7 @@ impl Finishing {
             taken: None,
             place: None,
             loses_place: false,
+            conversion: None,
         })
     }
 
@@ -196,7 +224,9 @@ impl Finishing {
             bytes = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(bytes);
         }
 
-        if self.turn != 0 || self.changes_format {
+        if self.conversion.is_some() {
+            bytes = self.write_anew(decoder, &bytes).await?;
+        } else if self.turn != 0 || self.changes_format {
             if let Some(jpeg) = turned_jpeg(&bytes, self.turn) {
                 bytes = jpeg;
             } else if !is_clip(decoder, &bytes).await? {
@@ -221,11 +251,13 @@ impl Finishing {
     async fn write_anew(&self, decoder: &Decoder, bytes: &[u8]) -> Result<Vec<u8>> {
         let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
         let (media, turn) = (self.media(), self.turn);
+        let long_side = self.conversion.and_then(|wish| wish.long_side);
 
         blocking(move || {
             // The whole of it moves here, with the memory that is reserved for it.
             let picture = picture;
-            let raster = turned(&picture.decoded.raster, turn)?;
+            let small = shrunk(&picture.decoded.raster, long_side)?;
+            let raster = turned(&small, turn)?;
             let encoded = codec::encode_file(media, &raster, &picture.decoded.metadata.without_face_boxes());
             encoded.map(|file| file.bytes).map_err(|error| error.failure())
         })

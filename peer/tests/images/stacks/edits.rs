@@ -118,6 +118,36 @@ fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
 }
 
 #[test]
+fn an_export_as_small_jpegs_keeps_crops_and_adds_nothing_to_the_album() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    run(&home, "filter a.bmp resize:400x400+crop:0,0,200,100 --show --as crop.webp");
+    let images_before = run(&home, "get-images")["images"].clone();
+
+    let size_of = |path: &str| {
+        let probe =
+            codec::probe(&std::fs::read(world.path(path)).unwrap(), &codec::Limits::default()).unwrap();
+        assert_eq!(probe.media, codec::Media::Jpeg, "{path}");
+        (probe.width, probe.height)
+    };
+
+    run(&home, "export whole --jpeg");
+    assert_eq!(files(&world, "whole"), ["a.jpg", "b.jpg"]);
+    assert_eq!(size_of("whole/a.jpg"), (200, 100));
+
+    run(&home, "export small --size 50");
+    assert_eq!(size_of("small/a.jpg"), (50, 25));
+    assert_eq!(size_of("small/b.jpg"), size_of("whole/b.jpg"), "a small picture is not enlarged");
+    assert_eq!(run(&home, "export small --size 50")["already"], 2);
+    assert_eq!(run(&home, "get-images")["images"], images_before);
+
+    run(&home, "remove-image crop.webp");
+    refuses(&home, "export other --size 50", "not written: a.bmp");
+    refuses(&home, "export other --size 50 --follow", "cannot be used with");
+}
+
+#[test]
 fn written_files_that_may_show_what_an_edit_leaves_out_are_named() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));

@@ -37,7 +37,7 @@ impl Command for ListFinished {
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures))
+            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, None))
         };
 
         let mut finishings = BTreeMap::new();
