@@ -172,7 +172,7 @@ impl RecoveredAccount {
         let out = format!("this machine belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
         let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(keys.distinct_photos)));
-        let next = "/list shows your albums; /revokeDevice shuts a lost machine out";
+        let next = "/list shows your albums";
         let mut page = Page { notes: notes.unwrap_or_default(), ..page_with_next(out, next) };
 
         if !keys.recovered_people.is_empty() {
@@ -185,6 +185,8 @@ impl RecoveredAccount {
         }
         page.notes.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| line + "\n"));
         page.notes += SETTINGS_NOTE;
+        page.notes +=
+            "a stolen computer gets your new photos until /revokeDevice shuts it out; /devices lists it\n";
         page.notes.extend(keys.links_warning().map(|warning| format!("warning: {warning}\n")));
         page
     }

@@ -28,7 +28,7 @@ pub(crate) fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<Publ
         [] => Err(Failure::new(
             Code::NotFound,
             format!("you have no other device {label_or_digits:?}"),
-            "/devices lists them",
+            "/devices lists them, and a backup's computer once `calotype restore-backup` has merged it",
         )),
         _ => {
             let keys: Vec<String> = devices.iter().map(|device| device.hex()[..8].to_owned()).collect();

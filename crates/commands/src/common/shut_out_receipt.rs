@@ -18,9 +18,9 @@ pub(crate) struct ShutOutReceipt {
     pub(crate) who: String,
     /// The album of a removal; `null` for a revocation, which holds in all.
     pub(crate) album: Option<String>,
-    /// How many of the members' computers are known here, this one included.
+    /// How many of the members' computers are known here, this one included. A member of whom none is known counts as one.
     pub(crate) computers: u64,
-    /// Those of them that are not known to have heard, each by its user and its name.
+    /// Those of them that are not known to have heard, each by its user and, if it is known, its name.
     pub(crate) not_heard: Vec<String>,
 }
 
@@ -50,6 +50,7 @@ impl ShutOutReceipt {
             Some(format!("{} ({computer})", node.name_of(&known.certificate.user())))
         };
         let mut not_heard: Vec<String> = progress.unheard.iter().filter_map(name_of).collect();
+        not_heard.extend(progress.unseen_members.iter().map(|user| node.name_of(user)));
         not_heard.sort();
 
         Some(ShutOutReceipt {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{AlbumId, PublicKey};
+use crdt::id::{AlbumId, PublicKey, UserId};
 use engine::Standing;
 use serde::{Deserialize, Serialize};
 use store::Db;
@@ -36,6 +36,8 @@ pub struct Progress {
     /// This computer included.
     pub heard_count: usize,
     pub unheard: Vec<PublicKey>,
+    /// The members of whom no computer is known here, so that none can be known to have heard.
+    pub unseen_members: Vec<UserId>,
 }
 
 pub(super) fn load(db: &Db) -> Result<BTreeMap<Subject, Receipt>, store::ReadError> {
@@ -60,25 +62,39 @@ impl Subject {
 }
 
 impl Snapshot {
-    /// The other computers that could still send something to the subject.
-    fn computers_to_hear(&self, subject: Subject) -> impl Iterator<Item = PublicKey> {
-        let is_concerned = move |album: &&Album| match subject {
+    /// The members who could still send something to the subject.
+    fn members_to_hear(&self, subject: Subject) -> BTreeSet<UserId> {
+        let is_concerned = |album: &&Album| match subject {
             Subject::Device(user, _) => album.role_of(&user) > Role::None,
             Subject::Member(id, _) => album.id() == id,
         };
-        let albums: Vec<&Album> = self.engine.albums().filter(is_concerned).collect();
 
+        let mut members = BTreeSet::new();
+        for album in self.engine.albums().filter(is_concerned) {
+            members.extend(album.roles().into_keys().filter(|user| !self.is_paused(album.id(), *user)));
+        }
+        members
+    }
+
+    /// The other computers of those members and of this user.
+    fn computers_to_hear(&self, members: &BTreeSet<UserId>) -> impl Iterator<Item = PublicKey> {
         let known = self.known_devices.values().map(|known| &known.certificate);
         let of_members = known.filter(move |certificate| {
             let user = certificate.user();
-            let is_member =
-                |album: &&Album| album.role_of(&user) > Role::None && !self.is_paused(album.id(), user);
 
-            (Some(user) == self.user() || albums.iter().any(is_member))
+            (Some(user) == self.user() || members.contains(&user))
                 && Some(certificate.device) != self.device()
                 && !self.is_device_revoked(&user, &certificate.device)
         });
         of_members.map(|certificate| certificate.device)
+    }
+
+    /// A recovered computer knows no computer of a member who has never written to an album.
+    fn unseen_among(&self, mut members: BTreeSet<UserId>) -> Vec<UserId> {
+        for known in self.known_devices.values() {
+            members.remove(&known.certificate.user());
+        }
+        members.into_iter().filter(|user| Some(*user) != self.user()).collect()
     }
 
     /// The devices whose copies of an album are known to shut the subject out.
@@ -107,9 +123,11 @@ impl Snapshot {
         let progress_of = |(subject, receipt): (&Subject, &Receipt)| {
             let with_op = self.devices_with_op(*subject);
             let has_heard = |device: &PublicKey| receipt.heard.contains(device) || with_op.contains(device);
-            let (heard, unheard): (Vec<_>, Vec<_>) = self.computers_to_hear(*subject).partition(has_heard);
+            let members = self.members_to_hear(*subject);
+            let (heard, unheard): (Vec<_>, Vec<_>) = self.computers_to_hear(&members).partition(has_heard);
 
-            Progress { subject: *subject, heard_count: heard.len() + 1, unheard }
+            let unseen_members = self.unseen_among(members);
+            Progress { subject: *subject, heard_count: heard.len() + 1, unheard, unseen_members }
         };
         current.map(progress_of).collect()
     }
