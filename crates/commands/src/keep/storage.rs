@@ -255,12 +255,20 @@ impl Storage {
                 keep::change_limits(node, move |it| it.copies = copies).await?
             }
             Some(StorageChange::Keep(kept)) => {
+                let mut ids = BTreeSet::<AlbumId>::new();
                 if self.album.as_deref() == Some(ALL_ALBUMS) {
                     keep::later_albums::choose(node, kept == Kept::Previews).await?;
+
+                    // After a recovery, albums are here before their history is. They are neither later albums nor in any scope.
+                    let find_awaited = |node: &Snapshot| {
+                        let awaited = node.engine.albums().filter(|album| !album.has_genesis());
+                        awaited.map(Album::id).collect::<Vec<_>>()
+                    };
+                    ids.extend(node.read_snapshot(find_awaited).await?);
                 }
 
                 let meant = Meant::by(node, self.album).await?;
-                let ids: BTreeSet<AlbumId> = meant.scope.albums().iter().copied().collect();
+                ids.extend(meant.scope.albums().iter().copied());
                 let change = move |policy: &mut engine::Policy| {
                     policy.freed.retain(|(album, _)| !ids.contains(album));
                     match kept {
