@@ -67,7 +67,8 @@ fn covers_household(task: &DoorTask) -> bool {
     };
 
     match request {
-        Request::Backup(_) | Request::AddLibrary(_) | Request::RevokeDevice(_) => true,
+        Request::Backup(_) | Request::MergeBackup(_) => true,
+        Request::AddLibrary(_) | Request::RevokeDevice(_) => true,
         Request::Status | Request::Doctor => true,
         Request::RemoveVault(remove) => remove.all_albums,
         _ => false,

@@ -251,8 +251,13 @@ impl Share {
         let logins = answer.headers.get_all("www-authenticate");
         let offers =
             |kind| logins.iter().any(|login| login.to_str().is_ok_and(|it| it.to_lowercase().contains(kind)));
+
+        // MinIO leaves the header out if it does not know the method.
+        let is_of_s3 = answer.headers.contains_key("x-amz-request-id")
+            || xml::text_of(&answer.body, "Error", "Resource").is_some();
+
         let (code, hint) = match answer.status.as_u16() {
-            400..=499 if answer.headers.contains_key("x-amz-request-id") => {
+            400..=499 if is_of_s3 => {
                 let origin = self.server.origin();
                 let hint = format!(
                     "this is an S3 server: write the address as s3://BUCKET/FOLDER?endpoint={origin}"

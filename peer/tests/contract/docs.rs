@@ -162,7 +162,7 @@ fn the_flags_of_the_documents_are_those_of_the_program() {
     // Those of cargo, tar, rsync, systemctl and docker.
     let foreign = [
         "--release", "--workspace", "--locked", "--path", "--git", "--strip-components", "--now", "--scale",
-        "--network", "--restart", "--target", "--delete-after", "--all-targets", "--health-cmd",
+        "--network", "--restart", "--target", "--delete-after", "--all-targets", "--health-cmd", "--profile",
     ];
     for page in user_pages().iter().filter(|page| !LAB_PAGES.contains(&page.as_str())) {
         let unknown: Vec<_> = flags_in(&read(page))

@@ -95,6 +95,22 @@ fn after_a_theft_the_backup_brings_every_album_and_the_thief_gets_nothing() {
 }
 
 #[test]
+fn a_receipt_names_a_member_of_whom_no_computer_is_known() {
+    let world = World::new();
+    let alice = begin(&world);
+    world.home("carol").ok(&["register", "carol", "--password-file", "pw"]);
+    alice.ok(&["add-user", "carol"]);
+    add_vault(&world, &alice);
+
+    let desk = world.home("desk");
+    desk.ok(&[&RECOVER[..], &["--vault", "shelf"]].concat());
+    let receipt = desk.json(&REVOKE)["shut_out"].take();
+
+    assert_eq!(receipt["computers"], 2, "{receipt}");
+    assert!(receipt["not_heard"][0].as_str().unwrap().starts_with("carol"), "{receipt}");
+}
+
+#[test]
 fn photos_and_removals_that_the_revocation_has_not_seen_are_written_again() {
     let world = World::new();
     let alice = begin(&world);
@@ -265,7 +281,9 @@ fn status_names_the_vault_of_a_revoked_computer() {
 
     let peers = [alice.up(&[]), laptop.up(&[])];
     wait_for("the laptop to hear of the vault", || {
-        (laptop.json(&["status"])["safety"]["in_vault"] == 1).then_some(())
+        let status = laptop.json(&["status"]);
+        let has_photo = status["safety"]["photos"] == 1;
+        (has_photo && status["further_copies"]["places"][0]["kind"] == "vault").then_some(())
     });
     peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
     laptop.ok(&REVOKE);

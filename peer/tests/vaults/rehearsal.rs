@@ -85,16 +85,21 @@ fn a_rehearsal_reads_everything_and_changes_nothing() {
 fn a_damaged_photo_is_a_problem_until_it_is_repaired() {
     let world = World::new();
     let alice = alice_with_vault(&world);
+    let safety =
+        || serde_json::from_str::<Value>(&alice.run(&["status", "--json"], "").out).unwrap()["safety"].take();
+    let sound_safety = safety();
     flip_a_bit(&largest_file(&world.path("vault")));
 
     let run = alice.run(&["rehearse"], "");
     assert!(run.code == EXIT_PARTIAL && run.err.contains("a restore would lack 1 photo"), "{run:?}");
     assert_eq!(last_rehearsal(&alice)["photos_read"], 2);
     assert!(has_problem(&alice));
+    assert_ne!(safety(), sound_safety, "the damaged photo is in no vault");
 
     alice.ok(&["vaults", "--all-albums", "--check"]);
     alice.ok(&["rehearse"]);
     assert!(!has_problem(&alice));
+    assert_eq!(safety(), sound_safety);
 }
 
 #[test]

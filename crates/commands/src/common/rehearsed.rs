@@ -57,6 +57,11 @@ impl RehearsedCopy {
 
     /// `vault attic`
     pub(crate) fn title(&self) -> String {
+        // A recovery calls its vault `vault`.
+        if self.name == self.kind {
+            return shorten(&self.kind, USER_NAME_COLUMNS);
+        }
+
         format!("{} {}", shorten(&self.kind, USER_NAME_COLUMNS), shorten(&self.name, REASON_COLUMNS))
     }
 

@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{BlobHash, PublicKey, UserId};
+use crdt::id::{BlobHash, PublicKey, UserId, VaultId};
 use engine::Copies;
 use vault::Survey;
 
@@ -39,6 +39,7 @@ pub use verdict::{Contact, HomePlace, Level, Location, Place, SILENT_DAYS, Vault
 
 use crate::computers;
 use crate::run::{Snapshot, clock_ms};
+use crate::vaults::LostFiles;
 
 /// The places of one album's files, at one moment. Make it once for an album; asking it about a file allocates nothing.
 pub struct Custody<'a> {
@@ -49,6 +50,8 @@ pub struct Custody<'a> {
     homes: Vec<(u128, HomePlace)>,
     /// Each with the list of what it has.
     vaults: Vec<(Arc<Survey>, VaultPlace)>,
+    /// What those lists have, although the last rehearsal could not read it.
+    lost_in_rehearsals: Vec<(VaultId, LostFiles)>,
 }
 
 impl<'a> Custody<'a> {
@@ -61,7 +64,11 @@ impl<'a> Custody<'a> {
         archives::cut_off_those_elsewhere(node, album, &mut homes);
         let vaults = vault_places(node, album, is_removed, now);
 
-        Custody { node, album, copies, homes, vaults }
+        let used_vaults = node.handle.vaults.of(album.id());
+        let lost_in_rehearsals =
+            used_vaults.iter().map(|vault| (vault.id, vault.lost_in_rehearsal())).collect();
+
+        Custody { node, album, copies, homes, vaults, lost_in_rehearsals }
     }
 
     /// All places that have said that they have a file, also those that do not count.
@@ -83,7 +90,12 @@ impl<'a> Custody<'a> {
 
     /// The vaults among them.
     pub fn vaults_with(&self, file: &BlobHash) -> impl Iterator<Item = VaultPlace> {
-        self.vaults.iter().filter(move |(survey, _)| survey.holds(*file)).map(|(_, vault)| *vault)
+        let is_lost_in = move |vault: &VaultPlace| {
+            self.lost_in_rehearsals.iter().any(|(id, lost)| *id == vault.id && lost.contains(file))
+        };
+
+        let listing = self.vaults.iter().filter(move |(survey, _)| survey.holds(*file));
+        listing.map(|(_, vault)| *vault).filter(move |vault| !is_lost_in(vault))
     }
 
     pub fn verdict(&self, file: &BlobHash) -> Verdict {

@@ -125,13 +125,13 @@ impl Plan {
         absent.flat_map(|pack| &pack.pieces).map(|piece| piece.blob).collect()
     }
 
-    /// Counts the photos, and names those that the vault should have given.
+    /// Counts the photos, and names those that the vault should have given. Also returns the files of those.
     pub fn judge(
         &self,
         read: &ReadPacks,
         expected: &Expected,
         on_their_way: &BTreeSet<BlobHash>,
-    ) -> Rehearsal {
+    ) -> (Rehearsal, BTreeSet<BlobHash>) {
         let Restored { album, survey, .. } = &self.restored;
 
         // An entry without a shape was added without a file.
@@ -153,6 +153,7 @@ impl Plan {
         };
 
         let mut lost_names = Vec::new();
+        let mut lost_files = BTreeSet::new();
         let mut lost_others = 0;
         for file in &self.files {
             let name = names.get(&file.blob);
@@ -166,6 +167,7 @@ impl Plan {
                 || expected.survey.holds(file.blob)
                 || (name.is_some() && survey.has_lost(file.blob));
             let is_lost = was_stored && !on_their_way.contains(&file.blob);
+            lost_files.extend(is_lost.then_some(file.blob));
             match name {
                 Some(name) if is_lost => lost_names.push(name.clone()),
                 Some(_) => result.photos_not_stored += 1,
@@ -181,6 +183,6 @@ impl Plan {
             let count = human::count(lost_others, "file", "files");
             result.fault = Some(format!("{count} of the previews or the trash"));
         }
-        result
+        (result, lost_files)
     }
 }

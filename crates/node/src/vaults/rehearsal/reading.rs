@@ -14,9 +14,9 @@ use messages::{Code, Failure, Progress};
 use remote::{Address, Store};
 use vault::{Catalog, Listing, Name, Pack, Piece, Salvage};
 
-use super::LastRehearsal;
 use super::history::{Expected, OpenedLog, Restored};
 use super::photos::{Plan, ReadPacks, Share};
+use super::{LastRehearsal, LostFiles};
 use crate::ProgressSender;
 use crate::common::blocking;
 use crate::run::{Handle, clock_ms};
@@ -137,7 +137,8 @@ impl<'a> Reader<'a> {
                 if is_folder { plan.files_on_their_way(own_device, clock_ms()) } else { BTreeSet::new() };
             plan.judge(&read, &expected, &on_their_way)
         };
-        let mut result = blocking(judge).await;
+        let (mut result, lost_files) = blocking(judge).await;
+        let lost_files = if has_lost_history { LostFiles::Any } else { LostFiles::of(lost_files) };
         result.at = clock_ms();
         result.bytes_read = self.bytes_read;
         if has_lost_history {
@@ -146,7 +147,7 @@ impl<'a> Reader<'a> {
 
         let bad_packs = self.read_packs.iter().filter(|(_, lost)| !lost.is_empty());
         let bad_packs = bad_packs.map(|(name, _)| *name).take(BAD_PACKS_MAX).collect();
-        Ok(LastRehearsal { result, last_pack, bad_packs, ..LastRehearsal::default() })
+        Ok(LastRehearsal { result, last_pack, bad_packs, lost_files, ..LastRehearsal::default() })
     }
 
     async fn read_log(&mut self, listing: &Listing, device: &KeyPair) -> Result<OpenedLog> {
