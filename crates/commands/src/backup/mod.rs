@@ -2,12 +2,11 @@
 //! `node::backup` does the work.
 
 pub(crate) mod first_start;
-mod merge;
+pub(crate) mod merge;
 mod moving_out;
 pub(crate) mod restore;
 mod revoked_work;
 
-pub use merge::MergeBackup;
 pub use node::backup::{BackupReport, LackingImage, RestoreReport};
 pub use restore::RestoreBackup;
 

@@ -67,6 +67,7 @@ use crate::albums::{
 };
 use crate::api::*;
 use crate::arguments::context::Context;
+use crate::backup::merge;
 use crate::cli::names::Spelling;
 use crate::cli::properties::properties_of;
 use crate::cli::watch;
@@ -327,7 +328,8 @@ commands! {
     apply: answers Applied(ApplyReport);
     household: asks ClearHome asks TakeOverHome answers TakenOver(TakenOver) answers HomeContents(HomeContents) answers Household(HouseholdList) answers PersonsCode(PersonsCode) answers PersonRemoved(RemovedPerson);
     fsck: says CheckHome answers Checked(HomeReport);
-    backup: asks Backup asks MergeBackup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
+    backup: asks Backup answers BackedUp(BackupReport) answers RestoredBackup(RestoreReport);
+    merge: asks MergeBackup;
 }
 
 // A command may fail after it did a part of its work: it added 8 of 10 files. Its failure then carries the reply about that part.
