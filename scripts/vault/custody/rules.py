@@ -130,7 +130,7 @@ def check_safety(world: World, home: Home, shown: dict[Photo, bool], safety: dic
     reasons = {photo: why_unsafe(world, home, photo, is_member) for photo, is_member in shown.items()}
 
     # For `status`, a backup or a tree is a second copy. It cannot know of damage there.
-    in_archives = world.in_archives().union(*(folders.damaged_in_tree for folders in world.folders))
+    in_archives = world.in_archives().union(*(folders.damaged_in_tree | folders.damaged_in_backup for folders in world.folders))
     unsafe = {photo for photo, reason in reasons.items() if reason} - in_archives
     if len(unsafe) > warned_count:
         # A removal may have arrived between the listing and `status`.

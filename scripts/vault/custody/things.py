@@ -80,6 +80,8 @@ class Folders:
     own_photos: list["Photo"] = field(default_factory=list)
     # The photos whose file in the tree was damaged by a mishap.
     damaged_in_tree: set["Photo"] = field(default_factory=set)
+    # The same for the backup, until it is read again.
+    damaged_in_backup: set["Photo"] = field(default_factory=set)
     is_backup_damaged: bool = False
     # The last backup of a household has failed, so a person's part may be missing.
     is_backup_partial: bool = False

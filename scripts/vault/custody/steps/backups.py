@@ -52,6 +52,7 @@ def back_up_computer(world: World, computer: Computer) -> None:
     # Only with this flag does a backup read again what it has written.
     reply = world.do(home, "backup", folder, *(["--verify"] if computer.folders.is_backup_damaged else []))
     computer.folders.is_backup_damaged = False
+    computer.folders.damaged_in_backup.clear()
     computer.folders.is_backup_partial = False
 
     links = [link for link in world.links if link.home is home]

@@ -155,6 +155,7 @@ def rot_in_archive(world: World) -> None:
         if path.is_relative_to(folders.tree):
             folders.damaged_in_tree.add(photo)
         else:
+            folders.damaged_in_backup.add(photo)
             folders.is_backup_damaged = True
 
 
