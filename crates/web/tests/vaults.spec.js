@@ -1,6 +1,9 @@
 // Vaults, and invitations by link.
-import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { createServer as createSecureServer } from "node:https";
 import { join } from "node:path";
 
 import { Album } from "./harness/albums.js";
@@ -37,6 +40,39 @@ async function register(home) {
   await home.start();
   return words;
 }
+
+test("a server with an unknown certificate gets the password only after the user has confirmed it", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+  consoleErrors.allow(/status of \d+ .*api\/command/);
+  const folder = newFolder();
+  execFileSync("openssl", "req -x509 -newkey rsa:2048 -nodes -subj /CN=nas -keyout key -out cert".split(" "), { cwd: folder, stdio: "ignore" });
+  const [key, cert] = ["key", "cert"].map((name) => readFileSync(join(folder, name)));
+
+  let login;
+  const server = createSecureServer({ key, cert }, (request, answer) => {
+    login = request.headers.authorization;
+    answer.writeHead(401).end();
+  });
+  await new Promise((listens) => server.unref().listen(0, "127.0.0.1", listens));
+
+  const album = await newAlbum({ photos: 1 });
+  await open(alice, `#/album/${album.id}/storage`);
+  await press(page, "Add a vault");
+  await page.getByLabel("Kind of storage").selectOption("webdav");
+  await page.getByLabel("WebDAV address").fill(`https://127.0.0.1:${server.address().port}/album`);
+  await page.getByRole("dialog").getByLabel("User").fill("family");
+  await page.getByRole("dialog").getByLabel("Password").fill("a guess");
+  await press(page, "Add the vault");
+
+  const question = page.getByRole("dialog").filter({ hasText: "Trust this certificate?" });
+  await expect(question).toContainText(new X509Certificate(cert).fingerprint256.replaceAll(":", " "));
+  await shot(page, "vault-certificate");
+  expect(login).toBeUndefined();
+
+  await press(question, "Trust it for this vault");
+  await expect(page.getByRole("alert")).toContainText("Check the user and the password");
+  expect(login).toBe(`Basic ${btoa("family:a guess")}`);
+  server.close();
+});
 
 test("a vault is added, missed, checked and removed", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   consoleErrors.allow(/status of \d+ .*api\/command/);
