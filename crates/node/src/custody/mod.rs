@@ -15,6 +15,7 @@ mod archives;
 pub mod further;
 mod housemates;
 mod lost;
+mod lost_files;
 mod sources;
 mod verdict;
 
@@ -34,12 +35,12 @@ pub use archives::{Archives, not_taken_over};
 pub(crate) use housemates::Housemates;
 pub use housemates::is_housemate;
 pub use lost::Losses;
+pub(crate) use lost_files::LostFiles;
 pub use sources::{is_holder_near, is_in_any_vault, is_starting};
 pub use verdict::{Contact, HomePlace, Level, Location, Place, SILENT_DAYS, VaultPlace, Verdict, judge};
 
 use crate::computers;
 use crate::run::{Snapshot, clock_ms};
-use crate::vaults::LostFiles;
 
 /// The places of one album's files, at one moment. Make it once for an album; asking it about a file allocates nothing.
 pub struct Custody<'a> {

@@ -62,7 +62,6 @@ pub use opening::Site;
 pub(crate) use own_albums::keep_searching;
 #[doc(hidden)]
 pub use own_albums::{Effort, search_for_own_albums};
-pub(crate) use rehearsal::LostFiles;
 #[doc(hidden)]
 pub use rehearsal::{Rehearsal, rehearse_in_folder};
 pub use searching::Search;

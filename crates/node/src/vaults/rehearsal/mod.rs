@@ -12,7 +12,7 @@ mod reading;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crdt::id::{AlbumId, BlobHash};
+use crdt::id::AlbumId;
 use messages::{Code, Failure};
 use remote::{Address, Credentials};
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,7 @@ pub(super) use monthly::keep_rehearsing;
 
 use super::{Place, Result, Search, Vault, remember};
 use crate::ProgressSender;
+use crate::custody::LostFiles;
 use crate::run::Handle;
 use photos::Share;
 use reading::Reader;
@@ -60,36 +61,6 @@ pub(super) struct LastRehearsal {
     /// Some of the packs that were bad. The next rehearsal reads them again, so that another share cannot hide the fault.
     bad_packs: BTreeSet<Name>,
     lost_files: LostFiles,
-}
-
-/// The files that a vault should have given to a rehearsal, and did not. The vault does not count as a copy of them.
-#[derive(Clone, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum LostFiles {
-    These(BTreeSet<BlobHash>),
-    /// The history is damaged, or there are too many to remember.
-    Any,
-}
-
-impl LostFiles {
-    const REMEMBERED_MAX: usize = 256;
-
-    fn of(files: BTreeSet<BlobHash>) -> Self {
-        if files.len() > Self::REMEMBERED_MAX { LostFiles::Any } else { LostFiles::These(files) }
-    }
-
-    pub(crate) fn contains(&self, file: &BlobHash) -> bool {
-        match self {
-            LostFiles::These(files) => files.contains(file),
-            LostFiles::Any => true,
-        }
-    }
-}
-
-impl Default for LostFiles {
-    fn default() -> Self {
-        LostFiles::These(BTreeSet::new())
-    }
 }
 
 impl Vault {
