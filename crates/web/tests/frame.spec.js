@@ -33,7 +33,7 @@ test("the page says that the node is gone, keeps what was typed, and goes on whe
   const message = page.getByRole("textbox", { name: "Message" });
   await message.fill("Anybody there?");
   await alice.stop("SIGKILL");
-  const banner = page.getByText("This page goes on by itself");
+  const banner = page.getByText("This page goes on automatically");
   await expect(banner).toBeVisible();
   await message.press("Enter");
   await expect(page.getByText("Try again when it is back")).toBeVisible();

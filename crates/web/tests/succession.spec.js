@@ -102,7 +102,7 @@ test("albums are handed over, continued and followed, and open pages go on in th
   await page.goto(`${page.url()}/trash`);
   await page.getByRole("button", { name: "Empty the trash" }).click();
   await expect(page.getByRole("dialog")).toContainText("The vault attic keeps its copies");
-  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("main").getByText("The vault attic keeps its copies")).toBeVisible();
 });
 

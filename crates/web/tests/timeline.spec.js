@@ -76,7 +76,7 @@ test("the list is narrowed to this day, a name or a tag, and put in another orde
   await checkAccessible(page);
   await shot(page, "timeline-nothing");
   await page.getByRole("searchbox").fill("");
-  await page.getByLabel("Kind").selectOption("Films only");
+  await page.getByLabel("Kind").selectOption("Videos only");
   await expect.poll(() => names(page)).toEqual(["waves.mp4"]);
   await page.getByLabel("Kind").selectOption("");
   await page.getByLabel("Tag", { exact: true }).selectOption("holiday");

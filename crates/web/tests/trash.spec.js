@@ -28,22 +28,22 @@ test("photos are restored, deleted for good and called back; a viewer only looks
 
   const trashed = async () => (await album.run(alice, "trash")).images.map(({ name }) => name).sort();
   await page.getByRole("checkbox", { name: /^b\.jpg/ }).check();
-  await page.getByRole("button", { name: "Delete for good" }).click();
-  await expect(page.getByRole("dialog", { name: "Delete 1 photo for good?" })).toContainText("b.jpg");
+  await page.getByRole("button", { name: "Delete permanently" }).click();
+  await expect(page.getByRole("dialog", { name: "Delete 1 photo permanently?" })).toContainText("b.jpg");
   await shot(page, "trash-question");
   // Enter alone must not delete.
   await page.keyboard.press("Enter");
   expect(await trashed()).toContain("b.jpg");
-  await page.getByRole("button", { name: "Delete for good" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
+  await page.getByRole("button", { name: "Delete permanently" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByText(/may still be on .*carol’s laptop/)).toBeVisible();
   expect(await trashed()).toEqual([`${MARKUP}.jpg`, "c.jpg"]);
   await shot(page, "trash-deleted");
-  await page.getByRole("button", { name: "Call back" }).click();
+  await page.getByRole("button", { name: "Cancel deletion" }).click();
   await expect.poll(async () => [...(await trashed()), ...Object.keys(await album.hashes())]).toContain("b.jpg");
 
   await page.getByRole("button", { name: "Empty the trash" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
   expect(await trashed()).toEqual([]);
 });
@@ -54,11 +54,11 @@ test("the question names what goes from the album, and a photo without any copy 
   await album.run(alice, "remove-image", "lake.jpg", "--no-stacks");
   await open(alice, `#/album/${album.id}/trash`);
   await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
-  await page.getByRole("button", { name: "Delete for good" }).click();
+  await page.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("dialog")).toContainText("night.jpg is in the album, not in the trash");
   await shot(page, "trash-in-album");
-  await page.getByRole("dialog").getByRole("button", { name: "Delete for good" }).click();
-  await expect(page.getByText("Deleted 2 photos for good")).toBeVisible();
+  await page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
+  await expect(page.getByText("Deleted 2 photos permanently")).toBeVisible();
 
   await album.run(alice, "undo");
   await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
@@ -146,7 +146,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await page.getByRole("button", { name: "Empty the trash" }).click();
   await expect(dialog).toContainText("They stay in the albums that they were moved to.");
   await expect(dialog).not.toContainText("sepia");
-  await dialog.getByRole("button", { name: "Delete for good" }).click();
+  await dialog.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
   await expect(page.getByRole("main")).toContainText("An edited photo");
   expect(Object.keys(await rome.hashes())).toEqual(["pier.jpg"]);
@@ -169,13 +169,13 @@ test("files that are set aside are deleted only after a question @desktop", asyn
   await page.getByRole("button", { name: "Leave the album: Attic" }).click();
   await dialog.getByRole("button", { name: "Leave the album" }).click();
 
-  await page.getByRole("button", { name: "Delete for good: From Attic" }).click();
+  await page.getByRole("button", { name: "Delete permanently: From Attic" }).click();
   await expect(dialog).toContainText("They may be the last copies.");
   await page.keyboard.press("Enter");
   expect((await user.run("storage")).set_aside).toHaveLength(1);
 
-  await page.getByRole("button", { name: "Delete for good: From Attic" }).click();
-  await dialog.getByRole("button", { name: "Delete for good" }).click();
+  await page.getByRole("button", { name: "Delete permanently: From Attic" }).click();
+  await dialog.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
   expect((await user.run("storage")).set_aside).toEqual([]);
 });

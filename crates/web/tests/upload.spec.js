@@ -52,7 +52,7 @@ async function drop(page, folder) {
   await expect(async () => {
     await drag("dragEnter");
     await drag("dragOver");
-    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
+    await expect(page.getByText("Drop photos, videos or folders")).toBeVisible({ timeout: 500 });
   }).toPass();
   await shot(page, "upload-drop");
   await drag("drop");

@@ -42,7 +42,7 @@ export async function history(context) {
       h("a", { href: `#/album/${api.id}/${has("removed") ? "trash" : `photo/${image.hash}`}`, "aria-label": image.name }, thumbnail(api, image));
     const isOverruled = run.some((entry) => "isOverruled" in entry);
     const time = at ?? seen;
-    const remarks = [undone_by && t("Undone"), held && t("On hold"), isOverruled && t("Overruled")].filter(Boolean).map((remark) => ` · ${remark}`);
+    const remarks = [undone_by && t("Undone"), held && t("On hold"), isOverruled && t("Lost a conflict")].filter(Boolean).map((remark) => ` · ${remark}`);
     return h(
       "li",
       { class: undone_by || held ? "event void" : "event" },

@@ -51,7 +51,7 @@ function ofEffects(who, effects) {
     case "removed": return [tParts("{who} removed {what}", about(effect.images[0]))];
     case "restored":
     case "called-back": return [tParts("{who} brought back {what}", about(effect.images[0]))];
-    case "purged": return [tParts("{who} deleted {what} for good", about(effect.images[0]))];
+    case "purged": return [tParts("{who} deleted {what} permanently", about(effect.images[0]))];
     case "rated": return effect.stars ? [tParts("{who} rated {what}", about(effect)), "★".repeat(effect.stars)] : [tParts("{who} took back the stars of {what}", about(effect))];
     case "noted": return ofNotes(who, effect);
     case "member-added": return [tParts("{who} let {name} in", { who, name: nameOf(effect.user) }), ROLES[effect.role]?.label];

@@ -24,8 +24,8 @@ const STATES = {
 /** By the outcomes in receipts. @type {Record<string, string>} */
 const REASONS = {
   "not-allowed": t("The link does not take this any more."),
-  "too-large": t("It is more than the link has room for."),
-  "no-picture": t("That is no photo or film that calotype can use."),
+  "too-large": t("It is more than the link has space for."),
+  "no-picture": t("That is not a photo or video that calotype can use."),
   removed: t("The photo was taken out of the album or the link."),
   "bad-text": t("The name or the text cannot be used."),
   incomplete: t("It was unfinished for too long. Send it again."),

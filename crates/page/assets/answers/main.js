@@ -20,7 +20,7 @@ class Answering {
   #uploads;
   #takesFiles = false;
   #isListOpen = false;
-  #hint = h("p", { class: "muted", hidden: true }, t("Your phone may need a while to prepare what you choose. If nothing happens, choose fewer films at once."));
+  #hint = h("p", { class: "muted", hidden: true }, t("Your phone may need a while to prepare what you choose. If nothing happens, choose fewer videos at once."));
   #closedNote = h("p", { class: "album-standing" });
   /** This one stays in the bar, where a phone has no room for its word. */
   #add = button({ label: t("Add"), icon: "plus", kind: "primary", onClick: () => this.#choose().catch(showError) });

@@ -25,8 +25,8 @@ const KEYS = {
   [t("In the viewer")]: [
     ["← →", t("The previous or next photo")],
     ["+ - Z", t("Zoom; the arrows then move the photo")],
-    [t("Space|key"), t("Play a film or a Live Photo")],
-    ["Shift+← Shift+→", t("Wind a film by 10 seconds")],
+    [t("Space|key"), t("Play a video or a Live Photo")],
+    ["Shift+← Shift+→", t("Move through a video by 10 seconds")],
     ["M", t("Sound on or off")],
     ["S", t("Slideshow")],
     ["Shift+F", t("Full screen")],

@@ -79,7 +79,7 @@ function showBanner(iconName, title, text) {
   fill(bannerSlot, h("p", { class: "banner" }, icon(iconName), h("span", null, h("strong", null, title), " ", text)));
 }
 
-const showAway = () => showBanner("offline", t("calotype does not answer."), t("This page goes on by itself when it is back."));
+const showAway = () => showBanner("offline", t("calotype does not answer."), t("This page goes on automatically when it is back."));
 
 function showEnded() {
   if (followsNews) showBanner("lock", t("This browser is no longer connected."), t("Open calotype on the computer to connect it again."));

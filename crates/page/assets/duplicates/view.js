@@ -68,7 +68,7 @@ export async function show(root, context) {
   async function keepAllBest() {
     const chosen = shown();
     const others = chosen.reduce((sum, copies) => sum + copies.length - 1, 0);
-    const going = tn(others, "{n} copy goes to the trash, with any RAW, film and versions.", "{n} copies go to the trash, with any RAW, film and versions.");
+    const going = tn(others, "{n} copy goes to the trash, with any RAW, video and versions.", "{n} copies go to the trash, with any RAW, video and versions.");
     const text = `${going} ${t("The words and your stars go to the photos that stay; other members' stars become comments.")}`;
     const title = tn(chosen.length, "Keep the best of {n} group?", "Keep the best of {n} groups?");
     if (await confirm({ title, text, yes: t("Keep the best") })) await keepFirst(chosen);

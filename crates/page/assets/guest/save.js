@@ -52,7 +52,7 @@ async function saveAsShown({ api, images: [image] }, options) {
 /** @param {Targets} targets @returns {Action[]} */
 export function guestActions(targets) {
   const { me, images } = targets;
-  const label = me.may_download ? t("Download") : images[0].kind === "film" ? t("Save the film") : t("Save the picture");
+  const label = me.may_download ? t("Download") : images[0].kind === "film" ? t("Save the video") : t("Save the picture");
   const save = me.may_download ? saveOriginals : saveAsShown;
   const onClick = () => {
     const stop = new AbortController();

@@ -44,7 +44,7 @@ export function ownership({ api, me }) {
     const cards = [];
 
     if (album && owner && isAtLeast(album, "viewer") && album.role !== "owner") {
-      const lines = [presenceText({ user: owner.name, online: owner.online }, known), t("If the owner is gone for good, a member can take the album over.")];
+      const lines = [presenceText({ user: owner.name, online: owner.online }, known), t("If the owner is permanently gone, a member can take the album over.")];
       cards.push({ title: t("The owner"), lines });
     }
     fillList(takeOverSlot, cards, (card) => cardOf(card, t("Become the owner"), async () => (await dialogs()).continueAlbum({ api, me })));

@@ -13,7 +13,7 @@ const TEXTS = {
   missing: t("A part of the album is missing. Try again later, and tell whoever sent the link if it stays so."),
   changed: t("A part of the album was damaged or changed, so it is not shown. Tell whoever sent the link."),
   absent: t("This is not ready yet. Try again later."),
-  unplayable: t("Save the film, or try another browser."),
+  unplayable: t("Save the video, or try another browser."),
 };
 
 export class Problem extends ApiError {

@@ -132,7 +132,7 @@ function cautionTexts({ kind, name, date: time }) {
   const values = { name, when: time ? date(time) : "" };
   if (kind === "new_device") return [t("The computer {name} has joined the account", values), t("It got no code from this computer. If it is not yours, somebody has your recovery words or your password.")];
   if (kind === "words_unconfirmed") return [t("The recovery words are not confirmed"), t("If this computer is lost, they are needed to open the vault {name}.", values)];
-  if (kind === "old_album") return [t("Photos of {name} have copies in the old album", values), t("Copies in the old album are not counted, because members who stayed there can delete them for good.")];
+  if (kind === "old_album") return [t("Photos of {name} have copies in the old album", values), t("Copies in the old album are not counted, because members who stayed there can delete them permanently.")];
   if (kind === "gone_on") return [t("Members have left {name} for another album", values), t("The copies there are not counted.")];
   if (kind === "removed") return [t("No longer a member of {name}", values), t("The copies there are not counted.")];
   return [t("No contact with {name} since {when}", values), t("The copies there are not counted.")];

@@ -62,7 +62,7 @@ export class Search {
     field.after(this.#kind, this.#tag, this.#order);
     form.append(this.#notes, this.#status);
     this.#kind.hidden = this.#order.hidden = Boolean(me.guest);
-    const kinds = { "": t("Photos and films"), films: t("Films only"), ...(!album.favourites && { favourites: t("Favourites") }) };
+    const kinds = { "": t("Photos and videos"), films: t("Videos only"), ...(!album.favourites && { favourites: t("Favourites") }) };
     fill(this.#kind, Object.entries(kinds).map(([value, label]) => h("option", { value }, label)));
     this.#kind.addEventListener("change", onChange);
     field.addEventListener("input", () => this.#searchSoon());

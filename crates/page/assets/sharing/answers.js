@@ -19,7 +19,7 @@ export const LIMIT_DEFAULT = 10 * GB;
 export function answerRights(answers) {
   const add = right("add", t("They may add photos"), t("Also while this computer is off. The web space must be set up for that."));
   const limit = field(t("How much altogether, in GB"), "up_to", { type: "number", inputmode: "decimal", min: 1 / GB, max: 1_000_000, step: "any", value: (answers?.up_to ?? LIMIT_DEFAULT) / GB });
-  const show = right("show_answers", t("Show their photos at once"), t("Otherwise a member lets them out first."));
+  const show = right("show_answers", t("Show their photos at once"), t("Otherwise a member approves them first."));
   const comment = right("comment", t("They may comment and give hearts"), t("Only members see what they write."));
 
   const inputOf = (/** @type {HTMLElement} */ label) => /** @type {HTMLInputElement} */ (label.querySelector("input"));

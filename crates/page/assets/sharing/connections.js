@@ -120,7 +120,7 @@ export function connectionsSection() {
     "section",
     { class: "connections column", hidden: true },
     h("h2", null, t("Phone backup and folders")),
-    h("p", { class: "muted" }, t("A phone sends its photos by itself, and a file manager shows your albums.")),
+    h("p", { class: "muted" }, t("A phone sends its photos automatically, and a file manager shows your albums.")),
     list,
     h(
       "div",

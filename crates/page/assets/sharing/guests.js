@@ -33,7 +33,7 @@ function showLink(link) {
       linkBox(link.url),
       h("p", null, termsOf(link)),
       link.served ? h("p", { class: "muted" }, t("Whoever has the link is let in."), " ", REACH[link.reach]) : h("p", { class: "problem" }, t("The gallery is not at this address now. If that stays so, make a new link.")),
-      link.lacks_ffmpeg && h("p", { class: "problem" }, t("Some films may not play for guests: the program ffmpeg, which converts them, is not installed on the album's computer.")),
+      link.lacks_ffmpeg && h("p", { class: "problem" }, t("Some videos may not play for guests: the program ffmpeg, which converts them, is not installed on the album's computer.")),
     ],
     buttons: [{ label: t("Done"), kind: "primary" }],
   });

@@ -145,7 +145,7 @@ export function elsewhereRow({ api, me }, link, reload) {
   }
 
   async function forget() {
-    const text = t("Do this only if its computer is gone for good. The link may go on working.");
+    const text = t("Do this only if its computer is permanently gone. The link may go on working.");
     const isSure = await confirm({ title: t("Take this link off the list?"), text, yes: t("Take it off"), danger: true });
     if (isSure) await change(api, api.run("published", { end: link.id, forget: true }));
     reload();

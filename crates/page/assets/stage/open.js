@@ -23,7 +23,7 @@ export async function putOnStage({ api, image }) {
       if (isFilm && !(await askAboutClip())) return false;
       if (stage.image && !(await askAboutClosing(stage.image))) return false;
       if (stage.image) await api.run("stage", { act: "close" });
-      bar = progress(isFilm ? t("Making a clip of the film") : t("Edit together"));
+      bar = progress(isFilm ? t("Making a clip of the video") : t("Edit together"));
       await api.run("stage", { act: { open: { name: details.image.name } } });
     }
     go(stageAddress(api));
@@ -38,8 +38,8 @@ export async function putOnStage({ api, image }) {
 
 const askAboutClip = () =>
   confirm({
-    title: t("Add a clip of this film to the album?"),
-    text: t("A film is edited as a clip of its first 20 seconds, without sound. All members get that clip."),
+    title: t("Add a clip of this video to the album?"),
+    text: t("A video is edited as a clip of its first 20 seconds, without sound. All members get that clip."),
     yes: t("Add the clip"),
   });
 

@@ -92,7 +92,7 @@ export function copies({ api, signal }) {
     const haveMembersLeft = one.total > 0 && Boolean(one.gone_on);
     const remarks = [
       total === 0 && t("No photos yet"),
-      hasOldCopies && t("Copies in the old album are not counted, because members who stayed there can delete them for good."),
+      hasOldCopies && t("Copies in the old album are not counted, because members who stayed there can delete them permanently."),
       haveMembersLeft && t("Members who use another album instead may have copies, which are not counted."),
       one.total > 1 && t("Edited versions are counted too."),
     ];

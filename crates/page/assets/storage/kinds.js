@@ -12,7 +12,7 @@ export const SECRET = { ...OPTIONAL, type: "password", autocomplete: "new-passwo
 /** @type {Record<string, {label: string, icon: string, fields: (value: string) => HTMLElement[]}>} */
 export const KINDS = {
   folder: {
-    label: t("A folder: stick, NAS or synced folder"),
+    label: t("A folder: USB drive, NAS or synced folder"),
     icon: "storage",
     fields: (value) => [exactField(t("Full path, on the computer that runs calotype"), "place", { value, placeholder: "/media/stick/photos" })],
   },

@@ -73,7 +73,7 @@ export const PROVIDERS = {
   },
   amazon: {
     label: "Amazon S3", // untranslated
-    cost: t("Nothing is free for good: new accounts get credit for six months, and then need the paid plan to keep their files. Downloads cost money beyond 100 GB a month."),
+    cost: t("Nothing is free permanently: new accounts get credit for six months, and then need the paid plan to keep their files. Downloads cost money beyond 100 GB a month."),
     isTried: false,
     steps: (forWeb) => [
       t("In the S3 console, create a bucket, and note its region."),
@@ -106,7 +106,7 @@ export const PROVIDERS = {
   },
   s3: {
     label: t("MinIO or another S3 server"),
-    cost: t("The room is what your server has."),
+    cost: t("You have as much space as your server has."),
     isTried: true,
     steps: (forWeb) => [t("Create a bucket, and an access key that may list, read, write and delete there."), forWeb && t("Let everybody read it. For MinIO, the command is below.")],
     fields: (forWeb) => [
@@ -127,7 +127,7 @@ export const PROVIDERS = {
   },
   webdav: {
     label: KINDS.webdav.label,
-    cost: t("The room is what your server has."),
+    cost: t("You have as much space as your server has."),
     isTried: true,
     steps: (forWeb) => [
       t("Make a folder there, and a login that may write to it."),
@@ -143,7 +143,7 @@ export const PROVIDERS = {
     cost: "",
     isTried: true,
     steps: (forWeb) => [
-      !forWeb && t("Choose a folder on a stick or a NAS, or one that another program syncs."),
+      !forWeb && t("Choose a folder on a USB drive or a NAS, or one that another program syncs."),
       forWeb && t("Choose a folder that a web server shows by HTTPS, or that you upload to one."),
       forWeb && t("For free, Cloudflare Pages takes 20,000 files, about 10,000 photos, and GitHub Pages takes 1 GB. Neither was tried."),
     ],

@@ -21,7 +21,7 @@ const LIMIT_MIN = 0.02;
 /** @type {(api: Api, limit: number | null) => Promise<unknown>} */
 const askForLimit = (api, limit) =>
   formDialog({
-    title: t("Limit the room"),
+    title: t("Limit the disk space"),
     fields: [
       h("p", null, t("Beyond the limit this computer keeps previews only, and downloads an original when you need it. The last copy of a photo always stays.")),
       field(t("Limit in GB, for all albums (empty for none)"), "limit", { type: "number", min: LIMIT_MIN, max: 1e6, step: "any", required: false, value: limit && limit / GIGABYTE }),
@@ -76,7 +76,7 @@ export function room({ api, me, signal }, onChange) {
   const [used, limitText, originals] = [h("p", { class: "room-used" }), h("p", { class: "muted" }), h("p", { class: "room-used" })];
   const bar = h("div", { class: "room-bar" });
   const aside = h("div", { class: "room-aside" });
-  const legend = h("ul", { class: "legend", "aria-label": t("What takes the room") });
+  const legend = h("ul", { class: "legend", "aria-label": t("What takes the disk space") });
   const originalsBar = h("progress", { "aria-label": t("Originals on this computer") });
   const keep = (/** @type {string} */ kept, /** @type {string} */ text) => change(api, api.run("storage", { set: { keep: kept } }), text).then(onChange);
   const chooseKept = () => keep(kept.value, kept.value === "all" ? t("This computer keeps all originals") : t("This computer keeps previews only"));
@@ -118,7 +118,7 @@ export function room({ api, me, signal }, onChange) {
   const element = h(
     "div",
     { class: "room" },
-    h("section", { class: "card column" }, h("h2", null, t("Room on this computer")), used, bar, legend, aside, limitText, h("div", { class: "row" }, setLimit)),
+    h("section", { class: "card column" }, h("h2", null, t("Disk space on this computer")), used, bar, legend, aside, limitText, h("div", { class: "row" }, setLimit)),
     h(
       "section",
       { class: "card column" },

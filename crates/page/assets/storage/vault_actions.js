@@ -40,7 +40,7 @@ async function share(api, { name, kind, library }) {
 
 /** @type {(api: Api, vault: Vault) => Promise<void>} */
 async function keepOriginals(api, { name, place, library, shared }) {
-  const text = library ? t("It then takes the originals of all your albums, which need much more room.") : t("It then takes this album’s originals, which need much more room.");
+  const text = library ? t("It then takes the originals of all your albums, which need much more space.") : t("It then takes this album’s originals, which need much more space.");
   if (!(await confirm({ title: t("Keep originals in {name} too?", { name }), text, yes: t("Keep originals too") }))) return;
 
   await withProgress(t("Working…"), async (options) => {
@@ -90,7 +90,7 @@ async function remove(api, { name, library, shared }, isCurator) {
   /** @type {import("../core/types.js").Commands["remove-vault"] | null} */
   const answer = await formDialog({
     title: t("Remove {name}?", { name }),
-    fields: [scope, h("p", null, t("What is on your computers stays.")), mayDelete && checkbox("delete", t("Also delete its files, for good"))],
+    fields: [scope, h("p", null, t("What is on your computers stays.")), mayDelete && checkbox("delete", t("Also delete its files permanently"))],
     yes: t("Remove"),
     submit: async (values, options) => {
       const isForAllAlbums = values.scope === "all";

@@ -67,8 +67,8 @@ export const closedText = (count) =>
 export const unreadVaultsText = (names) =>
   tn(
     names.length,
-    "The vault {names} could not be read. New photos that wait only there are put on hold, and do not appear by themselves.",
-    "The vaults {names} could not be read. New photos that wait only there are put on hold, and do not appear by themselves.",
+    "The vault {names} could not be read. New photos that wait only there are put on hold, and do not appear automatically.",
+    "The vaults {names} could not be read. New photos that wait only there are put on hold, and do not appear automatically.",
     { names: someNames(names) },
   );
 

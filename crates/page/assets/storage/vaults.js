@@ -38,7 +38,7 @@ function factsText(vault) {
     vault.checked && t("checked {when}", { when: ago(vault.checked) }),
     vault.trusted && t("counts as a copy"),
     incompleteCount > 0 && tn(incompleteCount, "{n} file cannot be read yet", "{n} files cannot be read yet"),
-    vault.purges_pending && t("files are being deleted for good"),
+    vault.purges_pending && t("files are being deleted permanently"),
   ];
   return facts.filter(Boolean).join(" · ");
 }
@@ -112,7 +112,7 @@ export function vaults({ api, me, signal }) {
     for (const element of care) element.hidden = all.every(({ state }) => state === "unused");
   }
 
-  const about = t("A vault keeps your albums encrypted on a stick or in storage that you already have, so they outlive every computer. If you share it, photos also reach members who are never online together.");
+  const about = t("A vault keeps your albums encrypted on a USB drive or in storage that you already have, so they outlive every computer. If you share it, photos also reach members who are never online together.");
   const element = h("section", { class: "card column", "aria-label": t("Vaults") }, h("h2", null, t("Vaults")), h("p", { class: "muted" }, about), list, h("div", { class: "row" }, add, care));
   return { element, load };
 }

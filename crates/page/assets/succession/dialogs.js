@@ -117,7 +117,7 @@ export async function continueAlbum({ api, me }) {
   const answer = await formDialog({
     title,
     fields: [
-      isHandedOver ? h("p", null, t("The others’ computers follow by themselves.")) : warnings,
+      isHandedOver ? h("p", null, t("The others’ computers follow automatically.")) : warnings,
       whatComesAlong(),
       h("fieldset", { class: "succession-members" }, h("legend", null, t("Members")), others.map(({ user }, position) => checkbox(`member-${position}`, nameOf(user), true))),
       allChoice,

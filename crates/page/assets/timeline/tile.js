@@ -22,7 +22,7 @@ function marksOf(tile) {
   const mean = typeof stars === "number" && grouped(Number(stars.toFixed(1)));
   return [
     is_new && { place: "new", text: t("New"), says: t("new") },
-    (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${t("film")} ${length}`.trim() },
+    (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${t("video")} ${length}`.trim() },
     live && { place: "kind", icon: "live", says: t("Live Photo") },
     hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} version", "{n} versions") },
     mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },

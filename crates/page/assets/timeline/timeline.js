@@ -121,7 +121,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     if (tag) return fill(empty);
     if (person) return fill(empty, emptyState({ icon: "person", title: t("Nothing found") }));
     if (favourites) return fill(empty, emptyState({ icon: "heart", title: t("No favourites yet"), text: t("Open a photo and tap its heart.") }));
-    const text = mayAdd || me.may_send ? t("Drop photos and films here, or choose them.") : t("What the members add will appear here.");
+    const text = mayAdd || me.may_send ? t("Drop photos and videos here, or choose them.") : t("What the members add will appear here.");
     const first = mayAdd && button({ label: t("Add photos"), icon: "plus", kind: "primary", onClick: add });
     fill(empty, emptyState({ icon: "photo", title: t("No photos yet"), text }, first));
   }

@@ -49,7 +49,7 @@ export function choiceBar(grids, reload, signal) {
     button({ label: t("End the choice"), icon: "close", iconOnly: true, kind: "plain", onClick: end }),
     count,
     button({ label: t("Restore"), kind: "primary", onClick: () => restore(chosen()).then(reload) }),
-    button({ label: t("Delete for good"), kind: "danger", onClick: () => deleteForGood(groupsOf(chosen()), labels()).then(reload) }),
+    button({ label: t("Delete permanently"), kind: "danger", onClick: () => deleteForGood(groupsOf(chosen()), labels()).then(reload) }),
   );
 
   function update() {

@@ -22,7 +22,7 @@ const PURGES_SHOWN = 5;
 export function expiryText(seconds) {
   const [n, unit] = seconds >= 86_400 ? [seconds / 86_400, "day"] : seconds >= 3600 ? [seconds / 3600, "hour"] : [Math.ceil(seconds / 60), "minute"];
   const period = Math.round(n).toLocaleString(locale, { style: "unit", unit, unitDisplay: "long" });
-  return t("Photos stay here for {period}, and are then deleted for good.", { period });
+  return t("Photos stay here for {period}, and are then deleted permanently.", { period });
 }
 
 /** @param {{name: string}[]} images */
@@ -135,7 +135,7 @@ export async function deleteForGood(groups, labels, remark) {
     const keptThere = mayDelete
       ? t("{who} added {names} and may keep no copy: they have left the album or stayed behind in an earlier one, or their computer has never connected to this one or runs an older calotype.", values)
       : t("{who} added {names} and is told. Copies on their computer are set aside, not deleted.", values);
-    const mayBeGone = (here?.length ?? 0) < kept.length && t("Unless {who} keeps an intact copy, what is not set aside here may be gone for good.", { who: values.who });
+    const mayBeGone = (here?.length ?? 0) < kept.length && t("Unless {who} keeps an intact copy, what is not set aside here may be permanently gone.", { who: values.who });
     return h("p", null, [keptThere, keptHere, mayBeGone].filter(Boolean).join(" "));
   });
   const text = [
@@ -144,7 +144,7 @@ export async function deleteForGood(groups, labels, remark) {
     versions > 0 && h("p", null, tn(versions, "That includes {n} edited version.", "That includes {n} edited versions.")),
     inAlbum.length > 0 && h("p", { class: "problem" }, alsoGoing),
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
-    h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can call it back.")),
+    h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can cancel the deletion.")),
     ...keptLines,
     ...question.also_in.map(({ album, images: shown }) =>
       problemLine(t("The album {album} still shows {names}.", { album, names: namesOf(shown.map((name) => ({ name }))) })),
@@ -152,10 +152,10 @@ export async function deleteForGood(groups, labels, remark) {
     ...outOfReachTexts(question).map(problemLine),
     question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
-  const title = tn(question.images.length, "Delete {n} photo for good?", "Delete {n} photos for good?");
-  if (!(await confirm({ title, text, yes: t("Delete for good"), danger: true }))) return;
+  const title = tn(question.images.length, "Delete {n} photo permanently?", "Delete {n} photos permanently?");
+  if (!(await confirm({ title, text, yes: t("Delete permanently"), danger: true }))) return;
   const doneText = (/** @type {{done: number, left: number}} */ { done, left }) =>
-    tn(done, "Deleted {n} photo for good", "Deleted {n} photos for good") +
+    tn(done, "Deleted {n} photo permanently", "Deleted {n} photos permanently") +
     (left ? ` · ${t("{n} left: others added them, or the album still needs them", { n: left })}` : "");
   await change(parts[0].api, purgeEach(parts), doneText);
 }
@@ -189,15 +189,15 @@ export const byText = (user, me) => (user === me.user ? t("by you") : t("by {who
 export function purgeList(me, onChange, signal) {
   const list = h("ul", { class: "card list purges" });
   const outOfReach = h("div");
-  const element = h("section", { class: "column", hidden: true }, h("h2", null, t("Deleted for good")), outOfReach, list);
+  const element = h("section", { class: "column", hidden: true }, h("h2", null, t("Deleted permanently")), outOfReach, list);
   let lastLoad = 0;
 
   /** @param {{albumId: string, id: string, text: string, detail: string, mayCallBack: boolean}} purge */
   const row = ({ albumId, id, text, detail, mayCallBack }) => {
     const api = albumApi(albumId);
-    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Called back")).then(onChange);
+    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Deletion cancelled")).then(onChange);
     const words = h("div", { class: "grows" }, h("p", null, text), h("small", { class: "muted" }, detail));
-    return h("li", null, words, mayCallBack && button({ label: t("Call back"), onClick }));
+    return h("li", null, words, mayCallBack && button({ label: t("Cancel deletion"), onClick }));
   };
 
   /** @type {(album: TrashedAlbum, reply: import("../core/types.js").Commands["purges"], isOnlyAlbum: boolean) => (Parameters<typeof row>[0] & {at: string})[]} */

@@ -19,7 +19,7 @@ import { rowButton } from "./albums.js";
 function originOf({ name }) {
   const [, album = name, ending] = /^(.+)-(trash|purged|answers)$/.exec(name) ?? [];
   if (ending === "trash") return { album, title: t("From the trash of {album}", { album }) };
-  if (ending === "purged") return { album, title: t("Deleted for good in {album}", { album }) };
+  if (ending === "purged") return { album, title: t("Deleted permanently in {album}", { album }) };
   if (ending === "answers") return { album, title: t("Sent by visitors of {album}", { album }) };
   if (name.endsWith(" without a name")) return { album: t("Found files"), title: t("Found files") }; // untranslated
   return { album, title: t("From {album}", { album }) };
@@ -54,8 +54,8 @@ async function remove(folder) {
     isSpare ? h("p", null, t("An album has them again. These are only copies.")) : h("p", { class: "problem" }, t("They may be the last copies. Nothing can bring them back.")),
     h("p", { class: "problem" }, keptForText(folder)),
   ];
-  const title = tn(folder.count, "Delete {n} file for good?", "Delete {n} files for good?");
-  if (!(await confirm({ title, text, yes: t("Delete for good"), danger: true }))) return;
+  const title = tn(folder.count, "Delete {n} file permanently?", "Delete {n} files permanently?");
+  if (!(await confirm({ title, text, yes: t("Delete permanently"), danger: true }))) return;
 
   // The whole folder is deleted, and more may have been set aside while the question was open.
   const { folders } = await home.run("set-aside");
@@ -64,7 +64,7 @@ async function remove(folder) {
   }
 
   const { deleted } = await home.run("delete-set-aside", { folder: folder.name });
-  toast(tn(deleted.length, "Deleted {n} file for good", "Deleted {n} files for good"));
+  toast(tn(deleted.length, "Deleted {n} file permanently", "Deleted {n} files permanently"));
 }
 
 /** @type {(reload: () => unknown, signal: AbortSignal) => {element: HTMLElement, load: (mayDelete: boolean) => Promise<void>}} */
@@ -91,7 +91,7 @@ export function setAsideFiles(reload, signal) {
         "div",
         { class: "row" },
         rowButton({ label: t("Restore"), icon: "restore", onClick: thenReload(restore) }, title),
-        mayDelete && rowButton({ label: t("Delete for good"), kind: "plain", onClick: thenReload(remove) }, title),
+        mayDelete && rowButton({ label: t("Delete permanently"), kind: "plain", onClick: thenReload(remove) }, title),
       ),
     );
   }

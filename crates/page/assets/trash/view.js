@@ -24,10 +24,10 @@ const OTHER_NEWS = /^(chat|peer-|stage-|rated|bytes-)/;
 function howLongText(albums) {
   const periods = new Set(albums.map((album) => album.expires_after));
   const [period] = periods;
-  if (periods.size === 1) return period ? expiryText(period) : t("Photos stay here until somebody deletes them for good.");
+  if (periods.size === 1) return period ? expiryText(period) : t("Photos stay here until somebody deletes them permanently.");
 
   const names = albums.filter((album) => album.expires_after).map(({ name }) => name);
-  return t("The photos of {albums} are deleted for good after some time.", { albums: listed(names) });
+  return t("The photos of {albums} are deleted permanently after some time.", { albums: listed(names) });
 }
 
 /** @param {TrashedAlbum} album */
@@ -62,7 +62,7 @@ export async function show(root, { api, me, parts, signal }) {
   const photosSection = h("section", { class: "column" }, photosHead, photos.element);
 
   const movedCount = h("summary");
-  const movedText = t("They are not deleted. The members of the album that they have left still see them in its trash, until you delete them for good there.");
+  const movedText = t("They are not deleted. The members of the album that they have left still see them in its trash, until you delete them permanently there.");
   const movedSection = h("details", { class: "trash-moved", on: { toggle: reload } }, movedCount, h("div", { class: "column" }, h("p", { class: "muted" }, movedText), moved.element));
 
   const none = emptyState({ icon: "trash", title: t("The trash is empty"), text: t("Deleted photos and albums wait here, and can be restored.") });

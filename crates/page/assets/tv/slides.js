@@ -173,9 +173,9 @@ function prepareFilm(source) {
 
   var onAnswer = forThisSlide(function (_, status) {
     if (status === 200) return playFilm(source);
-    if (status !== 202) return showProblem(t("This film does not play here."));
+    if (status !== 202) return showProblem(t("This video does not play here."));
 
-    slideMessage.textContent = t("Converting the film for this browser…");
+    slideMessage.textContent = t("Converting the video for this browser…");
     setTimeout(askAgain, FILM_LOOK_MS);
     if (!slides.isReminding) remindOfFilm(source);
   });
@@ -205,7 +205,7 @@ function playFilm(source) {
     if (slides.isRunning) step(1);
   });
   var onError = forThisSlide(function () {
-    showProblem(t("This film does not play here."));
+    showProblem(t("This video does not play here."));
   });
   video.addEventListener("timeupdate", forThisSlide(startSlideTime));
   video.addEventListener("ended", onEnded);

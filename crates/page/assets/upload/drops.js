@@ -14,7 +14,7 @@ function tellWhatIsLeftOut({ chosen, unread, hasAppleLibrary, hasThumbnailsOrDel
   } else if (hasThumbnailsOrDeleted) {
     toast(t("Folders of thumbnails or deleted files were left out."));
   } else if (!chosen.length && !unread.length) {
-    toast(t("There is no photo or film in it"));
+    toast(t("There is no photo or video in it"));
   }
 }
 
@@ -25,7 +25,7 @@ function tellWhatIsLeftOut({ chosen, unread, hasAppleLibrary, hasThumbnailsOrDel
  */
 export function listenForDrops(element, signal, take) {
   useStyle(import.meta.url, "upload.css");
-  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, films or folders to add them")));
+  const hint = h("div", { class: "upload-drop" }, icon("upload"), h("p", null, t("Drop photos, videos or folders to add them")));
   // A tile that is dragged within the page counts as a file too.
   let isOwnDrag = false;
   const hasFiles = (/** @type {DragEvent} */ event) => !isOwnDrag && event.dataTransfer?.types.includes("Files"); // untranslated

@@ -118,7 +118,7 @@ export function showSummary({ added, known, failed, unsure, unread, left, undoab
         h("summary", null, tn(known.length, "{n} file was in the album already", "{n} files were in the album already")),
         list(t("In the album already"), known, ({ name }) => h("bdi", null, name)),
         sampled.length > 0 && [
-          h("p", { class: "muted" }, t("Long films were compared by their size and by samples.")),
+          h("p", { class: "muted" }, t("Long videos were compared by their size and by samples.")),
           button({ label: t("Compare them whole"), onClick: () => send(sampled) }),
         ],
       ),
@@ -138,7 +138,7 @@ export function showSummary({ added, known, failed, unsure, unread, left, undoab
       ),
     failed.length > 0 && [
       h("p", { class: "problem" }, tn(failed.length, "{n} file was not added", "{n} files were not added")),
-      isFull && h("p", { class: "problem" }, t("There is no room left on the disk.")),
+      isFull && h("p", { class: "problem" }, t("There is no space left on the disk.")),
       list(t("Not added"), failed, (failure) => [h("bdi", null, failure.name), h("small", { class: "muted" }, errorText(failure))]),
     ],
     buttons.length > 0 && h("div", { class: "row" }, buttons),

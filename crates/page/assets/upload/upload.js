@@ -67,7 +67,7 @@ async function tellAudience(wishes) {
 /** @type {(files: FileList | null | undefined, api: Target["api"]) => Promise<void>} */
 export function sendFiles(files, api) {
   const chosen = withSidecars(Array.from(files ?? [], (file) => ({ file })));
-  if (files?.length && !chosen.length) toast(t("There is no photo or film in it"));
+  if (files?.length && !chosen.length) toast(t("There is no photo or video in it"));
   return sendTo(api, chosen);
 }
 

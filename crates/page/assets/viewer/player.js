@@ -30,7 +30,7 @@ export function playerControls(video) {
   video.muted = isMuted;
   const play = button({ label: t("Play"), icon: "play", kind: "plain", iconOnly: true, onClick: () => togglePlay(video) });
   const sound = button({ label: t("Turn the sound off"), icon: "sound", kind: "plain", iconOnly: true, onClick: () => (video.muted = !video.muted) });
-  const position = h("input", { type: "range", min: "0", step: "any", "aria-label": t("Position in the film") });
+  const position = h("input", { type: "range", min: "0", step: "any", "aria-label": t("Position in the video") });
   const [time, length] = [h("span", { class: "viewer-time" }), h("span", { class: "viewer-time" })];
 
   function draw() {

@@ -146,7 +146,7 @@ export class Slide {
       video.remove();
       this.#liveFilm = null;
       const why = error instanceof NotHere ? t("Not downloaded yet") : errorText(error);
-      this.#say([`${t("The film of this Live Photo cannot be played.")} ${why}`], true);
+      this.#say([`${t("The video of this Live Photo cannot be played.")} ${why}`], true);
     }
   }
 
@@ -270,7 +270,7 @@ export class Slide {
     /** @param {number | null} share */
     const onCopying = (share) => {
       showBusy(false);
-      const title = t("Converting the film for this browser…");
+      const title = t("Converting the video for this browser…");
       if (!this.#words.querySelector("progress")) this.#say([h("h3", null, title), h("progress", { "aria-label": title })]);
       if (share !== null) this.#words.querySelector("progress")?.setAttribute("value", String(share));
     };
@@ -283,7 +283,7 @@ export class Slide {
       video.remove();
       this.isWaiting = error instanceof NotHere || error instanceof TypeError;
       if (this.isWaiting) return this.#sayNotHere(false, signal);
-      return this.#say([h("h3", null, t("This browser cannot play the film")), h("p", null, errorText(error)), this.#downloadLink()]);
+      return this.#say([h("h3", null, t("This browser cannot play the video")), h("p", null, errorText(error)), this.#downloadLink()]);
     }
     this.#say([]);
     showBusy(false);
@@ -303,7 +303,7 @@ export class Slide {
       showBusy(false);
       this.isWaiting = true;
       const again = button({ label: t("Try again"), onClick: () => this.enter(controls) });
-      this.#say([h("h3", null, t("The film broke off")), again, this.#downloadLink()]);
+      this.#say([h("h3", null, t("The video broke off")), again, this.#downloadLink()]);
     });
     video.classList.add("shown");
     togglePlay(video);

@@ -13,7 +13,7 @@ import { redrawer, write } from "./talk.js";
 
 /** @typedef {import("./image.js").Entry} Entry */
 
-const PART_NAMES = { top: t("The photo"), raw: "RAW", film: t("Film of the Live Photo"), version: t("Version") };
+const PART_NAMES = { top: t("The photo"), raw: "RAW", film: t("Video of the Live Photo"), version: t("Version") };
 
 /** @param {Entry} version */
 const isVerifiable = (version) => !isAlgorithm(version.recipe ?? "");

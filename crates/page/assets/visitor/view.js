@@ -13,7 +13,7 @@ const REASONS = {
   "original-removed": t("Its original was removed."),
   "edit-removed": t("Its edit was removed. Choose in the photo's details what is shown."),
   "beneath-edit": t("It may show what an edit leaves out. After edits made apart, choose one in the photo's details."),
-  waiting: t("A visitor has sent it, and it waits to be let out."),
+  waiting: t("A visitor has sent it, and it waits to be approved."),
 };
 
 /** @type {(albumId: string | null, withheld: import("../../replies.js").WithheldPhoto[]) => HTMLElement} */

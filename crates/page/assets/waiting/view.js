@@ -12,9 +12,9 @@ import { showSenders } from "./senders.js";
 
 /** @type {(api: import("../core/api.js").Api) => import("../timeline/actions.js").MoreActions} */
 const lettingOut = (api) => (images) => {
-  const done = tn(images.length, "{n} photo was let out", "{n} photos were let out");
+  const done = tn(images.length, "{n} photo was approved", "{n} photos were approved");
   const onClick = () => change(api, api.run("untag", { word: WAITING_TAG }, images), done);
-  return [{ id: "let-out", label: t("Let out"), icon: "eye", onClick }];
+  return [{ id: "let-out", label: t("Approve"), icon: "eye", onClick }];
 };
 
 /** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} context */
@@ -28,7 +28,7 @@ export async function show(root, context) {
     button({ label: t("Choose all"), kind: "primary", onClick: () => choice?.all().catch(showError) }),
     button({ label: t("Choose photos"), onClick: () => choice?.begin() }),
   ];
-  const advice = h("div", { class: "waiting-advice" }, h("p", { class: "muted" }, t("Visitors have sent these. No link shows them until you let them out.")), h("div", { class: "row" }, buttons));
+  const advice = h("div", { class: "waiting-advice" }, h("p", { class: "muted" }, t("Visitors have sent these. No link shows them until you approve them.")), h("div", { class: "row" }, buttons));
   const nothing = emptyState({ icon: "check", title: t("No photo waits") }, button({ label: t("Done"), onClick: () => go(album) }));
 
   function showCount() {

@@ -60,7 +60,7 @@ test("a photo, a film and a comment are sent with the node stopped, and reach a 
   await shot(gallery, "answers-senders");
   await gallery.keyboard.press("Escape");
   await gallery.getByRole("button", { name: "Choose all", exact: true }).click();
-  await gallery.getByRole("button", { name: "Let out" }).click();
+  await gallery.getByRole("button", { name: "Approve" }).click();
   await until("the link shows them", async () => (await alice.run("published")).links[0].images === 3);
 });
 
@@ -143,7 +143,7 @@ test("Share turns answers on for a bucket at another host, and the sender reads 
   await alice.run("published", "--update");
   await visitor.reload();
   await visitor.getByRole("button", { name: "What you have sent" }).click();
-  await expect(rowOf(visitor, "notes.jpg")).toContainText("That is no photo or film");
+  await expect(rowOf(visitor, "notes.jpg")).toContainText("That is not a photo or video");
 
   // The storage's clock decides, and here it says that 92 days have passed.
   await visitor.context().route(/answers\/offer/, async (route) => {
@@ -166,7 +166,7 @@ test("nothing is called stored that the link has no room for, or that came after
   await page.goto(url);
   await choose(page, [await longFilm(12), await longFilm(12)]);
   await giveName(page, "Opa");
-  await expect(rowOf(page, "more than the link has room for")).toHaveCount(1);
+  await expect(rowOf(page, "more than the link has space for")).toHaveCount(1);
   await expect(rowOf(page, "Stored")).toHaveCount(1);
 
   // A full disk: the page gives up, and does not try the files behind the first.

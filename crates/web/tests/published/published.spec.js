@@ -129,14 +129,14 @@ test("a film is wound without being loaded whole, and a changed piece stops it @
   await page.goto(url);
   await tile(page, /^film/).click();
   await playsPast(page, 0);
-  await page.getByRole("slider", { name: "Position in the film" }).fill("220");
+  await page.getByRole("slider", { name: "Position in the video" }).fill("220");
   await playsPast(page, 220.1);
   const unasked = pieces.filter((path) => !space.log().includes(basename(path)));
   expect(unasked.length).toBeGreaterThan(pieces.length / 3);
 
   consoleErrors.allow(/status of 502/);
   for (const path of unasked) copyFileSync(pieces[1], path);
-  await page.getByRole("slider", { name: "Position in the film" }).fill("170");
+  await page.getByRole("slider", { name: "Position in the video" }).fill("170");
   await says(page, "was damaged or changed");
 });
 

@@ -208,7 +208,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
   await expect(page.locator(".tile")).toHaveCount(4);
   await shot(page, "wedding-chosen");
 
-  await page.getByRole("button", { name: "Let out" }).click();
+  await page.getByRole("button", { name: "Approve" }).click();
   await expect(page.getByRole("heading", { name: "1 photo waits" })).toBeVisible();
   await takeIn(album, alice);
   expect(await shownBy(alice, id)).toEqual(["5.jpg", "6.jpg", "7.jpg", "photo-1.jpg"]);
@@ -295,7 +295,7 @@ test("a dropped export is not sent, since it may hold deleted photos @desktop @d
   await expect(async () => {
     await drag("dragEnter");
     await drag("dragOver");
-    await expect(page.getByText("Drop photos, films or folders")).toBeVisible({ timeout: 500 });
+    await expect(page.getByText("Drop photos, videos or folders")).toBeVisible({ timeout: 500 });
   }).toPass();
   await drag("drop");
 

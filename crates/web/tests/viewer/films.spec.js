@@ -37,7 +37,7 @@ test("a film plays and is wound; a Live Photo moves", async ({ page, open, alice
   await shows(waves);
   await expect.poll(() => secondOf(video)).toBeGreaterThan(0);
   await video.evaluate((it) => it.pause());
-  const position = viewer.getByRole("slider", { name: "Position in the film" });
+  const position = viewer.getByRole("slider", { name: "Position in the video" });
   await position.click();
   expect(await secondOf(video)).toBeCloseTo(2, 0);
   await checkAccessible(page);
@@ -66,7 +66,7 @@ test("a film is wound while it is still arriving @desktop", async ({ page, open,
   const { viewer, slide } = viewerOf(page);
   const video = slide.locator("video");
   await open(dora, photoAt(album, (await album.hashes())["long.mp4"]));
-  await viewer.getByRole("slider", { name: "Position in the film" }).fill("100");
+  await viewer.getByRole("slider", { name: "Position in the video" }).fill("100");
   await video.evaluate((it) => it.play());
   await expect.poll(() => secondOf(video)).toBeGreaterThan(100.2);
   expect((await album.run(dora, "info", "long.mp4")).image).toMatchObject({ local: false, size: expect.any(Number) });
@@ -106,7 +106,7 @@ test("a clip moves; a film that the browser cannot play is converted, or offered
   let answer = { status: 202, json: { doing: "converting", done: 1, total: 4 } };
   await page.route(/copy=true/, (route) => route.fulfill(answer));
   await goTo("refused.mp4");
-  await expect(slide.getByRole("progressbar", { name: "Converting the film" })).toHaveAttribute("value", "0.25");
+  await expect(slide.getByRole("progressbar", { name: "Converting the video" })).toHaveAttribute("value", "0.25");
   answer = { status: 404, json: { error: { code: "not_found", message: "there is no ffmpeg", hint: "install it" } } };
   await expect(slide).toContainText("There is no ffmpeg. Install it.");
   await shot(page, "viewer-unplayable");

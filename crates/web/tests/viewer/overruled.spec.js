@@ -49,5 +49,5 @@ test("overruled changes are told, marked, and settled at the photo", async ({ pa
   await page.keyboard.press("Escape");
 
   await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}/activity`);
-  await expect(page.getByText("Overruled")).toHaveCount(1);
+  await expect(page.getByText("Lost a conflict")).toHaveCount(1);
 });

@@ -116,7 +116,7 @@ const exportedTimeline = (() => {
         element.append(make("h3", { textContent: dayText(image.taken) }, { left, width: end - left }));
       }
       const tile = make("a", { className: "tile", href: `#${image.id}` }, { left, width, height: pictureHeight });
-      const kind = image.film && (image.film.live ? t("Live") : t("Film"));
+      const kind = image.film && (image.film.live ? t("Live") : t("Video"));
       tile.setAttribute("aria-label", [image.caption ?? image.name, kind].filter(Boolean).join(", "));
       if (image.small) tile.append(make("img", { src: `index_files/${image.small}`, alt: "", decoding: "async" }));
       if (kind) tile.append(make("span", { textContent: kind }));
@@ -181,7 +181,7 @@ const exportedTimeline = (() => {
   function summary() {
     const films = album.images.filter((image) => image.film && !image.film.live).length;
     const photos = album.images.length - films;
-    const counts = [photos && tn(photos, "{n} photo", "{n} photos"), films && tn(films, "{n} film", "{n} films")].filter(Boolean);
+    const counts = [photos && tn(photos, "{n} photo", "{n} photos"), films && tn(films, "{n} video", "{n} videos")].filter(Boolean);
     const text = counts.length > 1 ? t("{photos} and {films}", { photos: counts[0], films: counts[1] }) : counts[0];
     const years = [...new Set(album.images.flatMap((image) => image.taken?.slice(0, 4) ?? []))];
     const span = years.length > 1 ? `${years.at(-1)}–${years[0]}` : years[0];

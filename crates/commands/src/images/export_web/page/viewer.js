@@ -57,7 +57,7 @@
     if (!film?.live) play(image);
     part("taken").textContent = timeText(image.taken);
     part("place-in-album").textContent = `${t("{n} of {total}", { n: shown + 1, total: images.length })} · ${name}`;
-    part("caption").textContent = [image.caption, film && !film.file && t("This film does not play here.")].filter(Boolean).join("\n");
+    part("caption").textContent = [image.caption, film && !film.file && t("This video does not play here.")].filter(Boolean).join("\n");
     part("live").hidden = !film?.live;
     part("previous").ariaDisabled = String(shown === 0);
     part("next").ariaDisabled = String(shown === images.length - 1);
