@@ -25,9 +25,9 @@ pub fn internal(message: impl Into<String>) -> Error {
 pub fn explained(error: &impl ExplainedError) -> Error {
     let failure = error.failure();
     let hint = match failure.code {
-        Code::NotAnImage => "use JPEG, PNG, HEIC, WebP, GIF or TIFF; for a film MP4, MOV, MKV, WebM or AVI",
+        Code::NotAnImage => "use JPEG, PNG, HEIC, WebP, GIF or TIFF; for a video MP4, MOV, MKV, WebM or AVI",
         Code::TooLarge => "scale it down, or cut it shorter",
-        Code::Damaged => "copy it again from where it came, or save it anew",
+        Code::Damaged => "copy it again from where it came, or save it again",
         Code::Usage => "change the recipe",
         _ => &failure.hint,
     };

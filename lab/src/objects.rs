@@ -75,7 +75,7 @@ fn trusted_certificates(address: &Address, bundle: Option<String>) -> Result<tru
         Some(file) => trust::read_certificates(file.as_ref())
             .map_err(|why| error::new(Code::Usage, why, format!("check {CA_BUNDLE}"))),
         None => Some(trust::system_certificates()).filter(|trusted| !trusted.is_empty()).ok_or_else(|| {
-            let why = "there are no certificates of authorities on this machine";
+            let why = "there are no certificates of authorities on this computer";
             error::new(Code::Usage, why, "install them (Debian: ca-certificates)")
         }),
     }

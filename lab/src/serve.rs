@@ -127,17 +127,17 @@ fn start_message(address: SocketAddr, location: &str, trust_local: TrustLocal) -
     let mut message = format!("calotype-lab is ready: http://{address} (data: {location})\n");
     message += match trust_local {
         TrustLocal::Yes => concat!(
-            "  it trusts whoever connects from this machine: they can create accounts, and use songs and be workers without a token\n",
+            "  it trusts whoever connects from this computer: they can create accounts, and use songs and be workers without a token\n",
             "  behind a proxy that is everybody: turn it off with --trust-local=no\n",
         ),
         TrustLocal::No => concat!(
-            "  it trusts nobody without a password or a token, not even on this machine\n",
+            "  it trusts nobody without a password or a token, not even on this computer\n",
             "  make them with `calotype-lab user add NAME` and `calotype-lab user worker-token`\n",
         ),
     };
     if !address.ip().is_loopback() {
         message +=
-            "  connections from other machines are not encrypted: use it only in a network that you trust\n";
+            "  connections from other computers are not encrypted: use it only in a network that you trust\n";
     }
     message
 }

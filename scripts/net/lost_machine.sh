@@ -33,7 +33,7 @@ ends alice
 ip link del to-alice
 works bob create-album cats >/dev/null
 on bob invite cats >"$WORLD/invite.json" || fail "$(cat "$WORLD/invite.json")"
-grep -q "\"central_away\":\"alice's machine" "$WORLD/invite.json" || fail "$(cat "$WORLD/invite.json")"
+grep -q "\"central_away\":\"alice's computer" "$WORLD/invite.json" || fail "$(cat "$WORLD/invite.json")"
 newcomer dave 192.168.7.50 "$(text code <"$WORLD/invite.json")"
 held "Dave is in, and Bob was told whose machine is off"
 

@@ -63,7 +63,7 @@ ip -n alice route add blackhole 192.168.7.40/32
 if on carol join "$code" >"$WORLD/carol.json"; then
   fail "she came in"
 fi
-grep -q '"code":"unreachable"' "$WORLD/carol.json" && grep -q 'a firewall on that machine' "$WORLD/carol.json" ||
+grep -q '"code":"unreachable"' "$WORLD/carol.json" && grep -q 'a firewall on that computer' "$WORLD/carol.json" ||
   fail "$(cat "$WORLD/carol.json")"
 ip -n alice route del blackhole 192.168.7.40/32
 works carol join "$code" >/dev/null

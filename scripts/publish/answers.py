@@ -313,7 +313,7 @@ class Story:
         ledger.write_bytes(whole[:100])
 
         with self.alice.up():
-            until(lambda: "answers are not taken in" in self.alice.attempt("status").stdout)
+            until(lambda: "visitors' answers cannot be fetched" in self.alice.attempt("status").stdout)
         assert self.status()["error"]["code"] == "damaged" and len(self.pieces()) == 1
 
         ledger.write_bytes(whole)

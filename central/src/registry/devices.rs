@@ -150,7 +150,7 @@ impl Registry {
             Failure::new(
                 Code::NotFound,
                 format!("the password is right, and no key of {name} is in escrow here"),
-                "approve this machine from another device, or recover by the 24 words",
+                "approve this computer from another device, or recover by the 24 words",
             )
         })
     }

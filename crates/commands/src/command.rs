@@ -46,12 +46,12 @@ impl Access {
             _ if self >= needed => return Ok(()),
             Access::Guest => ("this link does not let you do that", "ask whoever sent it"),
             Access::Visitor => (
-                "this phone is paired for a limited time: it cannot delete for good or manage people and storage, and \
+                "this phone is paired for a limited time: it cannot delete permanently or manage people and storage, and \
                  cannot start the model",
-                "do it on the machine itself",
+                "do it on the computer itself",
             ),
             Access::Paired if needed == Access::Local => {
-                ("a paired phone cannot do that", "do it on the machine itself")
+                ("a paired phone cannot do that", "do it on the computer itself")
             }
             Access::Paired | Access::Local | Access::Terminal => {
                 ("a browser cannot do that", "do it in a terminal")

@@ -311,7 +311,7 @@ const ENDING: &str = "calotype was just shutting down here";
 /// The node ended before it took the request, or none is running. Nothing was done, and another node may take the
 /// request.
 fn ended_before_request() -> Failure {
-    Failure::new(Code::Unreachable, ENDING, "try again; it starts by itself")
+    Failure::new(Code::Unreachable, ENDING, "try again; it starts automatically")
 }
 
 /// Whether a request failed because its node was just ending, so that it can be sent again.
@@ -345,7 +345,7 @@ pub fn suspended_failure(process_id: u32) -> Failure {
 }
 
 fn untrusted_folder(path: &Path) -> Failure {
-    let why = format!("other users of this machine can write to {}, so it is not used", path.display());
+    let why = format!("other users of this computer can write to {}, so it is not used", path.display());
     let hint = format!("remove it, or set {} to a folder that only you can write to", local::FOLDER_VARIABLE);
     Failure::new(Code::Denied, why, hint)
 }

@@ -9,7 +9,7 @@ use messages::wording::Elsewhere;
 use crate::prelude::*;
 
 /// This ends the hints that send people to ask the owner.
-const IF_OWNER_IS_GONE: &str = "if they are gone for good, /continueAlbum goes on without them";
+const IF_OWNER_IS_GONE: &str = "if they are permanently gone, /continueAlbum goes on without them";
 
 /// Checks that the user who is logged in has a role, or a higher one, and that the album is not deleted.
 /// Errors: `auth` if nobody is logged in; `denied`, with the role that is needed and the one that the user has.
@@ -25,11 +25,11 @@ pub(crate) fn refuse_if_deleted(node: &Snapshot, album: &Album) -> Result<()> {
     let (message, hint) = match node.my_role(album) {
         Role::Owner => (
             format!("you have deleted {name}, so it cannot be changed"),
-            "/log shows the deletion's ID, /undo ID takes it back; /quitAlbum frees the album's room",
+            "/log shows the deletion's ID, /undo ID takes it back; /quitAlbum frees the album's disk space",
         ),
         _ => (
             format!("{owner} has deleted {name}, so it cannot be changed"),
-            "your copy stays; /copyImage NAME --to ALBUM and /export DIR take images out of it, /quitAlbum frees its room",
+            "your copy stays; /copyImage NAME --to ALBUM and /export DIR take images out of it, /quitAlbum frees its disk space",
         ),
     };
     Err(Failure::new(Code::Denied, message, hint))
@@ -45,7 +45,7 @@ pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, neede
         return Err(failure);
     }
     if node.handle.vaults.awaited_link(album, &me).is_some() {
-        let why = "you are not let in yet: that happens by itself when a curator has been online";
+        let why = "you are not let in yet: that happens automatically when a curator has been online";
         return Err(Failure::new(Code::Denied, why, "/sync looks for it"));
     }
     if let Some(failure) = refusal_of_removed(node, album).filter(|_| own_role > Role::None) {

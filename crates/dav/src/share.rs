@@ -158,7 +158,7 @@ impl Share<'_> {
 
     pub(crate) fn require_ledger(&self) -> Result<()> {
         if self.tree.as_ref().is_some_and(|tree| tree.is_lost()) {
-            return Err(Refusal::unavailable("the list of this connection's files is lost; connect anew"));
+            return Err(Refusal::unavailable("the list of this connection's files is lost; connect again"));
         }
         Ok(())
     }

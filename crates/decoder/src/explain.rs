@@ -59,7 +59,7 @@ impl ExplainedError for CodecError {
 
 impl ExplainedError for DecodeError {
     fn explain(&self) -> (Code, Cow<'static, str>) {
-        let distrust = "save it anew with a program that you trust it with, and add that";
+        let distrust = "save it again with a program that you trust it with, and add that";
         match self {
             DecodeError::File(error) => error.explain(),
             // The decoder exceeded its limits, so the file counts as too large.
@@ -112,7 +112,7 @@ impl ExplainedError for ClipError {
 /// This machine failed its self-test: it computes other pixels than the peers that would check a filtered picture.
 impl ExplainedError for Inexact {
     fn explain(&self) -> (Code, Cow<'static, str>) {
-        let hint = "nothing was made, since nobody could make it again: try another build or machine, and please report this";
+        let hint = "nothing was made, since nobody could make it again: try another build or computer, and please report this";
         (Code::Internal, hint.into())
     }
 }

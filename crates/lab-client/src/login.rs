@@ -50,7 +50,7 @@ fn refused_login(address: &str, file: &Path, name: &str, password: &str) -> Fail
         false => format!("the job service at {address} says: wrong name or password for {name:?}"),
     };
     let hint = format!(
-        "write NAME:PASSWORD into the first line of {}; to create an account, run `calotype-lab user add NAME` on the service's machine",
+        "write NAME:PASSWORD into the first line of {}; to create an account, run `calotype-lab user add NAME` on the service's computer",
         file.display()
     );
     Failure::new(Code::Auth, message, hint)

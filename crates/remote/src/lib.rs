@@ -442,5 +442,5 @@ fn check_name(name: &str) -> Result<()> {
 
 fn not_public(place: impl std::fmt::Display) -> Failure {
     let why = format!("{place} is not a public server with HTTPS");
-    Failure::new(Code::Denied, why, "such a place is used only after it was named on this machine")
+    Failure::new(Code::Denied, why, "such a place is used only after it was named on this computer")
 }

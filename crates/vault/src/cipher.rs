@@ -62,7 +62,7 @@ impl Key {
             bytes[index * SEGMENT..end].clone_into(&mut segment);
             stream
                 .encrypt_in_place(index as u32, end == len, &[], &mut segment)
-                .expect("a Vec has room for the tag");
+                .expect("a Vec has space for the tag");
             bytes[index * SEALED_SEGMENT..][..segment.len()].copy_from_slice(&segment);
         }
     }
@@ -105,7 +105,7 @@ impl Key {
                 bytes[from..text_end].clone_into(&mut segment);
                 stream
                     .encrypt_in_place(index, is_last, &[], &mut segment)
-                    .expect("a Vec has room for the tag");
+                    .expect("a Vec has space for the tag");
                 segment.truncate(text_end - from);
 
                 damaged_ranges.push(plain_len..plain_len + segment.len());

@@ -147,7 +147,7 @@ impl Log {
         let mut file = vec![VERSION];
         file.extend((readers.len() as u16).to_be_bytes());
         for reader in readers {
-            file.extend(reader.seal(rng, &key.0.0).expect("a Vec has room for the box"));
+            file.extend(reader.seal(rng, &key.0.0).expect("a Vec has space for the box"));
         }
         file.extend(body);
         (key, file)

@@ -47,7 +47,7 @@ const TEXT_BYTES_MAX: u64 = 1 << 16;
 /// Most memory of one ffmpeg or ffprobe. A frame of 8K with 10 bits has 0.1 GB; a decoder keeps up to 16 of them to refer
 /// to, and one for each of its 16 threads at most.
 const MEMORY_BYTES_MAX: u64 = 4 << 30;
-const TOO_MUCH_MEMORY: &str = "ffmpeg needs more than 4 GiB of memory for this film";
+const TOO_MUCH_MEMORY: &str = "ffmpeg needs more than 4 GiB of memory for this video";
 
 /// Whether both programs can be found. They are not started, which takes a tenth of a second each.
 pub fn is_installed() -> bool {

@@ -27,7 +27,7 @@ const CPU_SECONDS_MAX: &str = "28800";
 const STALL_WAIT: Duration = Duration::from_secs(120);
 /// Longest time between two reports.
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
-pub(crate) const HINT: &str = "download the film, and open it in a player";
+pub(crate) const HINT: &str = "download the video, and open it in a player";
 
 /// Gets the milliseconds of the film that are done, and its length, which is 0 if it states none; without ffmpeg, other units.
 /// `Break` ends the work.
@@ -48,7 +48,7 @@ pub fn make_playing_copy(
     // The message of ffprobe names the file in the home, which a page must not learn.
     let track = run_ffprobe(film, format).ok().filter(|track| track.size().is_some());
     let track =
-        track.ok_or_else(|| Failure::new(Code::Damaged, "ffmpeg finds no pictures in this film", HINT))?;
+        track.ok_or_else(|| Failure::new(Code::Damaged, "ffmpeg finds no pictures in this video", HINT))?;
     let sound = sound_arguments(film, format, 0);
     let mut run = |pictures: &[&str]| {
         let mut ffmpeg = reading_program("ffmpeg");
@@ -113,20 +113,20 @@ fn follow(command: &mut Command, track: &Track, report: Report<'_>) -> Result<()
             return Err(stopped());
         }
         if advanced_at.elapsed() > STALL_WAIT {
-            return Err(Failure::new(Code::TooLarge, "ffmpeg took too long for this film", HINT));
+            return Err(Failure::new(Code::TooLarge, "ffmpeg took too long for this video", HINT));
         }
     }
     match ffmpeg.wait() {
         Ok(Ok(())) => Ok(()),
         Ok(Err(why)) if why == TOO_MUCH_MEMORY => Err(Failure::new(Code::TooLarge, why, HINT)),
-        _ => Err(Failure::new(Code::Damaged, "ffmpeg cannot make a copy of this film for playing", HINT)),
+        _ => Err(Failure::new(Code::Damaged, "ffmpeg cannot make a copy of this video for playing", HINT)),
     }
 }
 
 pub(crate) fn no_room() -> Failure {
-    Failure::new(Code::TooLarge, "there is no room for a copy of this film", HINT)
+    Failure::new(Code::TooLarge, "there is not enough disk space for a copy of this video", HINT)
 }
 
 pub(crate) fn stopped() -> Failure {
-    Failure::new(Code::Busy, "the copy of this film was stopped", "open it again")
+    Failure::new(Code::Busy, "the copy of this video was stopped", "open it again")
 }

@@ -22,7 +22,7 @@ test("a phone is paired by a code, comes back after a restart, and is unpaired",
   await page.getByRole("button", { name: "Pair a phone" }).click();
   if (!process.env.CALOTYPE_TEST_LAN) {
     consoleErrors.allow(/status of 403/);
-    return expect(page.getByText("keeps to this machine")).toBeVisible();
+    return expect(page.getByText("keeps to this computer")).toBeVisible();
   }
   const dialog = page.getByRole("dialog", { name: "Scan this with the phone" });
   const link = await linkOfCode(dialog);

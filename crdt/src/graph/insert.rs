@@ -162,7 +162,7 @@ impl Graph {
         if self.nodes.last().is_none_or(|block| block.len() == BLOCK_NODES) {
             self.nodes.push(Default::default());
         }
-        let block = &mut **self.nodes.last_mut().expect("a block with room is there");
+        let block = &mut **self.nodes.last_mut().expect("a block with space is there");
         block.reserve_exact(BLOCK_NODES - block.len());
         self.fact_count += usize::from(node.fact_count);
         block.push(node);

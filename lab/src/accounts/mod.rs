@@ -51,8 +51,7 @@ impl Lab {
     /// Checks the password and returns a token. With `may_create_account`, the first login with a name creates its account.
     pub async fn login(&self, name: &str, password: Secret, may_create_account: bool) -> Result<Secret> {
         let wrong_login = || {
-            let hint =
-                "check both; to create an account, run `calotype-lab user add NAME` on the service's machine";
+            let hint = "check both; to create an account, run `calotype-lab user add NAME` on the service's computer";
             error::new(Code::Auth, "wrong name or password", hint)
         };
         // Checking a password is slow on purpose, so only a few logins may run at once.

@@ -38,7 +38,7 @@ pub async fn store_background(lab: &Lab, form: &mut Form) -> Result<Option<(Stri
     };
     if video::video_format(&file.bytes).is_some() {
         let why = format!(
-            "{:?} is a film, and the background must be a picture",
+            "{:?} is a video, and the background must be a picture",
             terminal::shorten(&file.name, 200)
         );
         return Err(error::new(Code::NotAnImage, why, "save one of its frames as a picture"));

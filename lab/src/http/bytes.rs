@@ -88,7 +88,7 @@ fn explain_refusal(error: Error) -> Error {
     if error.0.code != Code::Auth {
         return error;
     }
-    let hint = "make one on the service's machine: calotype-lab user worker-token";
+    let hint = "make one on the service's computer: calotype-lab user worker-token";
     error::new(Code::Auth, "this worker needs a token", hint)
 }
 

@@ -114,7 +114,7 @@ impl Lab {
         let upload = self.store_upload(options, file).await?;
         // The page plays results, and their names get the endings of the formats that workers write.
         if upload.header.media.starts_with("video/") && upload.header.media != MP4 {
-            return Err(error::new(Code::NotAnImage, "a filtered film must be an MP4", "convert it first"));
+            return Err(error::new(Code::NotAnImage, "a filtered video must be an MP4", "convert it first"));
         }
 
         let source_id = source.clone();

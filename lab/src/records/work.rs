@@ -71,7 +71,7 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
         Motion::Film if workload.is_for_album || AlgorithmCall::is_in(&workload.recipe) => {
             return Err(error::new(
                 Code::NotAnImage,
-                "this is a film, and only pictures can be used here",
+                "this is a video, and only pictures can be used here",
                 "use a picture",
             ));
         }

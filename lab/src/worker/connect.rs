@@ -46,7 +46,7 @@ impl Worker {
             return Ok(std::env::var(TOKEN_VARIABLE).ok().map(Secret));
         };
         let text = lab_client::read_text_file(file).map_err(|error| {
-            let hint = "`calotype-lab user worker-token > FILE` writes one on the service's machine";
+            let hint = "`calotype-lab user worker-token > FILE` writes one on the service's computer";
             error::new(Code::Internal, format!("cannot read {}: {error}", file.display()), hint)
         })?;
         Ok(Some(Secret(text.trim().to_owned())))
@@ -109,7 +109,7 @@ impl Worker {
         let welcome = answer.and_then(|answer| Welcome::deserialize(answer.result?).ok());
         welcome.ok_or_else(|| {
             let why = format!("{} is not a calotype-lab service of this version", self.controller);
-            error::new(Code::Internal, why, "use the same version on both machines")
+            error::new(Code::Internal, why, "use the same version on both computers")
         })
     }
 

@@ -69,7 +69,7 @@ async fn a_picture_a_colour_or_nothing_comes_behind_a_person() {
     assert!(without_file.err().unwrap().hint.contains("background=@"));
     assert!(workload_with_file(&ben, "background:beach.png", b"no picture").await.is_err());
     let film = workload_with_file(&ben, "background:beach.png", b"RIFF\0\0\0\0AVI LIST").await.unwrap_err();
-    assert!(film.message.contains(r#""beach.png" is a film"#), "{film}");
+    assert!(film.message.contains(r#""beach.png" is a video"#), "{film}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

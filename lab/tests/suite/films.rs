@@ -185,7 +185,7 @@ async fn many_workers_paint_a_film_and_its_frames_can_be_seen_before_it_is_done(
     assert_eq!(result.header("content-type"), Some("video/mp4"));
 
     let why = worked_on(&ann, &id, &film[..60]).await.error.unwrap();
-    assert!(why.starts_with("the film cannot be used") && !why.contains("calotype-lab-"), "{why}");
+    assert!(why.starts_with("the video cannot be used") && !why.contains("calotype-lab-"), "{why}");
 
     // Written into a pipe, it states no duration.
     let streamed = ffmpeg(

@@ -244,7 +244,7 @@ fn the_service_says_at_its_start_whom_it_trusts() {
         lines.collect::<Vec<_>>().join("\n")
     };
     let (by_default, without) = (said(&[]), said(&["--trust-local", "no"]));
-    assert!(by_default.contains("trusts whoever connects from this machine"), "{by_default}");
+    assert!(by_default.contains("trusts whoever connects from this computer"), "{by_default}");
     assert!(by_default.contains("--trust-local=no") && GUIDE.contains(&by_default), "{by_default}");
     assert!(without.contains("trusts nobody"), "{without}");
 }

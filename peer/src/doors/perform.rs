@@ -311,7 +311,7 @@ async fn confirm_and_purge(
         return Ok(ui.print_reply(&reply)?);
     };
     let text = render_reply(&reply, Paint::Plain, None).out;
-    if !run_blocking(move || password::is_confirmed(&text, "Delete for good? Type yes: ")).await? {
+    if !run_blocking(move || password::is_confirmed(&text, "Delete permanently? Type yes: ")).await? {
         ui.print_message("nothing was deleted\n");
         stop.cancel();
         return Ok(());

@@ -127,7 +127,7 @@ fn server_failure(error: &RunError) -> Failure {
             (Code::DiskFull, "free some space and start again")
         }
         RunError::Serve(ServeError::Listen { .. }) | RunError::Listen { .. } => {
-            (Code::Usage, "name a free address of this machine: --listen 127.0.0.1:0 takes any free port")
+            (Code::Usage, "name a free address of this computer: --listen 127.0.0.1:0 takes any free port")
         }
         RunError::ReadyFile(_) => (Code::NotFound, "name a file in a folder that is there and yours"),
         _ => (Code::Internal, "run it again with -vv to see more"),

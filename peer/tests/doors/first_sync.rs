@@ -117,7 +117,7 @@ fn a_change_that_loses_in_the_closing_sync_is_reported() {
     alice.ok(&["caption", "a.bmp", "hers at last"]);
     let run = bob.run(&[], "/caption a.bmp his\n/unblock alice\n");
 
-    let statement = "your change in trip does not show (overruled: meanwhile alice changed a.bmp too)";
+    let statement = "your change in trip does not show (lost a conflict: meanwhile alice changed a.bmp too)";
     assert!(run.code == 0 && run.err.contains(statement), "{run:?}");
     assert!(run.err.contains("see /info --album=trip a.bmp"), "{run:?}");
 }

@@ -144,7 +144,7 @@ fn a_backup_gives_back_what_was_lost_names_what_it_lacks_and_restores_nothing_de
         told["lacking"].as_array().unwrap().iter().map(|it| json!([it["name"], it["why"]])).collect();
     assert_eq!(
         lacking,
-        [json!(["3.bmp", "not on this machine"]), json!(["4.bmp", "damaged on this machine"])]
+        [json!(["3.bmp", "not on this computer"]), json!(["4.bmp", "damaged on this computer"])]
     );
     assert_eq!(told["given_back"], json!(["1.bmp", "2.bmp"]));
     for seed in [1, 2, 5] {

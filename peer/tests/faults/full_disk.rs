@@ -74,7 +74,7 @@ fn warnings(world: &World, news: &Receiver<Value>) -> Vec<String> {
 
 fn wait_until_full(home: &Home<'_>, what: &str) {
     wait_for("the status to say so", || (home.json(&["status"])["disk_full"] == what).then_some(()));
-    assert!(home.ok(&["status"]).contains("FULL: no room for"));
+    assert!(home.ok(&["status"]).contains("FULL: no space for"));
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn edits_that_cannot_be_stored_are_not_fetched_until_there_is_room() {
         assert_eq!(bob.json(&["status"]).get("disk_full"), None);
         let warnings = warnings(world, &news);
         assert!(
-            matches!(&warnings[..], [text] if text.contains("full: no room for changes")),
+            matches!(&warnings[..], [text] if text.contains("full: no space for changes")),
             "{warnings:?}"
         );
     });
@@ -129,7 +129,7 @@ fn downloads_leave_room_for_edits_and_go_on_when_there_is_more() {
             (status.pending_images == 0 && status.disk_full.is_none()).then_some(())
         });
         let warnings = warnings(world, &news);
-        assert!(matches!(&warnings[..], [text] if text.contains("full: no room for more")), "{warnings:?}");
+        assert!(matches!(&warnings[..], [text] if text.contains("full: no space for more")), "{warnings:?}");
     });
 }
 

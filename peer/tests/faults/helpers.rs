@@ -91,7 +91,7 @@ fn who_helps_may_die_or_freeze() {
             lines = progress.helpers.clone();
         }
     });
-    assert!(lines.iter().any(|line| line.starts_with("this machine")), "{lines:?}");
+    assert!(lines.iter().any(|line| line.starts_with("this computer")), "{lines:?}");
     let FilteredImages { made, failed, left, total, .. } = reply.try_into().unwrap();
     assert_eq!((made.len(), failed.len(), left, total), (9, 0, 0, 9));
     let mut sources: Vec<_> = made.iter().map(|image| image.version_of.clone()).collect();

@@ -255,7 +255,7 @@ fn a_purge_names_the_backup_that_has_its_last_copy() {
 
     let purged = alice.run(&["empty-trash", "--yes"], "");
     assert!(
-        purged.err.contains("but the backup in") && !purged.err.contains("cannot be called back"),
+        purged.err.contains("but the backup in") && !purged.err.contains("cannot bring that back"),
         "{purged:?}"
     );
 

@@ -108,7 +108,7 @@ fn nothing_is_fetched_without_a_yes_and_a_false_model_is_refused() {
     let mut person = Person::sit(&world, "alice");
     person.line("");
     person.types("/index --faces\r");
-    person.until("the question", |screen| screen.has("Download it?") && screen.has("stays on this machine"));
+    person.until("the question", |screen| screen.has("Download it?") && screen.has("stays on this computer"));
     person.types("yes\r");
     person.above("trip: looked at 6 of 6 images, and found 8 faces");
     alice.ok(&["create-album", "other"]);

@@ -150,7 +150,7 @@ fn what_cannot_be_shown_is_named_and_the_rest_is_written() {
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((output.status.code(), &report["missing"]), (Some(7), &json!(["elsewhere.jpg"])), "{report}");
     let left_out =
-        json!([{"name": "h264-rotated.mp4", "why": "a film is written only if ffmpeg is installed"}]);
+        json!([{"name": "h264-rotated.mp4", "why": "a video is written only if ffmpeg is installed"}]);
     assert_eq!(report["web"]["left_out"], left_out);
     assert!(listed_names(&world).contains(&"a.bmp".to_owned()));
     assert!(media_files(&world).iter().all(|file| file.extension().unwrap() == "jpg"));

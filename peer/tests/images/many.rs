@@ -116,7 +116,7 @@ fn images_of_others_are_not_removed_with_ones_own() {
     add(&world, &bob, "his.bmp", 2);
     world.sync(&["alice", "bob"]);
     let run = bob.run(&["remove-image", "*"], "");
-    assert!(run.code == 5 && run.err.contains("1 of these 2 images are of others"), "{run:?}");
+    assert!(run.code == 5 && run.err.contains("1 of these 2 images were added by other members"), "{run:?}");
     bob.ok(&["remove-image", "*", "--by", "bob"]);
     assert_eq!(bob.names(), ["hers.bmp"]);
 

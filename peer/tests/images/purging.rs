@@ -170,7 +170,7 @@ fn a_purge_asks_once_and_deletes_only_what_the_question_listed() {
     alice.line("");
     let mut answer = |meanwhile: &dyn Fn(), keys: &str, reply: &str| {
         alice.types("/purge *.bmp\r");
-        alice.until("the question", |screen| screen.text(screen.row).starts_with("Delete for good?"));
+        alice.until("the question", |screen| screen.text(screen.row).starts_with("Delete permanently?"));
         meanwhile();
         alice.types(keys);
         alice.above(reply);

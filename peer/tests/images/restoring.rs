@@ -133,7 +133,7 @@ fn a_folder_is_added_without_removed_images_and_a_named_file_is_added() {
     assert_eq!(bob.json(&["add-image", "card"])["removed"][0]["removed_by"], "alice");
     let run = bob.run(&["add-image", "card"], "");
     assert!(
-        run.err.contains("as alice removed it") && run.err.contains("card/b.bmp adds it anew"),
+        run.err.contains("as alice removed it") && run.err.contains("card/b.bmp adds it again"),
         "{run:?}"
     );
     assert_eq!(bob.names(), ["a.bmp"]);

@@ -164,7 +164,7 @@ fn nobody_is_told_to_go_on_without_an_owner_who_is_online() {
 
     let refused = world.home("bob").run(&["invite", "trip"], "");
     assert!(refused.code == 5 && refused.err.contains("ask alice"), "{refused:?}");
-    assert!(!refused.err.contains("gone for good"), "{refused:?}");
+    assert!(!refused.err.contains("permanently gone"), "{refused:?}");
 }
 
 /// Each refusal names a way out, and the test takes it.
@@ -186,7 +186,9 @@ fn members_go_on_without_the_owner_and_her_central() {
 
     let refused = bob.run(&["invite", "trip"], "");
     assert!(
-        refused.code == 5 && refused.err.contains("gone for good") && refused.err.contains("continue-album"),
+        refused.code == 5
+            && refused.err.contains("permanently gone")
+            && refused.err.contains("continue-album"),
         "{refused:?}"
     );
     bob.ok(&["create-album", "ours"]);

@@ -220,7 +220,7 @@ fn whoever_deletes_the_last_copy_in_a_vault_sets_it_aside() {
     // The whole vault goes while the delay of another purge still runs.
     fs::remove_file(world.path(".config/calotype/config.toml")).unwrap();
     let told = alice.ok(&["purge", "later.bmp", "--yes"]);
-    assert!(told.contains("may be gone for good") && !told.contains("is told"), "{told}");
+    assert!(told.contains("may be permanently gone") && !told.contains("is told"), "{told}");
     alice.ok(&["remove-vault", "folder", "--delete"]);
     assert_eq!(fs::read(world.path("alice/set-aside/holidays-purged/later.bmp")).unwrap(), later);
 }

@@ -224,7 +224,7 @@ fn the_first_code_lets_the_local_network_in() {
     assert_eq!(short.out.lines().count() + short.err.lines().count(), 3, "{short:?}");
     let long = world.home("alice").run(&[], "/invite trip -v\n");
     assert!(
-        long.err.contains("it works on this machine only") && long.err.contains("wrong guess"),
+        long.err.contains("it works on this computer only") && long.err.contains("wrong guess"),
         "{long:?}"
     );
 }

@@ -181,7 +181,7 @@ fn members_invite_while_the_centrals_machine_is_off() {
     bob.ok(&["add-image", "cat.bmp"]);
     desk_up.kill();
 
-    let machine = "alice's machine (desk)";
+    let machine = "alice's computer (desk)";
     let names_it = |args: &[&str]| {
         let run = bob.run(args, "");
         let told = run.out + &run.err;

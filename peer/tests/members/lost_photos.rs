@@ -85,7 +85,7 @@ fn calling_back_the_purge_of_an_only_copy_does_not_claim_to_bring_it_back() {
 
     add_lake(&world, &alice);
     for call_back in [&["undo"][..], &["restore", "lake.bmp"]] {
-        assert!(alice.run(&["purge", "lake.bmp", "--yes"], "").err.contains("cannot be called back"));
+        assert!(alice.run(&["purge", "lake.bmp", "--yes"], "").err.contains("cannot bring that back"));
         let run = alice.run(call_back, "");
         let told = run.out + &run.err;
         assert!(told.contains("no member has the original: lake.bmp"), "{told}");

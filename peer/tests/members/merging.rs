@@ -52,7 +52,9 @@ fn a_lost_value_shows_at_the_photo_until_an_offered_command_settles_it() {
     assert!(
         alice.ok(&["info", "a.bmp"]).contains("Dawn\n            meanwhile bob wrote \"Bob's $5 dusk\"\n")
     );
-    assert!(bob.ok(&["log", "--image", "a.bmp"]).contains("(overruled: meanwhile alice changed a.bmp too)"));
+    assert!(
+        bob.ok(&["log", "--image", "a.bmp"]).contains("(lost a conflict: meanwhile alice changed a.bmp too)")
+    );
     assert_eq!([not_shown(&alice), not_shown(&bob)], [json!(null), json!(18)]);
 
     for (photo, choice, caption, turn) in
@@ -108,7 +110,7 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
     types(&alice, &("/say hello\n".repeat(12) + "/caption a.bmp Dawn"));
 
     let summary = bob.ok(&["online"]);
-    let marked: Vec<&str> = summary.lines().filter(|line| line.contains("overruled")).collect();
+    let marked: Vec<&str> = summary.lines().filter(|line| line.contains("lost a conflict")).collect();
     assert!(marked.len() == 1 && marked[0].contains("went") && marked[0].contains("a.bmp"), "{summary}");
 
     let status = bob.ok(&["status"]);
@@ -116,7 +118,7 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
     assert!(bob.ok(&["info", "--album=trip", "a.bmp"]).contains("Dusk"));
 
     let listed = bob.ok(&["log", "--overruled"]);
-    assert!(listed.lines().count() == 1 && listed.contains("overruled"), "{listed}");
+    assert!(listed.lines().count() == 1 && listed.contains("lost a conflict"), "{listed}");
     assert_eq!(bob.ok(&["log", "--overruled", "--image", "b.bmp"]), "");
 
     // A fourth photo is one too many to name.
@@ -141,7 +143,7 @@ fn equal_and_imported_values_trouble_nobody() {
 
     apart(&world, "/caption * Dawn", "/caption a.bmp Dawn\n/addImage photos");
     let log = bob.ok(&["log"]);
-    assert!(log.contains("Imported") && !log.contains("overruled"), "{log}");
+    assert!(log.contains("Imported") && !log.contains("lost a conflict"), "{log}");
     assert_eq!(not_shown(&bob), json!(null));
 }
 

@@ -96,7 +96,7 @@ fn an_empty_mount_point_is_away_and_gets_nothing_unless_it_is_asked_for() {
 
     std::fs::remove_dir_all(world.path("space")).unwrap();
     std::fs::create_dir(world.path("space")).unwrap();
-    assert_fails(&alice, &["published", "--resend", "00000000"], "no link of this machine");
+    assert_fails(&alice, &["published", "--resend", "00000000"], "no link of this computer");
     alice.ok(&["published", "--resend", &id]);
     assert_eq!(piece_count(&world), 3);
 

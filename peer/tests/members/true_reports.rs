@@ -156,7 +156,7 @@ fn a_purge_names_the_other_album_that_shows_the_photo() {
     assert_eq!(alice.json(&["purge", "photo2.bmp", "--yes"])["also_in"], Value::Null);
     let purged = alice.run(&["purge", "photo1.bmp", "--yes"], "");
     assert!(purged.out.contains("the album best still shows photo1.bmp"), "{purged:?}");
-    assert!(!purged.err.contains("cannot be called back"), "{purged:?}");
+    assert!(!purged.err.contains("cannot bring that back"), "{purged:?}");
 }
 
 #[test]

@@ -139,7 +139,7 @@ impl Mailbox<'_> {
     pub(super) async fn write_offer(&mut self) -> Result<()> {
         let ledger = &self.ledger;
         let Some(lock) = ledger.secrets.lock() else {
-            return Err(Failure::new(Code::Damaged, "the key for answers is damaged", "publish anew"));
+            return Err(Failure::new(Code::Damaged, "the key for answers is damaged", "publish again"));
         };
 
         let allowance = ledger.offered.allowance;

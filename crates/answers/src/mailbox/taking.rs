@@ -431,7 +431,7 @@ fn disk_failure(error: std::io::Error) -> Failure {
     match error.kind() {
         std::io::ErrorKind::StorageFull | std::io::ErrorKind::QuotaExceeded => Failure::new(
             Code::DiskFull,
-            "the disk has no room for an answer",
+            "there is not enough disk space for an answer",
             "free some space; it waits on the web space",
         ),
         _ => Failure::new(

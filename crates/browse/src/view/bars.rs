@@ -127,7 +127,7 @@ fn about_photo(photo: &Photo, with_name: bool) -> Line {
     }];
     facts.push(format!("by {}", photo.author));
     if photo.kind == Kind::Film {
-        facts.push("a film: o plays it".to_owned());
+        facts.push("a video: o plays it".to_owned());
     }
     if photo.kind != Kind::NoFile && !photo.is_here {
         facts.push("the original is not on this computer".to_owned());

@@ -93,7 +93,7 @@ fn put_picture(
         Some(Ok(sprite)) => frame.put_sprite(area, sprite),
         Some(Err(NoPicture::NotHere)) => put_remark(frame, area, "not on this computer yet"),
         Some(Err(NoPicture::Failed(_))) if photo.kind == Kind::Film => {
-            put_remark(frame, area, "a film without a preview");
+            put_remark(frame, area, "a video without a preview");
         }
         Some(Err(NoPicture::Failed(why))) => put_remark(frame, area, why),
         None => return false,

@@ -85,7 +85,7 @@ impl Command for ApproveDevice {
 
 fn offer_other_server(mut failure: Failure) -> Failure {
     if failure.code == Code::Unreachable {
-        failure.hint += "; if the server is gone for good, /doctor says how to change to another";
+        failure.hint += "; if the server is permanently gone, /doctor says how to change to another";
     }
     failure
 }
@@ -168,7 +168,7 @@ impl Command for Approval {
             Some((outcome, EndCodeOnDrop { handle, number }))
         });
         let Some((outcome, _end_code)) = take_approval.await? else {
-            let message = "no code for another machine is waiting";
+            let message = "no code for another computer is waiting";
             return Err(Failure::new(Code::NotFound, message, "/approveDevice makes one"));
         };
         match outcome.await {
@@ -177,13 +177,13 @@ impl Command for Approval {
             }
             Ok(ApprovalOutcome::Burnt(why)) => Err(Failure::new(
                 Code::Auth,
-                format!("the code is used up, and no machine was added: {why}"),
+                format!("the code is used up, and no computer was added: {why}"),
                 "if that was you, make a new one: /approveDevice",
             )),
             Ok(ApprovalOutcome::Unsure) => Err(Failure::new(
                 Code::Unreachable,
-                "the central server did not confirm the last message: the new machine may be yours now, or not",
-                "type /status on the new machine: it names you if it was added; if not, make a new code: /approveDevice",
+                "the central server did not confirm the last message: the new computer may be yours now, or not",
+                "type /status on the new computer: it names you if it was added; if not, make a new code: /approveDevice",
             )),
             // The code has expired, or another one took its place.
             Err(_) => Err(Failure::new(
@@ -202,7 +202,7 @@ impl Show for DeviceCode {
         Page {
             out: format!("{code}\n"),
             notes: format!(
-                "on the other machine: calotype link {code_with_central}\n\
+                "on the other computer: calotype link {code_with_central}\n\
                  it then belongs to {}, with the same password. The code works until {}, while this waits; a wrong guess uses it up\n{}",
                 clean(&self.user),
                 codes::expiry_text(&self.expires),
@@ -218,7 +218,7 @@ impl Show for ApprovedDevice {
         let name = shorten(&self.label, DEVICE_NAME_COLUMNS);
         let out = format!(
             "{} ({}) is your device now",
-            if name.is_empty() { "the machine".into() } else { name },
+            if name.is_empty() { "the computer".into() } else { name },
             human::short_id(&self.device)
         );
         page_with_next(out, "/devices lists all; /revokeDevice shuts it out if that was not you")

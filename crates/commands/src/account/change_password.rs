@@ -212,7 +212,7 @@ fn without_central(failure: Failure) -> Failure {
         return unchanged(failure);
     }
 
-    let hint = "try again when the server is back; if it is gone for good, end calotype and use the built-in one: \
+    let hint = "try again when the server is back; if it is permanently gone, end calotype and use the built-in one: \
                 `calotype --central embedded change-password`";
     Failure { hint: hint.to_owned(), ..unchanged(failure) }
 }
@@ -229,7 +229,7 @@ impl Show for ChangedPassword {
         let notes = match self.other_devices.is_empty() {
             true => String::new(),
             false => format!(
-                "each machine locks your account's key by itself: {} on {} too, with the earlier password and this one\n",
+                "each computer locks your account's key separately: {} on {} too, with the earlier password and this one\n",
                 Elsewhere::IF_NOT_YET_TYPE.offer("/changePassword"),
                 human::list_names(&self.other_devices, 5)
             ),

@@ -132,7 +132,7 @@ impl Show for DeviceList {
         Page {
             out: lay_out_rows("", &self.devices.iter().map(row).collect::<Vec<_>>()),
             notes: notes.to_owned(),
-            next: Some("/approveDevice adds another machine".to_owned()),
+            next: Some("/approveDevice adds another computer".to_owned()),
         }
     }
 }

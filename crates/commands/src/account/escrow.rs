@@ -127,7 +127,7 @@ impl Show for EscrowState {
         let user = clean(&self.user);
         match self.escrow {
             true => Page {
-                out: format!("name and password are enough to log in as {user} on a new machine\n"),
+                out: format!("name and password are enough to log in as {user} on a new computer\n"),
                 notes: "whoever runs the central server, or steals its database, can try out passwords as fast as they like: \
                         choose a long one\n"
                     .to_owned(),
@@ -135,7 +135,7 @@ impl Show for EscrowState {
             },
             false => {
                 let how = "another of your devices or the 24 recovery words";
-                page_with_next(format!("to log in as {user} on a new machine you need {how}"), "/recoveryWords, /escrow on")
+                page_with_next(format!("to log in as {user} on a new computer you need {how}"), "/recoveryWords, /escrow on")
             }
         }
     }

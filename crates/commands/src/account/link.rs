@@ -184,7 +184,7 @@ fn random_seed() -> Zeroizing<[u8; 32]> {
 async fn next_answer(mail: &mut Receiver<Mail>, exchange: ExchangeId) -> Result<(Vec<u8>, Option<End>)> {
     let answer = codes::next_message(mail, exchange, Instant::now() + ANSWER_WAIT).await;
     answer.ok_or_else(|| {
-        let message = "the machine that made the code does not answer";
+        let message = "the computer that made the code does not answer";
         let hint = "leave /approveDevice waiting there until this is done, and try again with a new code";
         Failure::new(Code::Unreachable, message, hint)
     })
@@ -193,7 +193,7 @@ async fn next_answer(mail: &mut Receiver<Mail>, exchange: ExchangeId) -> Result<
 fn fault_failure(fault: MessageError) -> Failure {
     let message = match fault {
         MessageError::BadSignature | MessageError::WrongKind => {
-            "the messages of the two machines do not fit together: somebody in between may have changed one"
+            "the messages of the two computers do not fit together: somebody in between may have changed one"
         }
         _ => "the words of the code are wrong",
     };

@@ -108,7 +108,7 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         // right.
         Err(_) if opens_root => {}
         Err(_) => {
-            let hint = "try again; if you changed it on another machine, type the earlier one while the central server is away";
+            let hint = "try again; if you changed it on another computer, type the earlier one while the central server is away";
             return Err(Failure::new(Code::Auth, "wrong password", hint));
         }
     }
@@ -127,7 +127,7 @@ fn explain_refusal(error: ClientError, opens_root: bool) -> Failure {
     if !opens_root || failure.code != Code::Auth || failure.retry_after_ms.is_some() {
         return failure;
     }
-    let hint = "this machine knows that password, but the central server has another: log in with that one, \
+    let hint = "this computer knows that password, but the central server has another: log in with that one, \
                 or set a new one with /changePassword";
     Failure { hint: hint.to_owned(), ..failure }
 }
@@ -180,9 +180,9 @@ async fn explain_missing_account(
             (format!("this home belongs to {home_owner}, not to {user}"), home_owner::hint(&home_owner, user))
         }
         None => (
-            format!("there is no account {user} on this machine yet"),
+            format!("there is no account {user} on this computer yet"),
             format!(
-                "if it was in {home}, mount that disk. Otherwise add it: type /approveDevice on a machine that has the account, then /link CODE here; or /recover {user} with the 24 recovery words"
+                "if it was in {home}, mount that disk. Otherwise add it: type /approveDevice on a computer that has the account, then /link CODE here; or /recover {user} with the 24 recovery words"
             ),
         ),
     };

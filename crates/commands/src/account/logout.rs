@@ -32,10 +32,10 @@ impl Command for Logout {
         let silent_centrals = end_sessions(sessions).await;
         node.with(|node| node.central.request_update()).await?;
         let Some(name) = name else { return reply_done("nobody was logged in") };
-        let mut done = format!("{name} is logged out; albums and keys stay on this machine");
+        let mut done = format!("{name} is logged out; albums and keys stay on this computer");
         if !silent_centrals.is_empty() {
             done.push_str(&format!(
-                "; no answer from {}: your session there ends by itself within two minutes",
+                "; no answer from {}: your session there ends automatically within two minutes",
                 silent_centrals.join(", ")
             ));
         }

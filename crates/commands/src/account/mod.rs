@@ -93,7 +93,7 @@ impl Show for Session {
         let mut page = page_with_next(out, next);
         if self.needs_change_password {
             page.notes =
-                "another password still opens your account's key on this machine: type /changePassword, \
+                "another password still opens your account's key on this computer: type /changePassword, \
                           and give that one as the old password\n"
                     .to_owned();
         }
@@ -124,7 +124,7 @@ pub fn recovery_words_text(user: &str, words: &str, central: Option<&str>) -> St
         None | Some("") => {}
         // It would be lost with this machine, so the account has to be made anew on another central.
         Some(central) if central == EMBEDDED || is_loopback(central) => out.push_str(&format!(
-            "\nYour central server is on this machine. If the machine is lost, type on another one:\n  \
+            "\nYour central server is on this computer. If the computer is lost, type on another one:\n  \
              calotype recover {} --yes\n",
             quote_if_needed(user)
         )),

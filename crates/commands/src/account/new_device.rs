@@ -169,7 +169,7 @@ impl RecoveredAccount {
         };
         let (user, label) = (clean(&self.user), shorten(&self.label, DEVICE_NAME_COLUMNS));
         let device = human::short_id(&self.device);
-        let out = format!("this machine belongs to {user} now, as {label} ({device}); {albums_text}");
+        let out = format!("this computer belongs to {user} now, as {label} ({device}); {albums_text}");
         let notes = self.search.as_ref().map(|search| search.notes(&self.user, !self.albums.is_empty()));
         let notes = notes.or(self.vault.as_ref().map(|vault| vault.notes(keys.distinct_photos)));
         let next = "/list shows your albums";

@@ -235,7 +235,7 @@ async fn tell_central(
         if failure.code == Code::Auth {
             failure.message = format!("no account {user:?} with these words on the central server");
             failure.hint = "check the name, the words and the server (--central HOST:PORT); \
-                                --yes makes the account anew on a server that has lost it"
+                                --yes creates the account again on a server that has lost it"
                 .to_owned();
         }
         return Err(failure);

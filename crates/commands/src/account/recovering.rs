@@ -193,7 +193,7 @@ impl FoundVaults {
         let blobs = node.blobs.clone();
         let room = blocking(move || blobs.room()).await;
         if node.with(move |node| node::disk_room::no_room_for(node, room)).await?.is_some() {
-            cause = Some("this computer's disk is full; the rest comes once there is room".to_owned());
+            cause = Some("this computer's disk is full; the rest comes once you free some space".to_owned());
         }
 
         let shortfall = report.shortfall(cause);

@@ -71,7 +71,7 @@ impl AlbumSearch {
     /// How albums that are missing come back to `user`.
     pub fn notes(&self, user: &str, has_albums: bool) -> String {
         let mut notes = match (has_albums, self.arriving) {
-            (false, 0) => "no member's machine has answered yet, so no album has come back\n".to_owned(),
+            (false, 0) => "no member's computer has answered yet, so no album has come back\n".to_owned(),
             (_, 0) => "their images are downloaded while calotype runs here: calotype up\n".to_owned(),
             (_, count) => {
                 let albums = human::count(count, "album", "albums");
@@ -81,8 +81,8 @@ impl AlbumSearch {
         let (user, until) = (quote_if_needed(user), crate::common::codes::expiry_text(&self.until));
         if self.local_network {
             notes.push_str(&format!(
-                "until {until}, missing albums come by themselves when calotype runs here and at a member's in this network; \
-                 machines in it can connect to this one now\n"
+                "until {until}, missing albums arrive automatically when calotype runs here and at a member's in this network; \
+                 computers in it can connect to this one now\n"
             ));
         }
         let who = if self.local_network { "a member elsewhere" } else { "any member" };

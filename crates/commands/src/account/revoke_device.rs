@@ -176,8 +176,8 @@ async fn revoke(
 impl Show for RevokedDevice {
     fn warning(&self) -> Option<String> {
         let export = Elsewhere::IMAGES_THERE_WITH.offer("/export DIR");
-        let way_back = format!("if you still have the machine, save the {export} and add the files here");
-        let holder = self.label.as_deref().unwrap_or("the machine");
+        let way_back = format!("if you still have the computer, save the {export} and add the files here");
+        let holder = self.label.as_deref().unwrap_or("the computer");
 
         let last_copies = last_copies_warning(holder, &self.last_copies, &way_back);
         let unread =
@@ -186,7 +186,7 @@ impl Show for RevokedDevice {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let name = shorten(self.label.as_deref().unwrap_or("the machine"), DEVICE_NAME_COLUMNS);
+        let name = shorten(self.label.as_deref().unwrap_or("the computer"), DEVICE_NAME_COLUMNS);
         let mut out = format!("{name} ({}) is no longer your device", human::short_id(&self.device));
         if !self.albums.is_empty() {
             out.push_str(&format!("; that is recorded in {}", human::list_names(&self.albums, 5)));

@@ -133,7 +133,7 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
         AlbumPart::Description => ("describe", format!("ask {owner}")),
         AlbumPart::Cover => ("choose the cover of", format!("ask {owner}")),
         AlbumPart::Deleted => {
-            ("delete", "/quitAlbum ends your membership and frees the album's room".to_owned())
+            ("delete", "/quitAlbum ends your membership and frees the album's disk space".to_owned())
         }
     };
     Err(Failure::new(Code::Denied, format!("only its owner can {deed} {}", album.name()), hint))
@@ -164,8 +164,10 @@ impl Show for ChangedAlbum {
             (AlbumPart::Cover, _, None) => format!("cleared the cover of {album}"),
             (AlbumPart::Deleted, ..) => {
                 let next = match self.id.as_deref().map(human::short_id) {
-                    Some(id) => format!("/undo {id} takes the deletion back; /quitAlbum frees its room here"),
-                    None => "/quitAlbum frees its room here".to_owned(),
+                    Some(id) => {
+                        format!("/undo {id} takes the deletion back; /quitAlbum frees its disk space here")
+                    }
+                    None => "/quitAlbum frees its disk space here".to_owned(),
                 };
                 let notes = "each member is told, and decides whether to keep a copy; yours is still here\n";
                 return Page { notes: notes.to_owned(), ..page_with_next(format!("deleted {album}"), next) };

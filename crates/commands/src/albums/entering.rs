@@ -132,7 +132,7 @@ pub async fn open_album(
         }
         if Instant::now() >= deadline {
             let message = format!("no member of {name} is online");
-            let hint = "the album comes by itself as soon as one of them is; then try again";
+            let hint = "the album arrives automatically as soon as one of them is; then try again";
             return Err(Failure::new(Code::Unreachable, message, hint));
         }
         if let Some(client) = node.with(|node| node.central.client.clone()).await? {

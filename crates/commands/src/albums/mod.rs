@@ -30,7 +30,7 @@ pub(crate) fn named_album(words: &[String], context: &Context<'_>) -> Result<Opt
 /// Tells a member that the owner has deleted an album, and what they can do.
 pub(crate) fn deletion_text(owner: &str, album: &str) -> String {
     format!(
-        "{} deleted {}. Your copy stays. /export DIR saves its photos; free its room with /quitAlbum {}",
+        "{} deleted {}. Your copy stays. /export DIR saves its photos; free its disk space with /quitAlbum {}",
         shorten(owner, USER_NAME_COLUMNS),
         clean(album),
         as_argument(album)

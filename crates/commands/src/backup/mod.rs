@@ -205,7 +205,7 @@ impl Show for BackupReport {
         out.extend(covering::covered_line(&self.household));
         if self.kept > 0 {
             let kept = human::count(self.kept, "original", "originals");
-            out += &format!("it still has {kept} that this machine no longer has\n");
+            out += &format!("it still has {kept} that this computer no longer has\n");
         }
         let mut notes = String::new();
         if self.damaged > 0 {
@@ -268,7 +268,7 @@ impl Show for BackupReport {
             let files: BTreeSet<&String> = self.lacking.iter().map(|image| &image.hash).collect();
             let lacking = human::count(files.len() as u64, "original", "originals");
             let hint = "all else is in it; `calotype status` says where they may be. \
-                        Back up again once they are here, or on a machine that has them";
+                        Back up again once they are here, or on a computer that has them";
             Failure::new(Code::Partial, format!("the backup lacks {lacking}"), hint)
         })
     }

@@ -65,7 +65,7 @@ async fn back_up(request: Backup, node: &Handle, progress_sender: &ProgressSende
         if batch == fetched {
             let names: Vec<String> = report.lacking.into_iter().map(|image| image.name).collect();
             let message = format!("nobody was removed, as the folder lacks {}", human::list_names(&names, 5));
-            let hint = "check that the household's vault can be read, that this disk has room, and that the other one takes large files";
+            let hint = "check that the household's vault can be read, that this disk has enough space, and that the other one takes large files";
             return Err(Failure::new(Code::Partial, message, hint));
         }
 

@@ -174,7 +174,7 @@ pub(super) fn damage_notes(report: &RestoreReport) -> String {
     if !report.lacking.is_empty() {
         let count = human::count(report.lacking.len() as u64, "original is", "originals are");
         notes += &super::lacking_lines(&report.lacking);
-        notes += &format!("{count} not restored; /holders tells whether other machines have a copy\n");
+        notes += &format!("{count} not restored; /holders tells whether other computers have a copy\n");
     }
     notes
 }
@@ -217,7 +217,7 @@ impl Show for RestoreReport {
             if !has_damaged_list(&self.damaged) {
                 notes += "published links in the backup go on; ";
             }
-            notes += "phones, browsers, TVs and guest links have to be connected anew\n";
+            notes += "phones, browsers, TVs and guest links have to be connected again\n";
         }
         if let Some(folder) = &self.other_central {
             notes += &format!(

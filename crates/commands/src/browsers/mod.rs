@@ -107,7 +107,7 @@ impl Show for BrowserList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let name = |entry: &BrowserEntry| shorten(&entry.name, DEVICE_NAME_COLUMNS);
         let row = |entry: &BrowserEntry| {
-            let place = if entry.phone { shorten(&entry.address, 48) } else { "this machine".to_owned() };
+            let place = if entry.phone { shorten(&entry.address, 48) } else { "this computer".to_owned() };
             let until = entry.until.as_ref().map(|until| format!(", until {}", time_text(until)));
             let (first, last) = (time_text(&entry.first_seen), time_text(&entry.last_seen));
             vec![

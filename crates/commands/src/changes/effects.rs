@@ -177,7 +177,7 @@ fn effect_text(effect: &Effect) -> String {
         Effect::WithoutCopy(images) => images.text(),
         Effect::Removed(names) => image_names_text("removed", names),
         Effect::Purged(names) => purged_names_text("purged", names),
-        Effect::CalledBack(names) => purged_names_text("called back the purge of", names),
+        Effect::CalledBack(names) => purged_names_text("cancelled the purge of", names),
         Effect::Expiry { after: Some(seconds) } => {
             format!("let the trash expire after {}", period::text(Duration::from_secs(*seconds)))
         }

@@ -96,7 +96,7 @@ impl AbsentAlbum {
 
         Self {
             text: format!("your album {name} {state}"),
-            fix: format!("{fix}; if it is gone for good: /quitAlbum {short_id}"),
+            fix: format!("{fix}; if it is permanently gone: /quitAlbum {short_id}"),
             album: Some(name),
             album_id: Some(id.hex()),
             vault: None,

@@ -102,13 +102,13 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     let Some(network) = network else { return String::new() };
     let addresses: Vec<String> = network.addresses.iter().map(|ip| clean(ip).into_owned()).collect();
     let reach = match (&network.closed, &addresses[..]) {
-        (Some(why), _) => format!("it works on this machine only: {}", clean(why)),
+        (Some(why), _) => format!("it works on this computer only: {}", clean(why)),
         (None, []) => {
-            "this machine is not in a network: until it is in one, the code works only here".to_owned()
+            "this computer is not in a network: until it is in one, the code works only here".to_owned()
         }
-        (None, [one]) => format!("it works in your local network, where this machine is {one}"),
+        (None, [one]) => format!("it works in your local network, where this computer is {one}"),
         (None, all) => {
-            format!("it works in your local networks, where this machine is {}", all.join(" and "))
+            format!("it works in your local networks, where this computer is {}", all.join(" and "))
         }
     };
     let reach = match network.internet {
@@ -122,12 +122,12 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     });
     let address_note = network.central.as_ref().map_or_else(String::new, |central| {
         let central = clean(central);
-        format!("on another machine the address is needed too: {command_line}@{central}\n")
+        format!("on another computer the address is needed too: {command_line}@{central}\n")
     });
     let ports: Vec<String> = network.ports.iter().map(ToString::to_string).collect();
     let opened_note = match network.opened {
         true => format!(
-            "from now on machines in your network can connect to this one, at the TCP {} {}; lan = false in config.toml ends that\n",
+            "from now on computers in your network can connect to this one, at the TCP {} {}; lan = false in config.toml ends that\n",
             if ports.len() == 1 { "port" } else { "ports" },
             ports.join(" and ")
         ),

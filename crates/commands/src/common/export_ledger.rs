@@ -73,7 +73,7 @@ impl Ledger {
         match read() {
             Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(None),
             ledger => ledger.map(Some).map_err(|error| {
-                let hint = "delete that file to begin anew; all that is in the folder then counts as yours, and stays";
+                let hint = "delete that file to start over; all that is in the folder then counts as yours, and stays";
                 Failure::new(Code::Damaged, format!("cannot read {}: {error}", path.display()), hint)
             }),
         }

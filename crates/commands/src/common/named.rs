@@ -22,7 +22,7 @@ pub(crate) fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<Publ
             Err(Failure::new(
                 Code::Usage,
                 format!("{label_or_digits} is the device that you are using"),
-                "revoke it on another of your devices; delete the home here if you give the machine away",
+                "revoke it on another of your devices; delete the home here if you give the computer away",
             ))
         }
         [] => Err(Failure::new(

@@ -197,7 +197,7 @@ impl Recoverable {
 
     /// The hint for a file whose purge can no longer be cancelled. It looks at no disk. A backup lists no purged file, but deletes none.
     pub(crate) fn hint_for_purged(node: &Snapshot, file: &BlobHash) -> String {
-        let hint = "whoever still has the file can add it anew with /addImage";
+        let hint = "whoever still has the file can add it again with /addImage";
         if !FurtherCopies::of(node).all_records().any(|record| record.kind == CopyKind::Backup) {
             return hint.to_owned();
         }

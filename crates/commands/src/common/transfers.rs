@@ -147,7 +147,7 @@ pub(crate) fn is_within_reach(node: &Snapshot, blob: &BlobHash) -> bool {
 pub(crate) fn not_here(node: &Snapshot, blob: &BlobHash, name: &str) -> Failure {
     let message = match node.engine.is_left_out(blob) {
         _ if was_never_brought(node, blob) => format!("{name} is only an entry: nobody has brought its file"),
-        true => format!("the original of {name} is not on this machine"),
+        true => format!("the original of {name} is not on this computer"),
         false => format!("{name} is not downloaded yet"),
     };
     Failure::new(Code::NotFound, message, holders_hint(node, blob))

@@ -53,7 +53,7 @@ pub async fn make_version(
 /// A line for each helper: `bob  lake.jpg 40 %, 12.0 MP done`.
 pub fn helper_lines(helpers: &[Helper]) -> Vec<String> {
     let line = |helper: &Helper| {
-        let name = helper.name.as_deref().unwrap_or("this machine");
+        let name = helper.name.as_deref().unwrap_or("this computer");
         let done_text = match helper.pixels {
             0 => String::new(),
             pixels => format!(", {} done", megapixels(pixels)),
@@ -72,13 +72,13 @@ pub fn list_shares(shared_work: &SharedWork) -> Vec<Share> {
     shares
 }
 
-/// `made by bob (24.1 MP) and this machine (12.0 MP)`; empty if nobody else helped.
+/// `made by bob (24.1 MP) and this computer (12.0 MP)`; empty if nobody else helped.
 pub fn shares_text(shares: &[Share]) -> String {
     if shares.iter().all(|share| share.helper.is_none()) {
         return String::new();
     }
     let share_text = |share: &Share| {
-        let name = share.helper.as_deref().unwrap_or("this machine");
+        let name = share.helper.as_deref().unwrap_or("this computer");
         format!("{} ({})", shorten(name, USER_NAME_COLUMNS), megapixels(share.pixels))
     };
     format!("made by {}\n", human::list_names(&shares.iter().map(share_text).collect::<Vec<_>>(), 8))

@@ -58,7 +58,7 @@ impl GalleryFolder {
             Failure::new(
                 Code::Damaged,
                 why,
-                "delete it; then pair your browsers and make your guest links and connections anew",
+                "delete it; then pair your browsers and make your guest links and connections again",
             )
         })
     }

@@ -69,7 +69,7 @@ pub fn secret_hash(secret: &str) -> String {
 /// network, or `None` if they allow no connections from other machines.
 pub fn lan_address(lan: Option<IpAddr>) -> Result<IpAddr> {
     let lan = lan.ok_or_else(|| {
-        let why = "this home keeps to this machine: lan = false, or --no-lan";
+        let why = "this home keeps to this computer: lan = false, or --no-lan";
         Failure::new(Code::Denied, why, "without --phone the page is shown here")
     })?;
     if !lan.is_unspecified() {
@@ -80,7 +80,7 @@ pub fn lan_address(lan: Option<IpAddr>) -> Result<IpAddr> {
     let addresses = node::reach::own_addresses();
     let address = addresses.iter().find(|ip| ip.is_private()).or(addresses.first());
     address.map(|ip| (*ip).into()).ok_or_else(|| {
-        let why = "this machine is in no network that a phone could be in";
+        let why = "this computer is in no network that a phone could be in";
         Failure::new(Code::Unreachable, why, "join the phone's network, or open its hotspot")
     })
 }

@@ -241,7 +241,7 @@ impl Show for IndexQuestion {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!(
             "To see what is in pictures, calotype needs a model: {} from {}.\n\
-             It is fetched once, and kept in {}. Your photos stay on this machine.\n",
+             It is fetched once, and kept in {}. Your photos stay on this computer.\n",
             human::bytes(self.bytes),
             clean(&self.source),
             clean(&self.folder)
@@ -282,7 +282,7 @@ impl Show for IndexReport {
             (true, false, _) => {
                 ("new photos are indexed in spare time\n".to_owned(), "/search dog on a beach")
             }
-            (false, false, 0) => ("the model is not on this machine\n".to_owned(), "/index fetches it"),
+            (false, false, 0) => ("the model is not on this computer\n".to_owned(), "/index fetches it"),
             (false, false, bytes) => (
                 format!("removed the model, which frees {}\n", human::bytes(bytes)),
                 "/index fetches it again",

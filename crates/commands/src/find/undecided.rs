@@ -28,7 +28,7 @@ pub(super) fn pairs(albums: &[&Album], found: &Duplicates) -> Vec<UndecidedPair>
 pub(super) fn note(pairs: &[UndecidedPair], compared: &Compared) -> String {
     let line = |UndecidedPair { names: [one, other], why }: &UndecidedPair| {
         let why = match why {
-            Doubt::Absent => "an original is not here to compare; try it on a machine that has both",
+            Doubt::Absent => "an original is not here to compare; try it on a computer that has both",
             Doubt::Unread => "one cannot be decoded, or has further pages",
             Doubt::Edited => "one was edited, and nothing tells which",
             Doubt::Loss => "each has what the other lacks, such as detail, a place or a date",

@@ -315,9 +315,11 @@ impl Show for GuestLinkEntry {
         if self.lacks_ffmpeg {
             notes += match self.may_download {
                 true => {
-                    "ffmpeg is not installed here, so guests can play only films that their browser knows\n"
+                    "ffmpeg is not installed here, so guests can play only videos that their browser knows\n"
                 }
-                false => "ffmpeg is not installed here, so guests can play only MP4 and MOV films in H.264\n",
+                false => {
+                    "ffmpeg is not installed here, so guests can play only MP4 and MOV videos in H.264\n"
+                }
             };
         }
         if !self.served {

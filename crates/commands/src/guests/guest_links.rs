@@ -149,7 +149,7 @@ impl Show for GuestLinkList {
         let unserved = self.links.iter().filter(|link| !link.served);
         let mut notes: String = unserved.map(|link| unserved_note(&link.id)).collect();
         if self.links.iter().any(|link| !link.served && link.reach == "lan") {
-            notes += "if this machine has a new address, guests need a new link\n";
+            notes += "if this computer has a new address, guests need a new link\n";
         }
         out.extend(self.tvs.iter().map(|tv| tv.row(paint)));
         notes.extend(self.tvs.iter().filter(|tv| !tv.served).map(|tv| unserved_note(&tv.id)));

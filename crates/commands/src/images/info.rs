@@ -224,7 +224,7 @@ impl ImageInfo {
             let part = match it.stack.as_ref().map(|place| place.part) {
                 Some(Part::Top) => "the photo",
                 Some(Part::Raw) => "RAW",
-                Some(Part::Film) => "film",
+                Some(Part::Film) => "video",
                 _ => "version",
             };
             format!("{} ({part}, {})", it.name, human::bytes(it.size))
@@ -275,7 +275,7 @@ impl ImageInfo {
             false if !keys.recoverable.is_empty() => Recoverable::notes(&keys.recoverable),
             false if image.lost => format!("{}\n", crate::common::holders::LOST_HINT),
             false => {
-                "the original is not on this machine, so lens and exposure are not known; /pin fetches it\n"
+                "the original is not on this computer, so lens and exposure are not known; /pin fetches it\n"
                     .to_owned()
             }
         };

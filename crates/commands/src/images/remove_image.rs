@@ -298,7 +298,7 @@ pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[I
             return only_of_others(node, album, views);
         }
         let hint = format!(
-            "{} of these {} images are of others; --by with your name leaves them out",
+            "{} of these {} images were added by other members; --by with your name leaves them out",
             of_others.len(),
             views.len()
         );

@@ -148,9 +148,9 @@ impl Command for FreeSpace {
             return Ok(Reply::Freed(report));
         }
         let who = if copies == 1 {
-            "no other machine has".to_owned()
+            "no other computer has".to_owned()
         } else {
-            format!("fewer than {copies} machines have")
+            format!("fewer than {copies} computers have")
         };
 
         let refused_count = refused.len();
@@ -161,12 +161,12 @@ impl Command for FreeSpace {
 
         let mut hints = Vec::from_iter(reasons);
         if explained_count > 0 {
-            hints.push(format!("each album that shows a photo needs a copy of its own, so give {albums} another machine or a trusted vault"));
+            hints.push(format!("each album that shows a photo needs a copy of its own, so give {albums} another computer or a trusted vault"));
         }
         let message = if explained_count == refused_count {
             format!("{who} proved a copy for {albums}, so not freed: {kept}")
         } else {
-            let hint = "/holders shows who has them; that machine must be online, and neither a home of this household nor an older program can prove a copy";
+            let hint = "/holders shows who has them; that computer must be online, and neither a home of this household nor an older program can prove a copy";
             hints.push(hint.to_owned());
             format!("{who} proved a copy, so not freed: {kept}")
         };
@@ -189,7 +189,7 @@ impl Show for FreedSpace {
         };
         let mut notes = String::new();
         if self.bytes == 0 && !self.freed.is_empty() {
-            notes += "another home on this computer has the same files; their room is free when it has freed them too\n";
+            notes += "another home on this computer has the same files; their disk space is free when it has freed them too\n";
         }
         if !self.pinned.is_empty() {
             notes += &format!("pinned, so not freed: {}\n", human::list_names(&self.pinned, 10));

@@ -236,7 +236,7 @@ impl Show for LastCopyList {
         let away = away.saturating_sub(self.within_reach);
         if away > 0 {
             let count = human::count(away, "image", "images");
-            out.push_str(&format!("{count} can be fetched only while that machine is online\n"));
+            out.push_str(&format!("{count} can be fetched only while that computer is online\n"));
         }
         out.into()
     }

@@ -397,7 +397,7 @@ impl StorageUse {
         rows.push(row("database and other".to_owned(), self.other_bytes, String::new()));
         let limit =
             self.limit.map_or("no limit".to_owned(), |limit| format!("limit {}", human::bytes(limit)));
-        let remark = format!("{limit}; the disk has room for {} more", human::bytes(self.disk_room));
+        let remark = format!("{limit}; the disk has space for {} more", human::bytes(self.disk_room));
         let label = if keys.household.is_empty() { "all" } else { "this home" };
         rows.push(row(label.to_owned(), self.bytes, remark));
 
@@ -410,7 +410,7 @@ impl StorageUse {
             together = together.saturating_add(bytes);
         }
         if !keys.household.is_empty() {
-            let remark = "a limit is for one home; a file takes its room while any home keeps it";
+            let remark = "a limit is for one home; a file takes disk space while any home keeps it";
             rows.push(row("all".to_owned(), together, remark.to_owned()));
         }
 
@@ -421,10 +421,10 @@ impl StorageUse {
             notes += &format!("{}\n", unlisted_text(count));
         }
         if self.copies > 1 {
-            notes += &format!("an original is freed only if {} other machines have it\n", self.copies);
+            notes += &format!("an original is freed only if {} other computers have it\n", self.copies);
         }
         if self.limit.is_some_and(|limit| self.bytes > limit) {
-            notes += "above the limit: originals go when other machines have proved their copies; pinned ones and the trash stay\n";
+            notes += "above the limit: originals go when other computers have proved their copies; pinned ones and the trash stay\n";
         }
         Page { out: lay_out_rows("", &rows), notes, next: None }
     }

@@ -73,7 +73,7 @@ impl Withheld {
             Self::BeneathEdit => {
                 "withheld, as it may show what an edit leaves out; after edits made apart, choose one with /setTop NAME"
             }
-            Self::Waiting => "withheld until a member lets it out; see /answers",
+            Self::Waiting => "withheld until a member approves it; see /answers",
         }
     }
 }

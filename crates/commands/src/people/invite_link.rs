@@ -60,7 +60,7 @@ impl Command for InviteLink {
         });
         let mut found = Err(Failure::new(
             Code::NotFound,
-            format!("a link needs a vault that the members know, and this machine uses none of {album}"),
+            format!("a link needs a vault that the members know, and this computer uses none of {album}"),
             "/addVault PLACE --share; /invite makes a code without one",
         ));
         for (fact, vault) in vaults {

@@ -326,7 +326,7 @@ impl Show for NewConnection {
             notes += "it keeps its name and its files; its old password or address no longer works\n";
         }
         if self.strips_places {
-            notes += "strip_gps is on: photos are kept without their places, and motion photos without their films\n";
+            notes += "strip_gps is on: photos are kept without their places, and motion photos without their videos\n";
         }
         let out = match &self.code {
             None => {

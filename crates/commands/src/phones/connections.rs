@@ -221,7 +221,7 @@ impl ConnectionEntry {
             (self.received, "received".to_owned()),
             (self.waiting, format!("still to be added, in {folder}")),
             (self.kept, format!("kept outside the album, in {folder}")),
-            (self.unsafe_images, "of the album on 1 machine only".to_owned()),
+            (self.unsafe_images, "of the album on 1 computer only".to_owned()),
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         lines.extend(counts.map(|(count, what)| format!("{} {what}", human::count(*count, "file", "files"))));

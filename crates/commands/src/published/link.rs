@@ -309,7 +309,7 @@ impl LinkFiles {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(self.folder.failure(&error)),
             Ok(json) => serde_json::from_slice(&json).map_err(|_| {
-                let hint = "delete it, and the link's folder on the web space; then publish anew";
+                let hint = "delete it, and the link's folder on the web space; then publish again";
                 Failure::new(Code::Damaged, format!("{} is damaged", path.display()), hint)
             }),
         }

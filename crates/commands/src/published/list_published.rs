@@ -238,7 +238,7 @@ impl Command for Publications {
         }
         list.links.sort_by(|a, b| a.made.cmp(&b.made));
         if let Some(id) = to_resend {
-            let why = format!("no link of this machine has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
+            let why = format!("no link of this computer has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
             return Err(Failure::new(Code::NotFound, why, "/published lists them"));
         }
         if let Some(failure) = failure {

@@ -177,7 +177,7 @@ impl Publish {
         let files = LinkFiles { folder, id: link.id.clone() };
         let others = LinkFiles::all(&files.folder).await;
         if others.len() >= LINKS_MAX {
-            let why = format!("this machine has {LINKS_MAX} published links, which is the most");
+            let why = format!("this computer has {LINKS_MAX} published links, which is the most");
             return Err(Failure::new(Code::TooLarge, why, "end one with /published --end ID"));
         }
         if named.is_none() {
@@ -204,7 +204,7 @@ impl Publish {
             return Err(Failure::new(
                 Code::NotFound,
                 "the link has ended before all was sent",
-                "publish it anew",
+                "publish it again",
             ));
         };
 

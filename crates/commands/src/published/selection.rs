@@ -60,7 +60,8 @@ impl Selection {
             Err(failure) if matches!(failure.code, Code::NotFound | Code::Ambiguous) => {
                 let message =
                     format!("it shows nothing, as its selection no longer fits: {}", failure.message);
-                let problem = Failure::new(failure.code, message, "publish anew, and end this link");
+                let problem =
+                    Failure::new(failure.code, message, "publish the album again, and end this link");
                 Ok(Selection { views: Vec::new(), problem: Some(problem) })
             }
             Err(failure) => Err(failure),

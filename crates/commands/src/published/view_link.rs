@@ -120,7 +120,7 @@ impl VisitorPhoto {
         let mut parts = vec![shorten(&self.name, IMAGE_NAME_COLUMNS)];
         parts.extend(self.taken.iter().map(|taken| shorten(&taken.replace('T', " "), USER_NAME_COLUMNS)));
         if self.kind != "film" && self.film.is_some() {
-            parts.push("with its film".to_owned());
+            parts.push("with its video".to_owned());
         }
         if !self.people.is_empty() {
             parts.push(human::list_names(&self.people, 5));

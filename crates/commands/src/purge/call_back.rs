@@ -35,7 +35,7 @@ pub(crate) fn named_purges(
     }
     let Some(name) = files.values().next() else { return Ok(None) };
     if !other_names.is_empty() || which.select.narrows() {
-        let hint = format!("call it back by itself: /restore {}", as_argument(name));
+        let hint = format!("cancel its purge separately: /restore {}", as_argument(name));
         return Err(Failure::new(Code::Usage, format!("{name} is purged, and not in the trash"), hint));
     }
     let (purges, others): (Vec<Purge>, Vec<Purge>) =

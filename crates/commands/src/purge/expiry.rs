@@ -36,12 +36,12 @@ impl Command for ExpireTrash {
             rights::require_role(node, album, Role::Owner)?;
             let message = match self.after.map(|seconds| period::text(Duration::from_secs(seconds))) {
                 Some(time) => format!(
-                    "images are purged after {time} in the trash of {}, counted from now at the earliest; your machines do \
-                     that while calotype runs. Photos that others added may then be gone for good too, above all if they have left, \
+                    "images are purged after {time} in the trash of {}, counted from now at the earliest; your computers do \
+                     that while calotype runs. Photos that others added may then be permanently gone too, above all if they have left, \
                      run calotype 0.1.0 or have never connected",
                     album.name()
                 ),
-                None => format!("nothing leaves the trash of {} by itself", album.name()),
+                None => format!("nothing leaves the trash of {} automatically", album.name()),
             };
             let after_ms = self.after.map(|seconds| seconds.saturating_mul(1000));
             let (removes, times): (Vec<_>, Vec<u64>) = album.expiries().into_iter().unzip();

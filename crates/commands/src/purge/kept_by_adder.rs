@@ -51,7 +51,7 @@ impl KeptByAdder {
         let kept_count = self.here.len() + self.confirmed.len();
         if kept_count < self.images.len() {
             let which = if kept_count == 0 { "that" } else { "the rest" };
-            text += &format!("unless {user} keeps a sound copy, {which} may be gone for good\n");
+            text += &format!("unless {user} keeps a sound copy, {which} may be permanently gone\n");
         }
         text
     }

@@ -134,7 +134,7 @@ pub struct PurgedImage {
 impl Purge {
     pub(super) fn task(which: Option<ImageChoice>, context: &Context<'_>) -> Result<DoorTask> {
         if !context.flags.yes && !context.can_ask() {
-            let why = "this deletes for good, and nobody can be asked here whether you are sure";
+            let why = "this deletes permanently, and nobody can be asked here whether you are sure";
             return Err(Failure::new(Code::Usage, why, "say so with --yes"));
         }
         let consent = if context.flags.yes { Consent::All } else { Consent::Ask };
@@ -447,7 +447,7 @@ fn refuse_unchosen_twins(album: &Album, chosen: &[ImageView]) -> Result<()> {
                 view.name, twin.name
             );
             let hint =
-                format!("it takes no room of its own; /purge {} deletes both", as_argument(&twin.name));
+                format!("it takes no disk space of its own; /purge {} deletes both", as_argument(&twin.name));
             return Err(Failure::new(Code::Ambiguous, message, hint));
         }
     }
@@ -572,12 +572,12 @@ impl Show for PurgeQuestion {
         let last_copies = match self.last_copies {
             0 => String::new(),
             n => format!(
-                "No other machine is known to have {}: that cannot be called back.\n",
+                "No other computer is known to have {}: cancelling the purge cannot bring that back.\n",
                 human::count(n, "of them", "of them")
             ),
         };
         format!(
-            "This purges {}This machine deletes the files at once. Other members' machines hide them at once, and delete \
+            "This purges {}This computer deletes the files at once. Other members' computers hide them at once, and delete \
              them after their delay ({delay} here).\n{last_copies}",
             images_text(&self.images, &self.album)
         )
@@ -600,9 +600,9 @@ impl PurgedImages {
         let have_others_gone_on =
             keys.successions.iter().any(|note| matches!(note.kind, SuccessionKind::PurgeOutOfReach));
         let nobody = if have_others_gone_on {
-            "no other machine that stayed in this album"
+            "no other computer that stayed in this album"
         } else {
-            "no other machine"
+            "no other computer"
         };
 
         let mut page = self.report(paint, nobody, keys.without_way_back(self.last_copies));
@@ -641,16 +641,17 @@ impl PurgedImages {
         }
         if gone > 0 {
             let count = human::count(gone, "of them", "of them");
-            notes += &format!("{nobody} is known to have {count}: that cannot be called back\n");
+            notes +=
+                &format!("{nobody} is known to have {count}: cancelling the purge cannot bring that back\n");
         }
-        notes += "cannot be promised: saved or exported copies, backups, and machines that never connect again or run an older or \
+        notes += "cannot be promised: saved or exported copies, backups, and computers that never connect again or run an older or \
                   changed program keep the files. An export that is kept current moves them into its folder removed/. Names, \
                   dates and hashes stay in the album's log\n";
         let (id, delay) = (human::short_id(id), period::text(Duration::from_secs(self.delay)));
         let chosen: BTreeSet<_> = self.purged.iter().filter(|it| !it.is_version).map(|it| &it.hash).collect();
         let next = match self.devices.len() > 1 && self.delay > 0 && self.last_copies < chosen.len() as u64 {
             true => format!(
-                "/purges tells who has confirmed; /undo {id} calls it back within {delay}, from machines that have it"
+                "/purges tells who has confirmed; /undo {id} cancels it within {delay}, and gets the files from computers that have them"
             ),
             false => "/purges tells who has confirmed".to_owned(),
         };

@@ -284,7 +284,7 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
     let row = |device: &DeviceState| {
         let user = shorten(&device.user, USER_NAME_COLUMNS);
         let name = match &device.label {
-            _ if device.here => "this machine".to_owned(),
+            _ if device.here => "this computer".to_owned(),
             Some(label) => format!("{user} ({})", shorten(label, DEVICE_NAME_COLUMNS)),
             None => user,
         };

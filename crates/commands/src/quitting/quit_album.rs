@@ -208,7 +208,7 @@ async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bo
                 return Err(Failure::new(Code::Denied, message, hint));
             }
 
-            let hint = "/setRole USER owner hands it over, and /deleteAlbum ends it for all members; after that /quitAlbum frees its room";
+            let hint = "/setRole USER owner hands it over, and /deleteAlbum ends it for all members; after that /quitAlbum frees its disk space";
             return Err(Failure::new(Code::Denied, message, hint));
         }
         Ok((id, has_other_members(node, album)))
@@ -308,7 +308,7 @@ impl QuitQuestion {
     }
 
     fn unasked_failure(&self) -> Failure {
-        let mut message = format!("this deletes {} on this machine", self.album);
+        let mut message = format!("this deletes {} on this computer", self.album);
         if !self.last_copies.is_empty() {
             message += &format!(" with the last known copy of {}", images_text(&self.last_copies));
         }
@@ -337,14 +337,14 @@ impl Show for QuitQuestion {
         let (album, bytes) = (clean(&self.album), human::bytes(self.bytes));
         if !self.here {
             return format!(
-                "This takes {album} off your list. It is not on this machine, so its members cannot be told, and you stay one \
+                "This takes {album} off your list. It is not on this computer, so its members cannot be told, and you stay one \
                  of them.\nTo end your membership, first /enterAlbum {}.\n",
                 as_argument(&self.album)
             )
             .into();
         }
         let mut out =
-            format!("This ends your membership of {album}, and deletes it on this machine ({bytes}).\n");
+            format!("This ends your membership of {album}, and deletes it on this computer ({bytes}).\n");
         if !self.last_copies.is_empty() {
             out += &format!(
                 "Last copies: no other member is known to have {}. /sync passes them on; /export saves them.\n",
@@ -399,7 +399,7 @@ impl Show for QuitReport {
                       while one of them is online\n";
         }
         if self.still_member {
-            notes += "it was not on this machine, so its members were not told; a curator can end your membership\n";
+            notes += "it was not on this computer, so its members were not told; a curator can end your membership\n";
         }
         let out = format!("quit {} and freed {}", clean(&self.album), human::bytes(self.bytes));
         Page { notes, ..page_with_next(out, "/list") }

@@ -58,7 +58,7 @@ pub async fn install(settings: &Settings, album: Option<&str>) -> Result<Service
     }
     own.end_keeper().await?;
     if !service.start(&words).map_err(failed)? {
-        let next = Some("it starts when you log in at this machine's screen".to_owned());
+        let next = Some("it starts when you log in at this computer's screen".to_owned());
         return Ok(ServiceReport { next, ..own.report().await? });
     }
     wait_until(|| !matches!(own.folder.state().0, ServiceState::Stopped | ServiceState::Starting)).await;

@@ -104,7 +104,7 @@ impl Show for ServiceReport {
             ServiceState::Failing => paint.bad("the service fails, and tries again").to_string(),
         } + "\n";
         let starts = self.starts.map(|starts| match starts {
-            ServiceStart::Boot => "with the machine",
+            ServiceStart::Boot => "with the computer",
             ServiceStart::Login => "when you log in, and ends when you log out",
             ServiceStart::Never => "never: it is switched off in the system",
         });

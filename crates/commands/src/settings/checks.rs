@@ -31,7 +31,7 @@ pub(super) fn parse_centrals(text: String, origin: &Origin) -> Result<Centrals> 
             let hint = "write embedded,HOST:PORT";
             return Err(Failure::new(
                 Code::Usage,
-                format!("embedded, the central server of this machine, has to come first ({origin})"),
+                format!("embedded, the central server of this computer, has to come first ({origin})"),
                 hint,
             ));
         };
@@ -63,7 +63,7 @@ fn parse_central(text: String, origin: &Origin) -> Result<Option<String>> {
     Err(Failure::new(
         Code::Usage,
         why,
-        "write it as HOST:PORT, for example 127.0.0.1:7400, or embedded for the one of this machine",
+        "write it as HOST:PORT, for example 127.0.0.1:7400, or embedded for the one of this computer",
     ))
 }
 

@@ -65,7 +65,7 @@ impl FolderBinding {
 
         parsed.map(Some).map_err(|error| {
             let message = format!("cannot read {}: {error}", path.display());
-            Failure::new(Code::Damaged, message, format!("/config set {setting} DIR writes it anew"))
+            Failure::new(Code::Damaged, message, format!("/config set {setting} DIR writes it again"))
         })
     }
 

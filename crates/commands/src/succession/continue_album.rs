@@ -371,7 +371,7 @@ impl Show for ContinuedAlbums {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = super::failure_lines(&self.failed);
         if self.albums.iter().any(|album| album.created && album.handed_over) {
-            notes += "the members' computers follow by themselves when they meet this one, or one that has followed\n";
+            notes += "the members' computers follow automatically when they meet this one, or one that has followed\n";
         }
 
         let to_ask: Vec<_> = self.albums.iter().filter(|album| album.created && !album.handed_over).collect();

@@ -296,7 +296,7 @@ pub(super) fn explain(unfit: Unfit) -> Failure {
         Unfit::Incomplete => (
             Code::Unreachable,
             "nobody who has all of that album is online, or its owner has not finished it",
-            "it comes by itself as soon as one of them is; then try again",
+            "it arrives automatically as soon as one of them is; then try again",
         ),
         Unfit::LeftOut => (Code::Denied, "you are no member of that album", ask_owner.as_str()),
         Unfit::Disowned => (

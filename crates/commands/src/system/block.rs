@@ -28,7 +28,7 @@ impl Command for Block {
         let peer = self.peer;
         blocked::block(node, &peer).await?;
         reply_done(format!(
-            "{peer} is blocked: this machine does not connect with them until you unblock {peer}"
+            "{peer} is blocked: this computer does not connect with them until you unblock {peer}"
         ))
     }
 }

@@ -129,7 +129,7 @@ impl Command for TrustCentral {
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let usage_failure = |message: String| {
             let hint =
-                "`calotype central words` on the server's machine shows them: six words, in their order";
+                "`calotype central words` on the server's computer shows them: six words, in their order";
             Failure::new(Code::Usage, message, hint)
         };
         let typed_words = words::read(&self.words).map_err(|error| usage_failure(error.to_string()))?;
@@ -143,7 +143,7 @@ impl Command for TrustCentral {
             CentralChoice::Address(address) => address,
             CentralChoice::Embedded { dir } => {
                 let message = format!(
-                    "this home uses the central server of this machine, whose key it reads in {}",
+                    "this home uses the central server of this computer, whose key it reads in {}",
                     dir.display()
                 );
                 let hint = "there is nothing to do; another server is named with --central HOST:PORT";

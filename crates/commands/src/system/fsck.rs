@@ -179,7 +179,7 @@ impl Show for HomeReport {
             add_line(format!("database: {problem}"));
         }
         if self.rebuilt {
-            add_line("the database was made anew from what is good; the old one is in bad/".into());
+            add_line("the database was rebuilt from its undamaged parts; the old one is in bad/".into());
 
             // Checkpoints have no settings, and those on a page that cannot be read cannot even be counted.
             if !self.problems.is_empty() || !self.bad_settings.is_empty() {

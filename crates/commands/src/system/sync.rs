@@ -392,7 +392,11 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
     let failure = if is_nobody_online {
         report.synced = false;
         let message = format!("no other member of {} is online", report.album);
-        Failure::new(Code::Unreachable, message, "it goes on by itself as soon as one of them is; see /peers")
+        Failure::new(
+            Code::Unreachable,
+            message,
+            "it goes on automatically as soon as one of them is; see /peers",
+        )
     } else {
         let message = format!("{} is not in sync yet after {} s", report.album, timeout_ms.div_ceil(1000));
         Failure::new(Code::Partial, message, "it goes on while calotype runs; --timeout 10min waits longer")
@@ -402,13 +406,13 @@ fn timeout_failure(mut report: SyncReport, is_nobody_online: bool, timeout_ms: u
 
 /// The failure of `--one-copy` when all are in sync, and yet nobody has taken the originals.
 fn no_copy_failure(state: SyncState) -> Failure {
-    let message = format!("no other machine has a copy of {}", state.only_here.text());
+    let message = format!("no other computer has a copy of {}", state.only_here.text());
     let (code, hint) = match state.is_anybody_online {
         true => (
             Code::Partial,
-            "those online keep only previews, or lack room or an update; see /holders --copies 1",
+            "those online keep only previews, or lack disk space or an update; see /holders --copies 1",
         ),
-        false => (Code::Unreachable, "switch on another machine of yours, or add a member with /invite"),
+        false => (Code::Unreachable, "switch on another computer of yours, or add a member with /invite"),
     };
     Failure { reply: Reply::Synced(state.report).for_failure(), ..Failure::new(code, message, hint) }
 }

@@ -95,7 +95,7 @@ impl Command for InviteTv {
         let (folder, entrance, until) = change_record(node, move |folder, record| {
             let ip = lan_address(lan).unwrap_or(THIS_MACHINE);
             if !is_private_address(ip) {
-                let why = format!("this machine's address {ip} is not one of a home's network");
+                let why = format!("this computer's address {ip} is not one of a home's network");
                 return Err(Failure::new(Code::Denied, why, "join the TV's network, or use /guestLink"));
             }
 

@@ -354,7 +354,7 @@ impl Show for AddedLibrary {
         let mut notes = String::new();
         if let Some(line) = covering::covered_line(&self.household) {
             out += &line;
-            notes += "their own albums take room on top of that\n\
+            notes += "their own albums take space on top of that\n\
                       your 24 words bring each of them back too, until they have confirmed their own\n";
         }
         if self.new_secret {

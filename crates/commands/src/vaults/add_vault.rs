@@ -329,7 +329,7 @@ impl Show for AddedVault {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let Self { album, vault, .. } = self;
         let (place, is_folder) = (vault.place.as_deref().unwrap_or_default(), vault.kind == "folder");
-        let verb = if self.created { "made" } else { "this machine uses" };
+        let verb = if self.created { "made" } else { "this computer uses" };
         let what =
             if vault.previews_only { " and previews, but no originals" } else { ", previews and originals" };
         let mut out = format!(
@@ -344,9 +344,9 @@ impl Show for AddedVault {
         }
         let is_public = Place::stated(place, &[]).is_some_and(|it| it.address.is_public());
         let after_adding =
-            format!("other {} on their machines", Elsewhere::MEMBERS_USE_IT_AFTER.offer("/addVault"));
+            format!("other {} on their computers", Elsewhere::MEMBERS_USE_IT_AFTER.offer("/addVault"));
         let others = match self.shared {
-            true if is_public => "other members use it by themselves",
+            true if is_public => "other members use it automatically",
             true => after_adding.as_str(),
             false if vault.library.is_some() => {
                 "other members are not told of it: that needs --share, and a curator"

@@ -199,7 +199,7 @@ fn unrepaired(vault: &VaultStatus) -> Option<Failure> {
     lacks_files.then(|| {
         Failure::new(
             Code::Partial,
-            format!("the vault {name} lacks files that this machine does not have"),
+            format!("the vault {name} lacks files that this computer does not have"),
             hint,
         )
     })
@@ -254,7 +254,7 @@ fn details(vault: &VaultStatus) -> Vec<(String, String)> {
         ("holds", Some(format!("{}, {}", files(vault.files), human::bytes(vault.bytes)))),
         ("lacks", if_any(vault.lacking_files, &format!(", {}", human::bytes(vault.lacking_bytes)))),
         ("purged", if_any(vault.purges_pending, " still in it, until the purge delay is over")),
-        ("unreadable", if_any(vault.unreadable, " of its log: incomplete, or not written for this machine")),
+        ("unreadable", if_any(vault.unreadable, " of its log: incomplete, or not written for this computer")),
         ("trusted", vault.trusted.then(|| "counts as a copy for /freeSpace".to_owned())),
         ("read", when(&vault.read)),
         ("checked", when(&vault.checked)),

@@ -133,7 +133,7 @@ impl NamedVault {
         };
         let unused = Failure::new(
             Code::NotFound,
-            format!("this machine does not use the vault {name}"),
+            format!("this computer does not use the vault {name}"),
             "/addVault PLACE says where it is",
         );
         Ok(NamedVault {

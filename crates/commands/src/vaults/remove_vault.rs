@@ -203,7 +203,7 @@ impl RemoveVault {
         let who = match &removals[..] {
             _ if all_albums => "no album uses",
             [Removal { is_for_all_members: true, .. }] => "the album no longer uses",
-            _ => "this machine no longer uses",
+            _ => "this computer no longer uses",
         };
         let files = if delete {
             "its files are deleted"
@@ -216,7 +216,7 @@ impl RemoveVault {
             0 => String::new(),
             count => {
                 format!(
-                    "{ONLY_THERE} {} that this machine has not",
+                    "{ONLY_THERE} {} that this computer does not have",
                     human::count(count, "original", "originals")
                 )
             }

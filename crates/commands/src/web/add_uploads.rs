@@ -58,7 +58,7 @@ impl Command for AddUploads {
         };
         for file in report.removed {
             let message = format!("{} removed it from the album", file.removed_by);
-            leave_out(file.path, message, "choose the file by itself to add it anew");
+            leave_out(file.path, message, "choose only this file to add it again");
         }
         let unsupported =
             report.left_out.into_iter().map(|it| (format!("not supported: {}", it.kind), it.paths));

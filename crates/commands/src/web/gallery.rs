@@ -143,7 +143,7 @@ impl Show for GalleryPage {
             if self.album.is_empty() { String::new() } else { format!(" of {}", clean(&self.album)) };
         let Some(phone) = &self.phone else {
             let notes = format!(
-                "gallery{of_album}: the link pairs one browser on this machine; bookmark the page there\n"
+                "gallery{of_album}: the link pairs one browser on this computer; bookmark the page there\n"
             );
             return Page { out: format!("{url}\n"), notes, next: None };
         };

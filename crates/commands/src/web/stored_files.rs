@@ -177,7 +177,7 @@ impl Command for ReadRange {
             return Err(Failure::new(
                 Code::Damaged,
                 "the file is shorter than the album says",
-                "add it anew",
+                "add it again",
             ));
         }
         Ok(Reply::CheckedRange(CheckedRange { path: path.display().to_string(), len, checksum }))

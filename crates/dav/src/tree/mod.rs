@@ -239,8 +239,10 @@ impl Tree {
         {
             return Ok(());
         }
-        let why =
-            format!("it is no photo or film, and only {} GiB of other files are kept", OTHER_BYTES_MAX >> 30);
+        let why = format!(
+            "it is not a photo or video, and only {} GiB of other files are kept",
+            OTHER_BYTES_MAX >> 30
+        );
         Err(Refusal::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why))
     }
 

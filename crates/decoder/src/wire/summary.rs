@@ -92,7 +92,7 @@ impl PictureSummary {
         if samples * u64::from(bits / 8) != probe.decoded_bytes {
             return Err("another number of pixels than its header said");
         }
-        let count = usize::try_from(samples).map_err(|_| "more pixels than there is room for")?;
+        let count = usize::try_from(samples).map_err(|_| "more pixels than fit into memory")?;
         Ok(Some(SampleLayout { channels, has_16_bits: bits == 16, count }))
     }
 }

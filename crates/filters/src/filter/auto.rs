@@ -23,7 +23,7 @@ impl Filter for Auto {
         name: "auto",
         parameters: "",
         example: "auto",
-        description: "improves light and colour by itself",
+        description: "improves light and colour automatically",
     };
     const GOLDEN: &'static [Golden] =
         &[("auto", [0x1d96_14b5_ac98_2d29, 0x0387_6a77_049f_89d1, 0x898b_fb29_dc1e_ab3f])];

@@ -37,7 +37,7 @@ impl Filter for Enhance {
         name: "enhance",
         parameters: "[N (0-100 percent of the effect)], 100 if left out",
         example: "enhance",
-        description: "improves a dark or hazy photo by itself",
+        description: "improves a dark or hazy photo automatically",
     };
     const GOLDEN: &'static [Golden] = &[
         ("enhance", [0xfab4_e03b_192c_274e, 0x2e12_4c14_c53f_4737, 0x5dab_a971_c46e_fd34]),

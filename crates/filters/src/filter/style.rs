@@ -54,7 +54,7 @@ impl Filter for Style {
         name: "style",
         parameters: "NAME of a style, or IMAGE to paint in its style",
         example: "style:starry",
-        description: "paints it anew in a style",
+        description: "repaints it in a style",
     };
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] = &[

@@ -122,7 +122,7 @@ impl Meaning {
             Self::Quality(Quality::Selfie) => "photos of a front camera".to_owned(),
             Self::Quality(Quality::Panorama) => "panoramas".to_owned(),
             Self::Quality(Quality::Screenshot) => "screenshots".to_owned(),
-            Self::Quality(Quality::Film) => "films".to_owned(),
+            Self::Quality(Quality::Film) => "videos".to_owned(),
             Self::Quality(Quality::Raw) => "RAW files".to_owned(),
             Self::Quality(Quality::Stars(5)) => "rated 5".to_owned(),
             Self::Quality(Quality::Stars(stars)) => format!("rated {stars} or better"),

@@ -160,12 +160,16 @@ fn check_room(folder: &Path, missing_bytes: u64, free_bytes: u64) -> Result<(), 
     }
     let [needed, free] = [missing_bytes + SPARE_BYTES, free_bytes].map(terminal::bytes);
     let message = format!("the model needs {needed} in {}, but only {free} are free", folder.display());
-    Err(Failure::new(Code::DiskFull, message, "make room, or name another folder in CALOTYPE_MODEL_CACHE"))
+    Err(Failure::new(
+        Code::DiskFull,
+        message,
+        "free some disk space, or name another folder in CALOTYPE_MODEL_CACHE",
+    ))
 }
 
 fn cannot_write(folder: &Path, error: &io::Error) -> Failure {
     let (code, remedy) = match error.kind() {
-        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => (Code::DiskFull, "make room"),
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => (Code::DiskFull, "free some disk space"),
         _ => (Code::Denied, "make that folder writable"),
     };
     let message = format!("cannot write the model into {}: {error}", folder.display());

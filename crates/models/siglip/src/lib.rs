@@ -151,6 +151,6 @@ impl std::fmt::Debug for Model {
 
 /// The failure of all that needs the model, as long as it is not here.
 pub fn not_installed() -> Failure {
-    let message = "the model that sees what is in pictures is not on this machine";
+    let message = "the model that sees what is in pictures is not on this computer";
     Failure::new(Code::NotFound, message, "`calotype index` fetches it")
 }

@@ -82,7 +82,7 @@ impl Order {
             Order::Listen(listener) => {
                 socket.unbind_all().await;
                 if let Err(error) = bind(socket, Some(listener)).await {
-                    tracing::warn!(%error, "a local socket cannot be made anew");
+                    tracing::warn!(%error, "a local socket cannot be created again");
                 }
             }
             Order::Connect { gate, done } => {

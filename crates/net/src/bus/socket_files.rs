@@ -75,7 +75,7 @@ impl SocketConnector {
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused) => error,
             other => return other,
         };
-        tracing::info!(path = %path.display(), %error, "a local socket was removed and is made anew");
+        tracing::info!(path = %path.display(), %error, "a local socket was removed and is created again");
         let (new_path, listener) = self.listen_anew()?;
         self.orders
             .send(Order::Listen(listener))

@@ -152,7 +152,7 @@ impl Peers {
         };
         self.change_table(|table| {
             for link in table.links.values().filter(is_dead) {
-                link.close("this machine has another address");
+                link.close("this computer has another address");
             }
             for dial in table.dials.values_mut() {
                 dial.revision = self.new_number();

@@ -337,6 +337,6 @@ async fn who_came_into_another_network_links_anew() {
             .is_none()
     );
     a.net.on_network_change(&[[192, 0, 2, 1].into()]);
-    assert_eq!(a.unlinked(b.key()).await, "this machine has another address");
+    assert_eq!(a.unlinked(b.key()).await, "this computer has another address");
     a.linked(b.key()).await;
 }

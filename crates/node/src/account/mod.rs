@@ -145,12 +145,12 @@ impl Account {
     ) -> Result<Self, Failure> {
         let wrong = |message: &str| Failure::new(Code::Auth, message, "make a new code: /approveDevice");
         if certificate.device != device.public() || !certificate.is_valid() {
-            return Err(wrong("the other machine's certificate is not for this one"));
+            return Err(wrong("the other computer's certificate is not for this one"));
         }
         let name = crdt::name::user_name(name)
-            .map_err(|_| wrong("the other machine sent a name that no account can have"))?;
+            .map_err(|_| wrong("the other computer sent a name that no account can have"))?;
         let sealed_root = serde_json::from_slice(sealed_root);
-        let sealed_root = sealed_root.map_err(|_| wrong("the other machine sent no sealed root key"))?;
+        let sealed_root = sealed_root.map_err(|_| wrong("the other computer sent no sealed root key"))?;
         Ok(Self::new(name, device, certificate, sealed_root))
     }
 
@@ -162,7 +162,7 @@ impl Account {
     pub fn load(home: &Home) -> Result<Option<Self>, Failure> {
         let damaged = |why: String| {
             let message = format!("{} is damaged: {why}", home.path().join(FILE_NAME).display());
-            let hint = "restore it from a backup, or use another --home and register anew";
+            let hint = "restore it from a backup, or use another --home and register again";
             Failure::new(Code::Damaged, message, hint)
         };
         let bytes = home.read_private(FILE_NAME).map_err(|error| damaged(error.to_string()))?;
@@ -230,7 +230,7 @@ impl Account {
         let root = std::iter::once(&self.sealed_root).chain(new_seals).find_map(|seal| seal.open(password));
         root.filter(|root| root.public() == self.certificate.root).ok_or_else(|| {
             let message = "wrong password";
-            let hint = "if you changed it on another machine, this one still has the earlier one; \
+            let hint = "if you changed it on another computer, this one still has the earlier one; \
                         /changePassword --forgot sets a new one by the 24 recovery words";
             Failure::new(Code::Auth, message, hint)
         })

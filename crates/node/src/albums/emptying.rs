@@ -255,6 +255,6 @@ fn interrupted() -> Failure {
     Failure::new(
         Code::Busy,
         "an album is being read or entered again",
-        "quitting goes on by itself, unless you have come back",
+        "quitting goes on automatically, unless you have come back",
     )
 }

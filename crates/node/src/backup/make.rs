@@ -491,8 +491,8 @@ impl Run {
                     }
                     continue;
                 }
-                (None, None | Some(Flaw::Gone)) => "not on this machine".to_owned(),
-                (None, Some(Flaw::Damaged)) => "damaged on this machine".to_owned(),
+                (None, None | Some(Flaw::Gone)) => "not on this computer".to_owned(),
+                (None, Some(Flaw::Damaged)) => "damaged on this computer".to_owned(),
                 (None, Some(Flaw::Other(why))) => why.clone(),
             };
             report.lacking.push(LackingImage { album, name, hash: store::hex(&hash), why });

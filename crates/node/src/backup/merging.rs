@@ -154,7 +154,7 @@ impl Merge {
             count => {
                 let message =
                     format!("{} not stored", terminal::human::count(count, "edit was", "edits were"));
-                Err(Failure::new(Code::Partial, message, "check that the disk has room"))
+                Err(Failure::new(Code::Partial, message, "check that the disk has enough space"))
             }
         }
     }

@@ -134,7 +134,7 @@ pub async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, 
                 (responder.make_answer(&answer), ApprovalOutcome::Approved { device, label })
             }
             Ok(_) => {
-                let why = "the two machines see different central servers: somebody may be in between";
+                let why = "the two computers see different central servers: somebody may be in between";
                 (responder.make_answer(&Answer::refused("auth", why)), ApprovalOutcome::Burnt(why))
             }
             Err(why) => (Vec::new(), ApprovalOutcome::Burnt(why)),

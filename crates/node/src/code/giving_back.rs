@@ -52,7 +52,7 @@ pub(super) fn check_guest(
             if node.gate.admits(&guest) && !node.gate.is_user_blocked(&member) {
                 return Ok(());
             }
-            "this machine was revoked, or you are no member any more"
+            "this computer was revoked, or you are no member any more"
         }
         _ => "this code is for a member's own account: recover that first, in a new home",
     };

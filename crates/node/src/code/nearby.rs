@@ -143,7 +143,7 @@ pub(super) async fn find_central_or_host(
         [address] => Ok(Some(CodeHost::Nearby(address))),
         // A guess at the wrong one would use up a stranger's code.
         _ => {
-            let message = format!("several machines in the local network have a code {number}");
+            let message = format!("several computers in the local network have a code {number}");
             Err(Failure::new(Code::Ambiguous, message, "ask for a new code"))
         }
     }

@@ -98,7 +98,9 @@ async fn keep_sockets(sockets: Sockets) -> std::convert::Infallible {
     loop {
         let result = sockets.recreate_missing();
         if let (Err(error), false) = (&result, was_failing) {
-            tracing::warn!("no command finds this node, as its control socket cannot be made anew: {error}");
+            tracing::warn!(
+                "no command finds this node, as its control socket cannot be created again: {error}"
+            );
         }
         was_failing = result.is_err();
 

@@ -56,7 +56,7 @@ pub async fn watch(handle: Handle) {
             rest::wake();
         }
         if let Some(change) = find_change(&before, &now) {
-            tracing::info!(?change, addresses = ?now.outward, "looking for the others anew");
+            tracing::info!(?change, addresses = ?now.outward, "looking for the others again");
             // Links from these addresses may still work.
             let good_addresses = match change {
                 Change::Network => now.addresses.iter().copied().collect(),

@@ -100,7 +100,7 @@ impl PersonsHome {
 
         let entry = Household::of(&self.path).entry_of(&self.name, ADDED);
         let hint = format!(
-            "move, restore or recover it to {}; if it is gone for good, delete {}",
+            "move, restore or recover it to {}; if it is permanently gone, delete {}",
             self.path.display(),
             entry.display()
         );

@@ -255,6 +255,6 @@ pub(crate) fn check_database(
 }
 
 fn no_room_failure(path: &Path) -> Failure {
-    let message = format!("disk full: {} needs as much space again to be made anew", path.display());
+    let message = format!("disk full: {} needs as much space again to be rebuilt", path.display());
     Failure::new(Code::DiskFull, message, "free some space and try again")
 }

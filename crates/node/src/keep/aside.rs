@@ -47,7 +47,7 @@ pub fn failure(error: io::Error) -> Failure {
     Failure::new(
         code,
         format!("a file cannot be moved to or from {FOLDER}: {error}"),
-        "it is kept; check the disk and its room",
+        "it is kept; check the disk and its free space",
     )
 }
 

@@ -41,8 +41,8 @@ impl NoRoomFor {
     /// For people: what does not work, and what to do.
     pub fn text(self) -> &'static str {
         match self {
-            Self::Images => "no room for more images; free some space, and downloads go on by themselves",
-            Self::Changes => "no room for changes or images; free some space, and they arrive by themselves",
+            Self::Images => "no space for more images; free some space, and downloads go on automatically",
+            Self::Changes => "no space for changes or images; free some space, and they arrive automatically",
         }
     }
 }
@@ -122,7 +122,7 @@ pub(crate) fn on_failed_download(node: &mut Node) {
 pub(crate) fn on_originals_left_out(node: &mut Node) {
     let now = node.now();
     if node.disk_room.downloads.note_failure(now) {
-        let what = "no room for more originals, so calotype goes on with previews; they come when you free some space";
+        let what = "no space for more originals, so calotype goes on with previews; they come when you free some space";
         news::warn(node, format!("the disk of {} is nearly full: {what}", node.home.path().display()));
     }
     watch(node);

@@ -276,7 +276,7 @@ impl Vault {
             ),
         };
 
-        let message = format!("the vault is not deleted: it has {what} that this machine has not");
+        let message = format!("the vault is not deleted: it has {what} that this computer does not have");
         Err(Failure::new(Code::Denied, message, hint))
     }
 

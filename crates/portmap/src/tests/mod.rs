@@ -309,7 +309,7 @@ async fn a_renewal_restores_what_a_restart_has_lost() {
 #[tokio::test]
 async fn no_other_machine_is_connected_with() {
     let other = Router::start(upnp_only()).await;
-    let elsewhere = Error::Unusable("it points to another machine");
+    let elsewhere = Error::Unusable("it points to another computer");
 
     assert_eq!(error_with(Quirks { location: Some(other.url.clone()), ..upnp_only() }).await, elsewhere);
 

@@ -98,7 +98,7 @@ pub(super) async fn fetch(
     soap: Option<Soap>,
 ) -> Result<(StatusCode, Vec<u8>), Error> {
     if url.scheme() != "http" || url.host() != Some(Host::Ipv4(gateway)) {
-        return Err(Error::Unusable("it points to another machine"));
+        return Err(Error::Unusable("it points to another computer"));
     }
     let address = SocketAddr::from((gateway, url.port().unwrap_or(80)));
 

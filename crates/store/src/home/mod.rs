@@ -272,7 +272,7 @@ pub enum HomeError {
         path_there: String,
     },
     /// The folder belongs to another user of this machine.
-    #[error("{} belongs to user {uid} of this machine, not to you", .path.display())]
+    #[error("{} belongs to user {uid} of this computer, not to you", .path.display())]
     NotOurs {
         /// The home.
         path: PathBuf,

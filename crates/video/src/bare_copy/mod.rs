@@ -27,15 +27,15 @@ pub(crate) fn make(film: &Path, copy: &Path, bytes_max: u64, report: Report<'_>)
         File::open(film).and_then(|film| write(film, BufWriter::new(File::create(copy)?), bytes_max, report));
     written.map_err(|error| match error.kind() {
         ErrorKind::Unsupported => {
-            let why = "this film needs a copy for playing, but ffmpeg is not installed where calotype runs";
+            let why = "this video needs a copy for playing, but ffmpeg is not installed where calotype runs";
             Failure::new(Code::NotFound, why, "it plays once ffmpeg is installed there")
         }
         ErrorKind::StorageFull => no_room(),
         ErrorKind::Interrupted => stopped(),
         ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
-            Failure::new(Code::Damaged, "this film is damaged", HINT)
+            Failure::new(Code::Damaged, "this video is damaged", HINT)
         }
-        _ => Failure::new(Code::Internal, format!("this film cannot be copied: {error}"), HINT),
+        _ => Failure::new(Code::Internal, format!("this video cannot be copied: {error}"), HINT),
     })
 }
 

@@ -52,7 +52,7 @@ pub(super) fn refusal(failure: Failure) -> Refusal {
     match failure.code {
         Code::Denied => Refusal::new(StatusCode::FORBIDDEN, ALBUM_CLOSED),
         Code::Auth => Refusal::unavailable("nobody is logged in to calotype"),
-        Code::NotFound => Refusal::unavailable("no machine that has this file is online"),
+        Code::NotFound => Refusal::unavailable("no computer that has this file is online"),
         _ => Refusal::unavailable("calotype cannot do this now"),
     }
 }

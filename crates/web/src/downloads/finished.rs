@@ -65,7 +65,7 @@ impl Download {
         let (decoder, _permit) = gallery.pictures.wait_for_decoder().await;
         if stored_size > decoder.limits().codec.file_bytes_max {
             let why = format!("{} is larger than the album says", file.name);
-            return Err(Failure::new(Code::TooLarge, why, "add it anew"));
+            return Err(Failure::new(Code::TooLarge, why, "add it again"));
         }
 
         let reader = RangeReader::new(&gallery.node, &self.album_id, &file.hash, 0..stored_size);

@@ -55,7 +55,7 @@ pub(super) async fn answer(
     }
     let mut jobs = gallery.film_copies.jobs();
     if jobs.len() >= PLAYING_COPIES_WAITING_MAX && !jobs.contains_key(&film.hash) {
-        return Err(Failure::new(Code::Busy, "too many films are being prepared", "try again in a minute"));
+        return Err(Failure::new(Code::Busy, "too many videos are being prepared", "try again in a minute"));
     }
     let job = jobs.entry(film.hash.clone()).or_insert_with(|| {
         platform::tasks::spawn(run_job(gallery.clone(), album.to_owned(), film, kind));
@@ -164,7 +164,7 @@ fn trim(folder: &Path, bytes_max: u64) {
 
 fn disk_failure(error: std::io::Error) -> Failure {
     let why = format!("the copy for playing cannot be kept: {error}");
-    Failure::new(Code::Internal, why, "download the film, and open it in a player")
+    Failure::new(Code::Internal, why, "download the video, and open it in a player")
 }
 
 impl Copies {

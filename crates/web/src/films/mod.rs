@@ -70,7 +70,7 @@ async fn original(gallery: Arc<Gallery>, album: String, hash: String, request: &
 
 async fn find_film(gallery: &Gallery, album: &str, hash: &str) -> Result<(StoredFile, UndecodedMedia)> {
     let file = find_in_album(&gallery.node, album, hash).await?;
-    let no_film = || Failure::new(Code::NotFound, format!("{} is no film", file.name), "");
+    let no_film = || Failure::new(Code::NotFound, format!("{} is not a video", file.name), "");
     let kind = film_kind(&file).ok_or_else(no_film)?;
     Ok((file, kind))
 }

@@ -253,11 +253,11 @@ async fn charge(gallery: &Gallery, id: String, cost: Cost) -> Result<()> {
         Ok(true) => Ok(()),
         Ok(false) => Err(Failure::new(
             Code::TooLarge,
-            "this link has no room left for this file",
+            "this link has no space left for this file",
             "ask whoever sent it for a new one",
         )),
         Err(failure) => {
-            Err(Failure::new(failure.code, "the album's machine cannot store this now", "try again later"))
+            Err(Failure::new(failure.code, "the album's computer cannot store this now", "try again later"))
         }
     }
 }

@@ -34,7 +34,7 @@ pub(super) async fn cut_film(hash: &str, recipe: Recipe, context: &JobContext) -
             let name = path.display();
             let why =
                 failure.message.replace(&format!("file:{name}: "), "").replace(&format!("{name}: "), "");
-            error::new(failure.code, format!("the film cannot be used: {why}"), "")
+            error::new(failure.code, format!("the video cannot be used: {why}"), "")
         })?;
         cut(&mut frames, info, MP4, recipe, store)
     });

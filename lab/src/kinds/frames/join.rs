@@ -47,7 +47,7 @@ async fn join_film(hash: &str, frames: Vec<Frame>, context: &JobContext) -> Resu
     .await?;
     if tokio::fs::metadata(&result).await?.len() > store::BLOB_BYTES_MAX {
         let why = format!(
-            "the result has more than {} MiB; use a shorter film, or add +resize:1280",
+            "the result has more than {} MiB; use a shorter video, or add +resize:1280",
             store::BLOB_BYTES_MAX >> 20
         );
         return Err(error::new(Code::TooLarge, why, ""));

@@ -237,7 +237,7 @@ impl FrameStore {
 /// Fetches a film into a temporary file, which is removed when it is dropped. Also returns ffmpeg's name for its format.
 async fn fetch_film(hash: &str, context: &JobContext) -> Result<(tempfile::TempPath, &'static str)> {
     let bytes = context.load(hash).await?;
-    let format = video::video_format(&bytes).ok_or_else(|| internal("this is no film"))?;
+    let format = video::video_format(&bytes).ok_or_else(|| internal("this is not a video"))?;
     let file = temporary_file()?;
     tokio::fs::write(&file, bytes).await?;
     Ok((file, format))

@@ -80,7 +80,7 @@ const STEPS: [StepText; 11] = [
     },
     StepText {
         title: "A member cheats",
-        proves: "every peer judges by itself: what a role does not allow is held, what is forged dropped.",
+        proves: "every peer judges independently: what a role does not allow is held, what is forged dropped.",
     },
     StepText {
         title: "A member is removed",

@@ -108,7 +108,10 @@ pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
         Failure::new(
             Code::DiskFull,
             why,
-            format!("free some space, or set {} to a folder with room", platform::dirs::TEMP_VARIABLE),
+            format!(
+                "free some space, or set {} to a folder with enough space",
+                platform::dirs::TEMP_VARIABLE
+            ),
         )
     })
 }

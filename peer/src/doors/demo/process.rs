@@ -115,7 +115,7 @@ impl Process {
         let log = std::fs::read_to_string(&self.log).unwrap_or_default();
         let lines: Vec<&str> = log.lines().collect();
         let last_lines = &lines[lines.len().saturating_sub(4)..];
-        let why = format!("{} has ended by itself ({status}): {}", self.name, last_lines.join(" / "));
+        let why = format!("{} has ended unexpectedly ({status}): {}", self.name, last_lines.join(" / "));
         Failure::new(Code::Internal, why, "")
     }
 

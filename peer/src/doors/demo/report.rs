@@ -90,7 +90,7 @@ impl Report {
 
     pub fn print_opening(&mut self, folder: &Path) {
         let text = format!(
-            "Three peers on this machine, with a central of their own, in\n{}\n",
+            "Three peers on this computer, with a central of their own, in\n{}\n",
             clean(&folder.display().to_string())
         );
         self.print(&self.ui.out.dim(&text));

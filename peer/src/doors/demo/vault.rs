@@ -14,7 +14,7 @@ const SYNC_TIMEOUT_MS: u64 = 60_000;
 const NAME: &str = "postcard.jpg";
 
 pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()> {
-    let (stick, postcard) = (Address::Folder(world.dir().join("stick")), world.paint(NAME, Seed(11))?);
+    let (usb_drive, postcard) = (Address::Folder(world.dir().join("usb")), world.paint(NAME, Seed(11))?);
     let mut have_others_ended = true;
     for name in ["bob", "carol"] {
         have_others_ended &= world.cast.peer_mut(name)?.process.stop().await;
@@ -22,12 +22,12 @@ pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()>
 
     let alice = world.cast.peer_mut("alice")?;
     let added = alice.add(&postcard, NAME).await?;
-    use_vault(alice, &stick).await?;
+    use_vault(alice, &usb_drive).await?;
     let album = alice.or_set().await?;
-    report.action(format!("with bob off, alice added {NAME}, typed /addVault stick, and switched off"));
+    report.action(format!("with bob off, alice added {NAME}, typed /addVault usb, and switched off"));
     report.check(alice.process.stop().await && have_others_ended, "no peer is running");
 
-    let store = Store::open(&stick, &Credentials::default(), Options::default())?;
+    let store = Store::open(&usb_drive, &Credentials::default(), Options::default())?;
     let (files, picture) = (store.list("").await?, std::fs::read(&postcard).unwrap_or_default());
     let picture_start = String::from_utf8_lossy(&picture[..picture.len().min(64)]);
     let mut shows_nothing = !files.is_empty();
@@ -38,14 +38,14 @@ pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()>
     }
     report.check(
         shows_nothing,
-        format!("none of the stick's {} files has the picture, its name or its hash", files.len()),
+        format!("none of the vault's {} files has the picture, its name or its hash", files.len()),
     );
 
     world.cast.restart("bob").await?;
     let bob = world.cast.peer("bob")?;
     let has_lacked_it = bob.image(NAME).await?.is_none();
-    use_vault(bob, &stick).await?;
-    report.action("bob switched on, and typed /addVault stick");
+    use_vault(bob, &usb_drive).await?;
+    report.action("bob switched on, and typed /addVault usb");
     compare_albums(&world.cast, |name| name == album.album).await?;
     let has_file = bob.image(NAME).await?.is_some_and(|image| image.local);
 
@@ -61,6 +61,6 @@ pub async fn meet_in_vault(world: &mut World, report: &mut Report) -> Result<()>
 
 async fn use_vault(peer: &Peer, address: &Address) -> Result<()> {
     let place = Place { address: address.clone(), credentials: Credentials::default(), is_chosen: true };
-    peer.ask(AddVault::new(place, Some("stick".into()))).await?;
+    peer.ask(AddVault::new(place, Some("usb".into()))).await?;
     peer.ask(Sync { album: None, timeout_ms: SYNC_TIMEOUT_MS, one_copy: false, quiet: false }).await.map(drop)
 }

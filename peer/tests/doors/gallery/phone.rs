@@ -129,7 +129,7 @@ fn a_phones_page_has_its_time_and_its_place() {
     assert_eq!(host.ip(), lan_address());
     assert!(over.err.contains("SHA-256 fingerprint") && over.err.contains("nobody opened"), "{}", over.err);
     let kept = world.home("alice").run(&["gallery", "--phone"], "");
-    assert_eq!((kept.code, kept.err.contains("keeps to this machine")), (5, true), "{kept:?}");
+    assert_eq!((kept.code, kept.err.contains("keeps to this computer")), (5, true), "{kept:?}");
     assert_eq!(alice.run(&["gallery", "--phone", "--for", "8d"], "").code, 2);
     assert_eq!(alice.run(&["gallery", "--for", "1h"], "").code, 2);
 }

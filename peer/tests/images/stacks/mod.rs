@@ -75,7 +75,7 @@ fn people_see_a_stack_as_one_and_scripts_every_file() {
     let at_terminal = |words: &[&str]| Person::start(&home.command(words), 120, 40).last().0;
     let seen = at_terminal(&["get-images"]);
     assert!(
-        seen.contains("+ RAW, 1 version") && seen.contains("+ film") && seen.contains("--no-stacks"),
+        seen.contains("+ RAW, 1 version") && seen.contains("+ video") && seen.contains("--no-stacks"),
         "{seen}"
     );
     assert!(!seen.contains("NEF") && !seen.contains("MOV") && !seen.contains("dusk"), "{seen}");

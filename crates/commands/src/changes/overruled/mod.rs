@@ -121,7 +121,7 @@ impl OverruledWork {
         }
     }
 
-    /// `overruled: meanwhile alice changed dusk.jpg too`, for its command in the log.
+    /// `lost a conflict: meanwhile alice changed dusk.jpg too`, for its command in the log.
     pub(crate) fn mark(&self) -> String {
         let photo = shorten(self.name.as_deref().unwrap_or("it"), IMAGE_NAME_COLUMNS);
         let why = match self.cause {
@@ -130,8 +130,8 @@ impl OverruledWork {
             _ => format!("meanwhile {} changed {photo} too", self.other_user()),
         };
         match self.count {
-            1 => format!("overruled: {why}"),
-            count => format!("{} changes overruled; the first: {why}", human::group_digits(count)),
+            1 => format!("lost a conflict: {why}"),
+            count => format!("{} changes lost a conflict; the first: {why}", human::group_digits(count)),
         }
     }
 

@@ -363,7 +363,7 @@ fn explain_refusal(why: Refusal) -> Failure {
         Refusal::NotProposed => (Code::NotFound, "/stage lists what was proposed"),
         Refusal::Proposed => (Code::Exists, "/stage lists what was proposed"),
         Refusal::NoResult => (Code::NotFound, "/stage propose RECIPE begins a vote"),
-        Refusal::TooMany => (Code::TooLarge, "wait for the next round, or open the stage anew"),
+        Refusal::TooMany => (Code::TooLarge, "wait for the next round, or open the stage again"),
         Refusal::Form => (
             Code::Usage,
             "a vote lasts 1 second to 10 minutes and has up to 8 recipes, each of 400 bytes at most",

@@ -64,7 +64,7 @@ pub(crate) fn upright(
         return Ok(recipe.clone());
     }
     texts.join("+").parse().map_err(|_| {
-        let message = "the photo is turned, and the recipe has no room for the steps that set it upright";
+        let message = "the photo is turned, and the recipe is too long to add the steps that set it upright";
         Failure::new(Code::TooLarge, message, "apply the recipe in two parts")
     })
 }

@@ -69,7 +69,7 @@ impl Show for FacesQuestion {
         format!(
             "To find and compare faces, calotype needs two models: {} from {}.\n\
              They are fetched once, and kept in {}.\n\
-             What they measure of faces stays on this machine. Members see only the names that you give.\n",
+             What they measure of faces stays on this computer. Members see only the names that you give.\n",
             human::bytes(self.download.bytes),
             clean(&self.download.source),
             clean(&self.download.folder)

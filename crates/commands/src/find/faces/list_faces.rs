@@ -117,7 +117,7 @@ impl Command for Faces {
             return match faces::hide(node, id, group, self.hide).await? {
                 false => Err(no_such_faces(&group.to_string())),
                 true if self.hide => {
-                    reply_done(format!("hid group {group} on this machine; --unhide lists it again"))
+                    reply_done(format!("hid group {group} on this computer; --unhide lists it again"))
                 }
                 true => reply_done(format!("group {group} is listed again")),
             };

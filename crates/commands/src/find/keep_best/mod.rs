@@ -162,7 +162,7 @@ impl Command for KeepBest {
             // It might lie beneath a copy, and go with that.
             if let Some(view) = keep.iter().find(|view| !is_chosen(view)) {
                 let message = format!("{:?} is not a copy in one of the chosen groups", view.name);
-                let hint = "--keep takes names that /duplicates lists; to keep a RAW, film or version, name its photo";
+                let hint = "--keep takes names that /duplicates lists; to keep a RAW, video or version, name its photo";
                 return Err(Failure::new(Code::Usage, message, hint));
             }
             let keep: BTreeSet<FactId> = keep.iter().map(|view| view.id).collect();
@@ -330,7 +330,7 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
             return Err(Failure::new(Code::NotFound, skipped_text(&skipped), hint));
         }
         if !edited.is_empty() {
-            let hint = "keep the edited copy instead, with --keep NAME; or remove it by itself";
+            let hint = "keep the edited copy instead, with --keep NAME; or remove it separately";
             return Err(Failure::new(Code::Denied, edited_text(&edited), hint));
         }
         require_right_to_remove(node, album, &left)?;
@@ -360,7 +360,10 @@ fn copy_lines(album: &Album, kept: &ImageView, is_better: bool, going: &[ImageVi
 }
 
 fn skipped_text(names: &[String]) -> String {
-    format!("no machine is known to have the original of {}, so the copies stay", human::list_names(names, 5))
+    format!(
+        "no computer is known to have the original of {}, so the copies stay",
+        human::list_names(names, 5)
+    )
 }
 
 fn edited_text(names: &[String]) -> String {

@@ -144,7 +144,7 @@ pub(super) fn notes(files: &[RemovedFile]) -> String {
     let note = |file: &RemovedFile| {
         let remedy = match file.may_restore {
             true => format!("/restore {} brings it back", as_argument(&file.name)),
-            false => format!("/addImage {} adds it anew", as_argument(&file.path)),
+            false => format!("/addImage {} adds it again", as_argument(&file.path)),
         };
         let remover = shorten(&file.removed_by, USER_NAME_COLUMNS);
         format!("  not added, as {remover} removed it: {}; {remedy}\n", clean(&file.path))

@@ -90,7 +90,7 @@ impl WebFolder {
         if platform::disk::space(&self.dir).is_none_or(|space| space.free_bytes >= bytes) {
             return Ok(());
         }
-        let message = format!("the disk of {} has no room for {name}", self.dir.display());
+        let message = format!("the disk of {} has too little space for {name}", self.dir.display());
         Err(Failure::new(Code::DiskFull, message, "free some space and export again; what is written stays"))
     }
 

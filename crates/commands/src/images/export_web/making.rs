@@ -133,7 +133,7 @@ impl Maker {
             return Ok(Outcome::Done);
         };
         if !video::is_installed() {
-            return Ok(left_out(film, "a film is written only if ffmpeg is installed".to_owned()));
+            return Ok(left_out(film, "a video is written only if ffmpeg is installed".to_owned()));
         }
         // A film that cannot fit is refused before it fills the disk. The size of its copy is not known yet, so its own stands in.
         let (folder, name) = (self.folder.clone(), film.name.clone());

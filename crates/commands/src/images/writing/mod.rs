@@ -230,7 +230,7 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
     if !to_fetch.is_empty() && !progress_sender.is_closed() {
         missing.append(&mut to_fetch);
         hint = Some(
-            "the limit is reached, and no machine proves the copies that would make room; see /storage"
+            "the limit is reached, and nothing can be freed, as no computer proves that it has the copies; see /storage"
                 .to_owned(),
         );
     }

@@ -37,7 +37,7 @@ impl HeldList {
                 if self.dropped > 0 {
                     let dropped = commands(self.dropped);
                     notes.push_str(&format!(
-                        "{dropped} dropped on this machine; /held --all lists them too\n"
+                        "{dropped} dropped on this computer; /held --all lists them too\n"
                     ));
                 }
                 let next = self.held.iter().find(|entry| entry.accept.is_some()).map(|entry| {
@@ -56,7 +56,7 @@ impl HeldList {
             }
             HeldAct::Drop => (
                 format!(
-                    "{commands_text} of {album} dropped on this machine; others still have them, and /held accept brings them back\n"
+                    "{commands_text} of {album} dropped on this computer; others still have them, and /held accept brings them back\n"
                 ),
                 Some("/held --all".to_owned()),
             ),
@@ -89,7 +89,7 @@ fn entry_lines(entry: &HeldEntry, words: Option<&OverruledWork>, paint: Paint) -
     };
     let mark = match entry.state.as_str() {
         "accepted" => " (accepted)",
-        "dropped" => " (dropped on this machine)",
+        "dropped" => " (dropped on this computer)",
         _ => "",
     };
     let (id, what) = (human::short_id(&entry.id), describe_content(std::slice::from_ref(entry)));

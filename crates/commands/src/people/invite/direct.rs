@@ -59,7 +59,7 @@ impl Command for InviteBack {
         match open(node, own_code, human::list_names(&albums, 5)).await? {
             Ok(code) => Ok(Reply::Invite(InviteCode { back: Some(self.user), ..code })),
             Err(why_closed) => {
-                let message = format!("{} could not reach this machine: {why_closed}", self.user);
+                let message = format!("{} could not reach this computer: {why_closed}", self.user);
                 Err(Failure::new(
                     Code::Unreachable,
                     message,

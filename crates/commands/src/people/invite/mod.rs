@@ -377,7 +377,7 @@ impl InviteCode {
         let guests = match (&self.back, self.uses) {
             (Some(user), _) => {
                 format!(
-                    "after calotype recover {} --yes on the new machine, they type",
+                    "after calotype recover {} --yes on the new computer, they type",
                     quote_if_needed(user)
                 )
             }
@@ -410,7 +410,7 @@ impl Show for InviteCode {
 
         let mut notes = format!("{}it {purpose}{}\n", self.guest_lines(), self.reach_text());
         if self.central_away.is_some() || self.back.is_some() {
-            notes.push_str("only this machine answers the code: keep calotype running\n");
+            notes.push_str("only this computer answers the code: keep calotype running\n");
         }
         Page { out: format!("{}\n", clean(&self.code)), notes, next: None }
     }

@@ -293,7 +293,7 @@ async fn join_directly(
     let joiner = Joiner::new(code.clone(), join_try.seed.0);
     let (joined, no_connection) = match host {
         CodeHost::Nearby(address) => {
-            report_waiting(progress_sender, "connecting with the machine of who invited you");
+            report_waiting(progress_sender, "connecting with the computer of who invited you");
             (nearby::join_host(node, &joiner, code.number, address).await, host_went_away(address))
         }
         CodeHost::Internet(host) => {

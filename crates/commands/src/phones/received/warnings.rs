@@ -99,7 +99,7 @@ impl Condition {
         };
 
         if connection.ended == Some(Ending::LedgerLost) {
-            let message = "ended, as the list of its files was lost or copied; connect it anew";
+            let message = "ended, as the list of its files was lost or copied; connect it again";
             warn(
                 Topic::Connection,
                 Code::Damaged,
@@ -111,7 +111,7 @@ impl Condition {
         if is_live && self.is_album_closed {
             let message =
                 "its files are refused: its album was deleted or quit, or you may no longer add to it";
-            warn(Topic::Album, Code::Denied, message.to_owned(), "connect it anew", None);
+            warn(Topic::Album, Code::Denied, message.to_owned(), "connect it again", None);
         }
         if let Some(obstacle) = summary.obstacle.as_ref().filter(|_| is_live) {
             warn(Topic::Refusals, Code::Partial, format!("its files are refused: {obstacle}"), "", None);

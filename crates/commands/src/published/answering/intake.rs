@@ -64,8 +64,8 @@ impl LinkAnswers {
         let AnswerIntake { files, bytes, comments, refused, unfinished, .. } = self.intake;
 
         let photos = self.up_to.map(|up_to| {
-            let when = if self.show { "shown at once" } else { "which a member lets out" };
-            format!("send {} of photos and films, {when}", human::bytes(up_to.saturating_sub(bytes)))
+            let when = if self.show { "shown at once" } else { "which a member approves" };
+            format!("send {} of photos and videos, {when}", human::bytes(up_to.saturating_sub(bytes)))
         });
         let rights: Vec<String> =
             self.comment.then(|| "comment".to_owned()).into_iter().chain(photos).collect();
@@ -156,7 +156,7 @@ pub(in crate::published) async fn take_in(
     // A visit also fails when its node ends, and that says nothing about the link.
     node.with(|_| ()).await?;
     let result = result.map_err(|failure| Failure {
-        message: format!("answers are not taken in: {}", failure.message),
+        message: format!("visitors' answers cannot be fetched: {}", failure.message),
         ..failure
     });
     if let Err(failure) = &result {
@@ -301,7 +301,7 @@ pub(super) async fn read_ledger(files: &LinkFiles) -> Result<Option<Ledger>> {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(files.folder.failure(&error)),
         Ok(json) => Ledger::parse(&json).map(Some).ok_or_else(|| {
-            let hint = "delete it; the link then takes answers anew, but those that wait are lost";
+            let hint = "delete it; the link then takes answers again, but those that wait are lost";
             Failure::new(Code::Damaged, format!("{} is damaged", path.display()), hint)
         }),
     }

@@ -283,7 +283,7 @@ impl Show for AnswerList {
                 }
                 None => {
                     let waits = if sender.waiting > 0 {
-                        format!("; {} not let out yet", sender.waiting)
+                        format!("; {} not approved yet", sender.waiting)
                     } else {
                         String::new()
                     };
@@ -293,7 +293,7 @@ impl Show for AnswerList {
             }
         }
         if self.change == Some(AnswersChange::LetOut) {
-            out = format!("{album}: let out {}\n", human::count(waiting, "image", "images"));
+            out = format!("{album}: approved {}\n", human::count(waiting, "image", "images"));
         }
 
         let next = match self.change {

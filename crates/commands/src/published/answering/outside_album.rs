@@ -36,7 +36,7 @@ impl RefusedAnswer {
         let why = match self.reason {
             Outcome::NotAllowed => "the link took no files",
             Outcome::TooLarge => "it is too large",
-            Outcome::NoPicture => "it cannot be read as a photo or film",
+            Outcome::NoPicture => "it cannot be read as a photo or video",
             Outcome::Removed => "a member has removed it before",
             Outcome::BadText => "the sender's name is not valid",
             Outcome::Incomplete => "it was not sent to its end",

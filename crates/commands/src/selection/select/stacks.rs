@@ -131,7 +131,7 @@ pub fn placed_entries(node: &Snapshot, album: &Album, views: Vec<ImageView>) -> 
 pub fn stack_remark(image: &ImageEntry) -> Option<String> {
     let place = image.stack.as_ref().filter(|place| place.part == Part::Top)?;
     let PartCounts { raws, films, versions } = place.beneath;
-    let parts = [(raws, "RAW", "RAWs"), (films, "film", "films"), (versions, "1 version", "versions")];
+    let parts = [(raws, "RAW", "RAWs"), (films, "video", "videos"), (versions, "1 version", "versions")];
     let texts = parts.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, many)| match count {
         1 => one.to_owned(),
         _ => human::count(count.into(), one, many),

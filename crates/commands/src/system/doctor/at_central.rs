@@ -47,7 +47,7 @@ pub(super) async fn ask_central(handle: &Handle, own_node: &OwnNode, deadline: I
             Some(Err(central)) => return without_answers(central),
             None => {
                 // The address of the built-in central is not known before this node has connected with it.
-                let address = own_node.address.clone().unwrap_or_else(|| "this machine".into());
+                let address = own_node.address.clone().unwrap_or_else(|| "this computer".into());
                 return without_answers(CentralCheck::Unreachable { address, why: failure.message });
             }
         },

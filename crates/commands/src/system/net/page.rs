@@ -73,7 +73,7 @@ fn kind_meaning(kind: &str) -> &'static str {
 /// The name of a strategy, and what it does.
 fn strategy_text(name: &str) -> String {
     let explanation = match name {
-        "op" => ": each edit by itself",
+        "op" => ": each edit separately",
         "delta" => ": the edits of a moment together",
         "state" => ": the whole state after each edit",
         _ => "",

@@ -63,7 +63,8 @@ impl Arrivals<'_> {
         views.retain(|view| !stacks.is_beneath(&view.image.hash));
         let films = views.iter().filter(|view| is_video(&view.image)).count() as u64;
         let counted = |count, one, many| (count > 0).then(|| human::count(count, one, many));
-        let what = [counted(views.len() as u64 - films, "photo", "photos"), counted(films, "film", "films")];
+        let what =
+            [counted(views.len() as u64 - films, "photo", "photos"), counted(films, "video", "videos")];
         let what = what.into_iter().flatten().reduce(|photos, films| format!("{photos} and {films}"))?;
         let who = list_people(authors);
         Some(format!("{who} added {what} to {}", short_name(self.album.name())))

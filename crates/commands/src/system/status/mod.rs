@@ -604,7 +604,7 @@ impl NodeState {
         lines.splice(0..0, self.lost_rows(&keys.health.further_copies.missing));
         lines.extend(keys.purged_by_others.iter().flat_map(purged_rows));
         lines.extend(OpenPurge::lines(&keys.open_purges).into_iter().map(|line| ("purged", line)));
-        lines.extend(keys.not_shown.iter().map(|work| ("overruled", work.text("/"))));
+        lines.extend(keys.not_shown.iter().map(|work| ("conflict", work.text("/"))));
         lines.extend(self.public_rows());
         lines.extend(keys.waiting_photos.iter().map(|waiting| ("answers", waiting.text())));
         lines.extend(self.watched_folder_rows());

@@ -24,8 +24,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let in_part = BackupReport {
         kept: 3,
         lacking: vec![
-            lacking("sunset.jpg", "not on this machine"),
-            lacking(HOSTILE_TEXT, "damaged on this machine"),
+            lacking("sunset.jpg", "not on this computer"),
+            lacking(HOSTILE_TEXT, "damaged on this computer"),
         ],
         damaged: 1,
         has_central: Some(false),

@@ -296,7 +296,7 @@ impl ChangeReport {
                 self.failed.extend(reply.removed.into_iter().map(|file| FailedImage {
                     name: Style::HERE.last_part(&file.path).to_owned(),
                     message: format!("{} removed it from the album", file.removed_by),
-                    hint: "it is in the trash; the file by itself is added anew".to_owned(),
+                    hint: "it is in the trash; choose only this file to add it again".to_owned(),
                 }));
                 reply.added.len()
             }

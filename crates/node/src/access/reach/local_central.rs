@@ -23,9 +23,9 @@ pub(super) fn open_embedded_address(dir: &Path, lan_address: IpAddr) -> Option<S
 pub(super) fn why_embedded_is_closed(dir: &Path) -> String {
     match embedded::address_and_pid(dir) {
         Some((_, pid)) if pid != std::process::id() => {
-            format!("process {pid}, which serves the central, was started to keep it on this machine")
+            format!("process {pid}, which serves the central, was started to keep it on this computer")
         }
-        _ => "the central server listens for this machine only".to_owned(),
+        _ => "the central server listens for this computer only".to_owned(),
     }
 }
 
@@ -37,7 +37,7 @@ pub(super) async fn find_outside_address(
     key: Option<Fingerprint>,
 ) -> Result<SocketAddr, String> {
     let key = key.ok_or_else(|| format!("calotype has not reached the central server {address} yet"))?;
-    let why_closed = || format!("the central server {address} listens for this machine only");
+    let why_closed = || format!("the central server {address} listens for this computer only");
     let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
     let port: u16 = port.ok_or_else(why_closed)?;
     for ip in own_addresses() {

@@ -108,7 +108,7 @@ fn read_settings(node: &mut Node) -> ReachSettings {
 }
 
 fn why_settings_forbid_lan() -> String {
-    "lan = false, --no-lan or --listen keeps calotype on this machine".to_owned()
+    "lan = false, --no-lan or --listen keeps calotype on this computer".to_owned()
 }
 
 /// Whether the local network can connect to a program that listens on `address`. Tests on one machine set `lan_address` to

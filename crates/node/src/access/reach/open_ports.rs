@@ -33,6 +33,6 @@ async fn find_open_ports(settings: &ReachSettings) -> Result<Vec<u16>, String> {
         Some(node_address) if is_open_to_lan(node_address, lan_address) => {
             Ok(vec![central_address.port(), node_address.port()])
         }
-        _ => Err("calotype listens for this machine only".to_owned()),
+        _ => Err("calotype listens for this computer only".to_owned()),
     }
 }

@@ -153,7 +153,7 @@ fn silent_central_failure(central: &FoundCentral) -> Failure {
     Failure::new(
         Code::Unreachable,
         format!("a central server announces itself at {address}, and nobody answers there"),
-        format!("a firewall on that machine may be in the way: TCP port {port} has to be open there"),
+        format!("a firewall on that computer may be in the way: TCP port {port} has to be open there"),
     )
 }
 
@@ -166,7 +166,7 @@ fn choose_central(mut with_code: Vec<CentralWithCode>, number: u32) -> Result<Ce
     match with_code.len() {
         0 => {
             let (searched, is_named) =
-                ("on this machine, nor on a central server in the local network", false);
+                ("on this computer, nor on a central server in the local network", false);
             Err(code_not_open_failure(number, searched, is_named))
         }
         1 => Ok(with_code.remove(0)),
@@ -184,10 +184,10 @@ fn choose_central(mut with_code: Vec<CentralWithCode>, number: u32) -> Result<Ce
 fn check_kind(kind: MailboxKind, wanted: MailboxKind) -> Result<(), Failure> {
     let (message, hint) = match (kind, wanted) {
         (MailboxKind::Album, MailboxKind::Device) => {
-            ("this code is for an album, not for a machine", "it is still good: /join CODE")
+            ("this code is for an album, not for a computer", "it is still good: /join CODE")
         }
         (MailboxKind::Device, MailboxKind::Album) => (
-            "this code is for a machine, not for an album",
+            "this code is for a computer, not for an album",
             "it is still good: /link CODE, in a home without an account",
         ),
         _ => return Ok(()),

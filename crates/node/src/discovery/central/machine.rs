@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use crate::CentralChoice;
 use crate::run::Node;
 
-/// The machine of this home's central, such as `alice's machine (desk)`, if one member's device has that central's IP address.
+/// The machine of this home's central, such as `alice's computer (desk)`, if one member's device has that central's IP address.
 pub fn central_machine(node: &Node) -> Option<String> {
     let CentralChoice::Address(address) = &node.config.central else { return None };
     // Every device names this address for itself.
@@ -16,8 +16,8 @@ pub fn central_machine(node: &Node) -> Option<String> {
     let known = devices.max_by_key(|known| known.last_seen_ms)?;
     let user = node.name_of(&known.certificate.user());
     Some(match &known.label {
-        Some(label) => format!("{user}'s machine ({label})"),
-        None => format!("{user}'s machine"),
+        Some(label) => format!("{user}'s computer ({label})"),
+        None => format!("{user}'s computer"),
     })
 }
 

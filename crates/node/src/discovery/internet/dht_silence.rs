@@ -84,7 +84,7 @@ impl SilenceCause {
                 what: "this network shows a web page before it lets anybody into the internet",
                 why: "until you have filled in that page, calotype connects only within the local network",
                 next: format!(
-                    "open http://{UNUSED_ADDRESS} in a browser on this machine and do what the page asks, then try again"
+                    "open http://{UNUSED_ADDRESS} in a browser on this computer and do what the page asks, then try again"
                 ),
             },
             Self::OnlyIpv6 => SilenceTexts {
@@ -95,14 +95,14 @@ impl SilenceCause {
             },
             Self::TooFewNodes => SilenceTexts {
                 what: "too few nodes of the public DHT answer",
-                why: "calotype needs nodes that tell this machine's address and keep it for others",
+                why: "calotype needs nodes that tell this computer's address and keep it for others",
                 next: "try again in a minute, or name other nodes in config.toml: dht = [\"HOST:PORT\"]".to_owned(),
             },
             Self::Unknown => SilenceTexts {
                 what: "no node of the public DHT answers",
-                why: "calotype needs the DHT to connect across the internet; this machine is offline, its network blocks UDP, or the \
+                why: "calotype needs the DHT to connect across the internet; this computer is offline, its network blocks UDP, or the \
                  nodes to ask first are gone",
-                next: "connect this machine to the internet, or name other nodes in config.toml: dht = [\"HOST:PORT\"]; the local \
+                next: "connect this computer to the internet, or name other nodes in config.toml: dht = [\"HOST:PORT\"]; the local \
                  network works without it"
                     .to_owned(),
             },

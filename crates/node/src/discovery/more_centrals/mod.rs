@@ -142,7 +142,7 @@ async fn serve_connection(handle: &Handle, client: &Client, named_by: NamedBy) -
     loop {
         tokio::select! {
             reason = client.closed() => return reason,
-            _ = network_changes.changed() => return "this machine is in another network".into(),
+            _ = network_changes.changed() => return "this computer is in another network".into(),
             Some(push) = pushes.recv() => {
                 albums.note_push(&push);
                 // Of what a central sends by itself, only calls through the relay and members' addresses count here. Invitation

@@ -123,7 +123,7 @@ impl FaceConsent {
             }
             _ => Failure::new(
                 Code::NotFound,
-                "faces are off for this album on this machine",
+                "faces are off for this album on this computer",
                 "/index --faces turns them on",
             ),
         }

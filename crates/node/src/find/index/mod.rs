@@ -142,7 +142,7 @@ pub(crate) fn write_failure(error: io::Error) -> Failure {
         let hint = "free some space and try again; the albums are unharmed";
         return Failure::new(Code::DiskFull, "the disk is too full for the index of the photos", hint);
     }
-    let hint = "delete the folder `index` in the home; it is made anew";
+    let hint = "delete the folder `index` in the home; it is rebuilt automatically";
     Failure::new(Code::Denied, format!("the index of the photos cannot be written: {error}"), hint)
 }
 

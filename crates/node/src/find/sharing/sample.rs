@@ -101,7 +101,7 @@ async fn drop_cheat(handle: Handle, device: PublicKey) {
         let label = node.label_of(&device).map(|label| format!(" ({label})")).unwrap_or_default();
         let text = format!(
             "{user}{label} sent a search index that does not fit the pictures. All of it was dropped, and none is \
-             taken from that machine again; the album is unharmed"
+             taken from that computer again; the album is unharmed"
         );
         if !node.handle.has_watchers() {
             node.put(CHEATS, UNTOLD_KEY, text.clone().into_bytes());

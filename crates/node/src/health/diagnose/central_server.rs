@@ -40,19 +40,19 @@ fn judge_connection(check: &CentralCheck, report: &mut Diagnosis) {
         CentralCheck::Unreachable { address, why } => report.find("central", "away", Some(address)).explain(
             format!("the central server at {address} cannot be reached"),
             why.clone(),
-            "is it running, and is its port open? Your albums work without it. If it is gone for good, end calotype and type \
+            "is it running, and is its port open? Your albums work without it. If it is permanently gone, end calotype and type \
              calotype --central HOST login NAME, with another server or the word embedded",
         ),
         CentralCheck::KeyChanged { address } => report.find("key", "central", Some(address)).explain(
             format!("the central server at {address} has another key than before"),
-            "it was set up anew, or somebody else answers at its address",
+            "it was set up again, or somebody else answers at its address",
             "ask whoever runs it for the six words of its key, then type /central trust WORDS",
         ),
         CentralCheck::NotUnderstood { address, why } => {
             report.find("version", "central", Some(address)).explain(
                 format!("the central server at {address} is not understood"),
                 why.clone(),
-                "install the same version on both machines",
+                "install the same version on both computers",
             )
         }
     }
@@ -76,7 +76,7 @@ pub(super) fn check_central(facts: &Facts, report: &mut Diagnosis) {
         report.find("copy", "two-homes", Some(&addresses)).explain(
             format!("a copy of this home is running at {addresses}"),
             "other members connect with only one of the two",
-            "end one of them; /approveDevice adds a second machine the right way",
+            "end one of them; /approveDevice adds a second computer the right way",
         );
     }
 }
@@ -113,16 +113,16 @@ fn check_account_at_central(
 /// `ahead_ms` says how far the central's clock is ahead of this machine's.
 fn check_clock(ahead_ms: i64, report: &mut Diagnosis) {
     if ahead_ms.unsigned_abs() < CLOCK_APART_MS {
-        return report.pass("clock", "this machine's clock agrees with the central server's".into());
+        return report.pass("clock", "this computer's clock agrees with the central server's".into());
     }
     let minutes = ahead_ms.unsigned_abs() / 60_000;
     let own_clock_is = if ahead_ms > 0 { "behind" } else { "ahead" };
     report.find("clock", "apart", None).explain(
-        format!("this machine's clock is {minutes} minutes {own_clock_is} of the central server's"),
+        format!("this computer's clock is {minutes} minutes {own_clock_is} of the central server's"),
         format!(
             "one of the two is wrong, and what you do may show others a time that is {minutes} minutes off"
         ),
-        "let the machine set its clock by itself (network time, NTP)",
+        "let the computer set its clock automatically (network time, NTP)",
     );
 }
 
@@ -136,7 +136,7 @@ pub(super) fn check_relays(facts: &Facts, report: &mut Diagnosis) {
     }
     for (address, why) in unavailable {
         report.find("relay", "away", Some(address)).explain(
-            format!("{address}, which is named as a further server, does not help now"),
+            format!("the additional central server {address} cannot be used now"),
             why.clone(),
             "is it running, and is its port open? Other connections go on",
         );

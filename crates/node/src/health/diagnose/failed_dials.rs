@@ -141,7 +141,7 @@ pub(super) fn explain_failed_dial(
 fn relay_advice(facts: &Facts) -> &'static str {
     match &facts.relays {
         Some(relays) if relays.in_use.is_empty() => {
-            "; or run `calotype-central --relay` on a machine that both can reach, and name it on both sides: --central YOURS,RELAY"
+            "; or run `calotype-central --relay` on a computer that both can reach, and name it on both sides: --central YOURS,RELAY"
         }
         _ => "",
     }

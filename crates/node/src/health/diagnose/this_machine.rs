@@ -44,7 +44,7 @@ pub(super) fn check_account(facts: &Facts, report: &mut Diagnosis) {
     for address in &local_centrals.silent {
         report.find("central", "shut", Some(&address.to_string())).explain(
             format!("a central server announces itself at {address}, and nobody answers there"),
-            "a firewall on that machine drops what is sent to it",
+            "a firewall on that computer drops what is sent to it",
             format!("open TCP port {} there, then join again with the same code", address.port()),
         );
     }
@@ -164,7 +164,7 @@ pub(super) fn check_guests(facts: &Facts, report: &mut Diagnosis) {
     let code = access.code;
     if let Some(why) = &access.closed_because {
         return report.find("central", "loopback", Some(&code.to_string())).explain(
-            format!("the code {code} works on this machine only"),
+            format!("the code {code} works on this computer only"),
             why.clone(),
             "allow connections from the network (lan = true, without --no-lan and --listen), start calotype again and make a new code with /invite",
         );

@@ -167,7 +167,7 @@ pub fn judge_entry(path: PathBuf, kind: Option<FileType>, true_folder: &Path, de
         None if depth < DEPTH_MAX => FolderEntry::Folder(path),
         None => {
             let message = format!("it lies more than {DEPTH_MAX} folders deep");
-            let failed = failed_file(&path, Code::TooLarge, message, "add this folder by itself");
+            let failed = failed_file(&path, Code::TooLarge, message, "add this folder separately");
             FolderEntry::Found(FoundPath::Failed(failed))
         }
     }

@@ -185,7 +185,7 @@ pub(crate) async fn run(handle: Handle) {
             continue;
         }
         if let Err(failure) = renew_all(&handle, &mut failed).await {
-            tracing::info!("outdated previews are not made anew: {failure}");
+            tracing::info!("outdated previews are not made again: {failure}");
         }
     }
 }
@@ -219,7 +219,7 @@ async fn renew_all(handle: &Handle, failed: &mut BTreeSet<BlobHash>) -> Result<(
         match Box::pin(job.renew(handle)).await {
             Ok(preview) => index::keep_renewed_preview(handle, job.file, preview).await?,
             Err(failure) => {
-                tracing::info!("the preview of {} is not made anew: {failure}", job.file.hex());
+                tracing::info!("the preview of {} is not made again: {failure}", job.file.hex());
                 failed.insert(job.file);
             }
         }

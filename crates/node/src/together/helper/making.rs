@@ -50,7 +50,7 @@ pub(super) async fn make_rows(
     RowsTask { request, recipe, purpose }: RowsTask,
     thousandths: Arc<AtomicU64>,
 ) -> Result<Arc<Vec<u8>>, Refusal> {
-    let busy = || refusal(RefusalCode::Busy, "this machine is in use");
+    let busy = || refusal(RefusalCode::Busy, "this computer is in use");
     let is_own = purpose == Purpose::OwnStageResult;
     // Wait before taking the turn: this machine's own commands may need it meanwhile.
     if !is_own && service.find_stage_rows(&request).is_none() && handle.running_commands.has_any() {

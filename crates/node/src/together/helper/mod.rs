@@ -61,7 +61,7 @@ fn denied(message: &str) -> Refusal {
 
 fn refusal_of_error(error: VersionError) -> Refusal {
     match error {
-        VersionError::Filter(FilterError::Cancelled) => refusal(RefusalCode::Busy, "this machine is in use"),
+        VersionError::Filter(FilterError::Cancelled) => refusal(RefusalCode::Busy, "this computer is in use"),
         // The decoder's message may quote the file, which is not meant for another machine's log.
         VersionError::Decode(_) => denied("the image cannot be decoded here"),
         other => denied(&other.to_string()),

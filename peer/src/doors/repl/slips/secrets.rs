@@ -38,7 +38,7 @@ pub fn in_chat(line: &str) -> Option<Slip> {
         return Some(Slip::secret("this address has a password in it", "/addVault ADDRESS makes it a vault"));
     }
     if let Some(code) = code_in(line) {
-        let hint = format!("/join {code} uses it (/link, if it is for a machine); /say TEXT sends any text");
+        let hint = format!("/join {code} uses it (/link, if it is for a computer); /say TEXT sends any text");
         return Some(Slip::secret("this looks like a code", hint));
     }
     recovery_words_in(line)

@@ -137,7 +137,7 @@ fn the_senders_folder_stays_as_it_is_whatever_is_stripped_removed_purged_or_rest
     desktop.wait_until_served();
     assert!(nextcloudcmd(&world, &desktop).is_err());
     assert_eq!(content(&world.path("sender")), before);
-    wait_for("its end", || alice.ok(&["status"]).find("connect it anew"));
+    wait_for("its end", || alice.ok(&["status"]).find("connect it again"));
     desktop.ask(401, "PROPFIND F/", b"");
 }
 

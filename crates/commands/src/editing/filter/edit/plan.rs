@@ -78,7 +78,7 @@ impl<'a> Planner<'a> {
             bases.push(base.clone());
 
             if is_film && self.kind == EditKind::Show {
-                let why = format!("{} is a film, and only photos can show an edit", photo.name);
+                let why = format!("{} is a video, and only photos can show an edit", photo.name);
                 report.failed.push(failed(
                     photo.name,
                     Failure::new(Code::Usage, why, "/stage open NAME makes a short clip of a video"),
@@ -198,7 +198,7 @@ impl<'a> Planner<'a> {
     fn check_separate(&self, photo: &ImageView, undone: Option<BlobHash>) -> Result<()> {
         let outside = Outside::with_stacks(self.album, self.stacks.clone(), Grant::default());
         if outside.withholds(&photo.image.hash) == Some(Withheld::Waiting) {
-            let why = format!("a visitor has sent {}, and no member has let it out yet", photo.name);
+            let why = format!("a visitor has sent {}, and no member has approved it yet", photo.name);
             return Err(Failure::new(Code::Usage, why, "see /answers"));
         }
 
