@@ -156,9 +156,12 @@ impl Show for HomeReport {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let (images, bytes) = (self.images, human::bytes(self.image_bytes));
-        let (ops, settings) = (self.ops + self.bad_ops, self.settings + self.bad_settings.len() as u64);
-        let mut out = format!("checked {images} images ({bytes}), {ops} edits, {settings} settings\n");
+        let images = human::count(self.images, "image", "images");
+        let bytes = human::bytes(self.image_bytes);
+        let edits = human::count(self.ops + self.bad_ops, "edit", "edits");
+        let settings = human::count(self.settings + self.bad_settings.len() as u64, "setting", "settings");
+
+        let mut out = format!("checked {images} ({bytes}), {edits}, {settings}\n");
         let mut add_line = |text: String| out.push_str(&format!("  {}\n", clean(&text)));
         for hash in &self.bad_images {
             add_line(format!("damaged image {hash}, moved to bad/"));
@@ -190,5 +193,19 @@ impl Show for HomeReport {
             add_line("stopped before the end".into());
         }
         out.into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_single_thing_is_counted_in_the_singular() {
+        let report = HomeReport { images: 1, ops: 1, settings: 1, ..HomeReport::default() };
+
+        let out = report.page(Paint::Plain, None).out;
+        assert!(out.starts_with("checked 1 image ("), "{out}");
+        assert!(out.ends_with("), 1 edit, 1 setting\n"), "{out}");
     }
 }
