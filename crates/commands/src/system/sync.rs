@@ -9,6 +9,7 @@ use node::custody::Custody;
 use node::delivery::{self, Arrived, Delivery, ImageFilter};
 use node::jobs::JobKind;
 use node::loading::{AlbumUse, OneAlbum};
+use node::vaults::{VaultState, VaultStatus};
 use node::view::Losses;
 use tokio::time::{Instant, sleep};
 
@@ -95,7 +96,7 @@ pub struct SyncReport {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub vaults: Vec<node::vaults::VaultStatus>,
+    pub vaults: Vec<VaultStatus>,
     /// Ids of the album's published links that could not be brought up to date.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_links: Vec<String>,
@@ -363,6 +364,30 @@ impl SyncReport {
         groups.iter().map(|group| format!("{}; see /status\n", group.line())).collect()
     }
 
+    /// With how many of its vaults the album is in sync. A vault that this computer does not use is not counted.
+    fn vaults_verdict(&self) -> String {
+        let is_troubled =
+            |vault: &&VaultStatus| vault.state == VaultState::Failed || self.needs_attention(vault);
+        let troubled_count = self.vaults.iter().filter(is_troubled).count();
+        if troubled_count == 0 {
+            return "in sync with its vault".to_owned();
+        }
+
+        let used_count = self.vaults.iter().filter(|vault| vault.state != VaultState::Unused).count();
+        match used_count.saturating_sub(troubled_count) {
+            0 => "not in sync with any vault".to_owned(),
+            good_count => format!("in sync with {good_count} of its {used_count} vaults"),
+        }
+    }
+
+    /// A vault that has nothing left to send may still need attention, for example because it has lost an original.
+    fn needs_attention(&self, vault: &VaultStatus) -> bool {
+        self.jobs.iter().any(|job| {
+            let is_of_album = job.album.as_ref() == Some(&self.album);
+            job.kind == JobKind::Vault && job.name == vault.name && is_of_album && job.needs_attention()
+        })
+    }
+
     fn still_lacking(&self) -> Option<StillLacking> {
         if self.only_on_this_computer > 0 {
             return Some(StillLacking::OtherComputer);
@@ -517,7 +542,7 @@ impl Show for SyncReport {
         let list_names = |members: &[String]| human::list_names(members, 8);
         let out = match (&self.awaited[..], &self.compared[..]) {
             ([], []) if self.synced && self.vaults.iter().any(waiting::is_settled) => {
-                format!("{album}: in sync with its vault")
+                format!("{album}: {}", self.vaults_verdict())
             }
             ([], []) if self.synced => format!("{album}: you are the only member"),
             // Nobody is online.
@@ -572,6 +597,31 @@ impl Show for SyncReport {
 
 #[cfg(test)]
 mod tests {
+    use node::vaults::{VaultState, VaultStatus};
+
+    use super::SyncReport;
+    use crate::prelude::{Paint, Show};
+
+    /// The report of an album whose other members, if it has any, are offline.
+    fn report_with_vaults(states: &[VaultState]) -> SyncReport {
+        let vault = |state: &VaultState| VaultStatus { state: *state, ..VaultStatus::default() };
+        let vaults = states.iter().map(vault).collect();
+
+        SyncReport { album: "trip".into(), synced: true, vaults, ..SyncReport::default() }
+    }
+
+    #[test]
+    fn the_first_line_does_not_hide_a_vault_that_has_failed() {
+        for (second_state, first_line) in [
+            (VaultState::Ok, "trip: in sync with its vault"),
+            (VaultState::Unused, "trip: in sync with its vault"),
+            (VaultState::Failed, "trip: in sync with 1 of its 2 vaults"),
+        ] {
+            let out = report_with_vaults(&[VaultState::Ok, second_state]).page(Paint::Plain, None).out;
+            assert_eq!(out.lines().next(), Some(first_line));
+        }
+    }
+
     #[test]
     fn the_timeout_is_a_time_with_its_unit() {
         for (line, ms) in [(&["sync"][..], 30_000), (&["sync", "--timeout", "500ms"], 500)] {
