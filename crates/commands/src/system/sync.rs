@@ -557,7 +557,12 @@ impl Show for SyncReport {
             n => format!("; {} to download", human::count(n, "image", "images")),
         };
         let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
+        let is_done_alone = self.synced && self.compared.is_empty() && self.awaited.is_empty();
         let to_send = match self.to_send {
+            // There is nobody to send them to, so the user is not told to wait.
+            Some(unsent) if is_done_alone && unsent.bytes > 0 => {
+                format!("no other computer is known to have {}\n", unsent.text())
+            }
             Some(unsent) => format!("{}\n", to_send_text(&unsent, self.still_lacking())),
             None if self.only_on_this_computer > 0 => {
                 let images = human::count(self.only_on_this_computer, "image", "images");
@@ -599,7 +604,7 @@ impl Show for SyncReport {
 mod tests {
     use node::vaults::{VaultState, VaultStatus};
 
-    use super::SyncReport;
+    use super::{Amount, SyncReport};
     use crate::prelude::{Paint, Show};
 
     /// The report of an album whose other members, if it has any, are offline.
@@ -620,6 +625,19 @@ mod tests {
             let out = report_with_vaults(&[VaultState::Ok, second_state]).page(Paint::Plain, None).out;
             assert_eq!(out.lines().next(), Some(first_line));
         }
+    }
+
+    #[test]
+    fn the_user_is_told_to_wait_only_while_a_member_is_online() {
+        let mut report = report_with_vaults(&[VaultState::Ok]);
+        report.to_send = Some(Amount { images: 2, bytes: 4_100_000 });
+
+        let alone = report.page(Paint::Plain, None).out;
+        assert!(alone.contains("no other computer is known to have 2 images, 4.1 MB"), "{alone}");
+        assert!(!alone.contains("keep calotype running"), "{alone}");
+
+        report.compared.push("bob".into());
+        assert!(report.page(Paint::Plain, None).out.contains("keep calotype running"));
     }
 
     #[test]
