@@ -318,7 +318,10 @@ fn a_command_that_is_killed_again_and_again_makes_one_successor() {
         || alice.json(&["purges", "--album", "trip@alice"])["purges"][0]["devices"][1]["state"].clone();
     assert_eq!(state_of_bob(), "elsewhere");
     assert!(alice.ok(&["purges"]).contains("uses another album, which may still have it"));
-    assert!(alice.json(&["purges"])["successions"].to_string().contains("entered it with version 0.1.0"));
+
+    // Bob is known to have switched, so there is nobody whom an old release could hide.
+    let note = alice.json(&["purges"])["successions"].to_string();
+    assert!(note.contains("does not reach that album") && !note.contains("0.1.0"), "{note}");
 
     // When she follows, her computer repeats it, for the album and for its trash.
     alice.ok(&["enter-album", "trip@bob", "--yes"]);

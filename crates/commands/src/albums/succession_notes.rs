@@ -3,6 +3,7 @@
 use crdt::carry::LatePurges;
 use crdt::succession::Offer;
 use node::custody::Custody;
+use node::purge::for_adders;
 use node::vaults::{LinkState, links_of};
 
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
@@ -353,19 +354,35 @@ pub(crate) fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<Success
     Some(note(Kind::PurgedBehind, album, node.name_of(&me), text, fix))
 }
 
-/// Says that a purge here does not reach the album of those who have gone on.
+/// Says that a purge here does not reach the album of those who have gone on. Blocks.
 pub(crate) fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
     let names = gone_on_from(node, album)?.users;
     let first = names.first()?.clone();
 
-    let text = format!(
-        "{} left {} for another album, which a purge here does not reach: they keep the photos that it has. So does \
-         anybody who entered it with version 0.1.0, even if listed as hidden or deleted",
+    let mut text = format!(
+        "{} left {} for another album. A purge here does not reach that album, so they keep the photos that it has",
         human::list_names(&names, 5),
         node.name_with_owner(album)
     );
-    let fix = "ask its owner to purge them there; if you follow, your purges are repeated there where you have the right".to_owned();
+    if may_have_switched_unseen(node, album) {
+        text += ". Members who run calotype 0.1.0 may have switched too, even if their copy is listed as hidden or deleted";
+    }
+
+    let fix = "ask its owner to purge them there. If you switch, your purges are repeated there as far as your role allows".to_owned();
     Some(note(Kind::PurgeOutOfReach, album, first, text, fix))
+}
+
+/// Whether a member who seems to have stayed may run a release that enters a successor without telling the old album. Blocks.
+fn may_have_switched_unseen(node: &Snapshot, album: &Album) -> bool {
+    let followers = album.followers();
+
+    album.members().any(|member| {
+        let is_other_member = member.role > Role::None && Some(member.user) != node.user();
+        let has_switched = followers.get(&member.user).is_some_and(|followed| *followed != album.id());
+
+        // The same releases that set purged photos aside also tell which album their user follows.
+        is_other_member && !has_switched && !for_adders::is_known_to_set_aside(node, album, member.user)
+    })
 }
 
 /// The links that still lead to the old album. The heir is told of all, and anybody else of their own.

@@ -28,7 +28,7 @@ impl KeptByAdder {
 
         let mut text = if self.may_delete {
             format!(
-                "{user} first added {images}, and may keep no copy: they have left the album or stayed behind in an earlier one, or their computer has never connected to this one or runs calotype 0.1.0\n"
+                "{user} first added {images}, and may keep no copy. They have left the album or stayed behind in an earlier one, or their computer is not known to run a recent calotype\n"
             )
         } else {
             format!(
