@@ -65,6 +65,7 @@ mod without_unix;
 mod readers;
 #[cfg(unix)]
 mod released;
+mod retired_words;
 #[path = "../../scripts/lib/skip.rs"]
 mod skip;
 #[cfg(unix)]

@@ -20,6 +20,7 @@ mod vaults;
 #[path = "../../proptests/readers/mod.rs"]
 mod readers;
 mod released;
+mod retired_words;
 #[path = "../../scripts/lib/skip.rs"]
 mod skip;
 mod world;

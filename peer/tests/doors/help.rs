@@ -6,6 +6,7 @@ use commands::names::{Spelling, to_camel_case};
 use commands::ui::Paint;
 use commands::ui::help::HelpPages;
 
+use crate::retired_words::corrections;
 use crate::world::World;
 
 /// Everyday wishes, each with a newcomer's first guess and the commands that fulfil it.
@@ -268,30 +269,6 @@ fn the_first_page_has_every_command_of_the_readmes_sessions() {
     }
 }
 
-/// Words that the manual does not use, each with what to write instead.
-const RETIRED_WORDS: [(&str, &str); 13] = [
-    ("machine", "computer"),
-    ("machines", "computers"),
-    ("film", "video"),
-    ("films", "videos"),
-    ("room", "disk space"),
-    ("stick", "USB drive"),
-    ("for good", "permanently"),
-    ("by itself", "automatically"),
-    ("by themselves", "automatically"),
-    ("anew", "again"),
-    ("overruled", "lost a conflict"),
-    ("call back", "cancel"),
-    ("let out", "approve"),
-];
-
-/// The words of a text in lower case, each with one space on either side. A flag such as `--overruled` stays one word.
-fn spaced_words(text: &str) -> String {
-    let words: Vec<&str> =
-        text.split(|c: char| !c.is_alphanumeric() && c != '-').filter(|word| !word.is_empty()).collect();
-    format!(" {} ", words.join(" ").to_lowercase())
-}
-
 #[test]
 fn no_page_of_the_help_has_a_retired_word() {
     let mut offences = Vec::new();
@@ -308,11 +285,8 @@ fn no_page_of_the_help_has_a_retired_word() {
         }
 
         for topic in &topics {
-            let words = spaced_words(&page(spelling, topic));
-            for (retired, replacement) in RETIRED_WORDS {
-                if words.contains(&format!(" {retired} ")) {
-                    offences.push(format!("help {}: write '{replacement}' for '{retired}'", topic.join(" ")));
-                }
+            for correction in corrections(&page(spelling, topic)) {
+                offences.push(format!("help {}: {correction}", topic.join(" ")));
             }
         }
     }

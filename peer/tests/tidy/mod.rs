@@ -126,8 +126,12 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
 
 /// The shipped code of the album program and its libraries: each file's path from the root, and its text without its tests.
 fn shipped_code() -> Vec<(String, String)> {
+    shipped_code_in(&["central", "crates", "crdt", "peer"])
+}
+
+fn shipped_code_in(folders: &[&str]) -> Vec<(String, String)> {
     let mut files = Vec::new();
-    for folder in ["central", "crates", "crdt", "peer"] {
+    for folder in folders {
         sources(&root().join(folder), &mut files);
     }
     let read = |file: PathBuf| {

@@ -1,6 +1,7 @@
-//! No decision rests on the wording of a message, so that messages can be reworded safely.
+//! No decision rests on the wording of a message, so that messages can be reworded safely. Messages use the manual's words.
 
-use super::{root, shipped_code};
+use super::{root, shipped_code, shipped_code_in};
+use crate::retired_words::corrections;
 
 #[test]
 fn no_code_looks_for_literal_words_in_a_failure() {
@@ -71,4 +72,103 @@ fn the_program_writes_the_messages_that_the_gallery_translates() {
         let is_written = code.iter().any(|(_, code)| code.lines().any(has_all_parts));
         assert!(is_written, "no message fits {pattern:?} of known_failures.js any more");
     }
+}
+
+/// Strings that are no messages: how their file's path begins, what they contain, and why they keep their words.
+const DATA_STRINGS: [(&str, &str, &str); 4] = [
+    ("crates/commands/src/cli/wire.rs", "\"anew\"", "It is a key of a released request."),
+    ("crates/commands/src/ui/samples/", "", "Only tests use these samples."),
+    ("crates/jobs/src/", "machine", "It is the name of a column in stored databases."),
+    ("lab/src/http/auth.rs", "(this machine)", "It is the name of an account in stored databases."),
+];
+
+/// The length of the string literal with which `code` begins, including its quotes. `before` tells whether it is a raw one.
+fn literal_length(before: &str, code: &str) -> usize {
+    let before_hashes = before.trim_end_matches('#');
+    if before_hashes.ends_with('r') {
+        let closing = format!("\"{}", &before[before_hashes.len()..]);
+        return 1 + code[1..].find(&closing).unwrap() + closing.len();
+    }
+
+    let mut is_escaped = false;
+    for (position, character) in code.char_indices().skip(1) {
+        if character == '"' && !is_escaped {
+            return position + 1;
+        }
+        is_escaped = character == '\\' && !is_escaped;
+    }
+    panic!("a string does not end: {code}");
+}
+
+/// The string literals of Rust code, as they are written.
+fn string_literals(code: &str) -> Vec<&str> {
+    let mut literals = Vec::new();
+    let mut rest = code;
+
+    while let Some(start) = rest.find(['"', '\'', '/']) {
+        let (before, token) = rest.split_at(start);
+
+        // A quote in a comment or in a character literal begins no string.
+        let length = if token.starts_with("//") {
+            token.find('\n').unwrap_or(token.len())
+        } else if token.starts_with("'\"'") {
+            3
+        } else if token.starts_with('"') {
+            literal_length(before, token)
+        } else {
+            1
+        };
+
+        if token.starts_with('"') {
+            literals.push(&token[..length]);
+        }
+        rest = &token[length..];
+    }
+    literals
+}
+
+/// What a person reads of a literal. The name in a placeholder belongs to a variable, and the `n` of `\n` to no word.
+fn visible_text(literal: &str) -> String {
+    let parts = literal.split('{').map(|part| part.split_once('}').map_or(part, |(_, after)| after));
+
+    parts.collect::<Vec<_>>().join(" ").replace("\\n", " ")
+}
+
+#[test]
+fn retired_words_are_found_only_in_what_a_person_reads() {
+    let code = r##"f('"', "a \"b\"\nfilm", r#"c "d" \"#, "{films} --overruled"); // a "room""##;
+
+    let texts = string_literals(code).into_iter().map(visible_text);
+    let counts: Vec<usize> = texts.map(|text| corrections(&text).len()).collect();
+    assert_eq!(counts, [1, 0, 0]);
+}
+
+#[test]
+fn no_message_has_a_retired_word() {
+    let mut offences = Vec::new();
+    let mut checked_count = 0;
+
+    for (path, code) in shipped_code().into_iter().chain(shipped_code_in(&["lab"])) {
+        // Tests for one system only are still in the code.
+        let before_tests = code.split("\nmod tests {").next().unwrap();
+
+        for literal in string_literals(before_tests) {
+            let is_listed = DATA_STRINGS
+                .iter()
+                .any(|&(start, part, _)| path.starts_with(start) && literal.contains(part));
+
+            // A single word is usually a key or a name.
+            if is_listed || !literal.contains(' ') {
+                continue;
+            }
+
+            for correction in corrections(&visible_text(literal)) {
+                offences.push(format!("{path}: {correction} in {literal}"));
+            }
+            checked_count += 1;
+        }
+    }
+
+    assert!(checked_count > 1000, "only {checked_count} strings were found");
+    assert!(offences.is_empty(), "{}", offences.join("\n"));
 }
