@@ -16,7 +16,7 @@ pub struct FilterInfo {
     pub example: &'static str,
 }
 
-/// A word that a filter takes as its parameter, and what it stands for. `style` and `background` have such lists.
+/// A word that a filter takes as its parameter, and what it stands for. `look`, `style` and `background` have such lists.
 pub use painting::StyleInfo as Choice;
 
 impl FilterInfo {
@@ -27,9 +27,9 @@ impl FilterInfo {
 }
 
 /// What ordinary photos need most often. These come first in the catalog.
-const EVERYDAY: [&str; 13] = [
-    "enhance", "balance", "exposure", "unfade", "straighten", "crop", "unskew", "hide", "shadows",
-    "highlights", "contrast", "saturation", "warmth",
+const EVERYDAY: [&str; 15] = [
+    "enhance", "balance", "exposure", "unfade", "look", "straighten", "crop", "unskew", "hide", "shadows",
+    "highlights", "lightness", "curve", "saturation", "warmth",
 ];
 
 /// Every filter, in the order people should meet them.

@@ -61,6 +61,9 @@ filters! {
     Balance(balance::Balance),
     Exposure(exposure::Exposure),
     Unfade(unfade::Unfade),
+    Look(look::Look),
+    Curve(curve::Curve),
+    Lightness(lightness::Lightness),
     +
     Straighten(straighten::Straighten),
     Unskew(unskew::Unskew),

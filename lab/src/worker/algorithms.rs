@@ -18,8 +18,9 @@ pub struct Algorithm {
 }
 
 /// Released workers took these names, so they must still start with them. Such an algorithm is called as `algorithm:NAME`.
-const SHARED_WITH_FILTERS: [&str; 7] =
-    ["balance", "enhance", "exposure", "hide", "straighten", "unfade", "unskew"];
+const SHARED_WITH_FILTERS: [&str; 10] = [
+    "balance", "curve", "enhance", "exposure", "hide", "lightness", "look", "straighten", "unfade", "unskew",
+];
 
 impl Algorithm {
     /// Reads `NAME=COMMAND`.

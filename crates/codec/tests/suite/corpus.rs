@@ -64,6 +64,14 @@ fn folder(name: &str) -> Vec<PathBuf> {
         files.push(own.join(name));
         std::fs::write(files.last().unwrap(), bytes).unwrap();
     }
+    files.extend(outside_files(name));
+    files.sort();
+    files
+}
+
+/// The files of one folder of the photos from outside. If those are missing, there are none, and the test counts as skipped.
+pub fn outside_files(name: &str) -> Vec<PathBuf> {
+    let mut files = Vec::new();
     let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/photos");
     let root = std::env::var_os("CALOTYPE_CORPUS").map_or(beside, PathBuf::from);
     if !root.is_dir() {

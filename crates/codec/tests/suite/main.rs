@@ -13,6 +13,7 @@ mod read_back;
 #[path = "../../../../proptests/readers/mod.rs"]
 mod readers;
 mod scans;
+mod shades;
 mod shots;
 #[path = "../../../../scripts/lib/skip.rs"]
 mod skip;

@@ -15,7 +15,7 @@ impl Filter for Brightness {
         name: "brightness",
         parameters: "N (-255 to 255)",
         example: "brightness:20",
-        description: "makes it lighter or darker",
+        description: "adds N to all tones, and clips them",
     };
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =

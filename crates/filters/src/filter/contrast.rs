@@ -15,7 +15,7 @@ impl Filter for Contrast {
         name: "contrast",
         parameters: "N (-100 to 100)",
         example: "contrast:15",
-        description: "stretches or flattens the tones around mid-gray",
+        description: "flattens the tones around mid-gray, or stretches and clips them",
     };
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =

@@ -12,7 +12,7 @@ impl Filter for Sepia {
         name: "sepia",
         parameters: "",
         example: "sepia",
-        description: "gives the brown tone of an old print",
+        description: "gives a bright brown tone, which burns out light shades",
     };
     // Hashes of its results for RGB, RGBA and 16-bit RGB. A test prints them for a new filter; then they never change.
     const GOLDEN: &'static [Golden] =

@@ -104,6 +104,16 @@ pub(crate) fn curve_table(max: u32, curve: impl Fn(u32) -> u16) -> Vec<u16> {
     sampled_curve(max, curve).into_iter().map(scaled).collect()
 }
 
+/// [`curve_table`] in which no sample is rounded to pure black or pure white, unless it was that before.
+pub(crate) fn unclipped_table(max: u32, curve: impl Fn(u32) -> u32) -> Vec<u16> {
+    let mut table = curve_table(max, |sample| curve(sample) as u16);
+
+    for value in &mut table[1..max as usize] {
+        *value = (*value).clamp(1, max as u16 - 1);
+    }
+    table
+}
+
 /// Like [`map_colors`], for a `map` that mostly reads tables. That cannot be vectorised, so splitting the channels would only
 /// cost time.
 #[inline(always)]

@@ -7,8 +7,10 @@ pub(super) type Amounts = [&'static str; 3];
 
 /// The values for more of a filter, and for less of it if it can go both ways.
 const AMOUNTS: &[(&str, Amounts, Option<Amounts>)] = &[
-    ("brightness", ["10", "20", "40"], Some(["-10", "-20", "-40"])),
-    ("contrast", ["8", "15", "30"], Some(["-8", "-15", "-30"])),
+    ("brightness", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
+    ("lightness", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
+    ("contrast", ["15", "30", "60"], Some(["-8", "-15", "-30"])),
+    ("curve", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
     ("saturation", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
     ("warmth", ["15", "30", "60"], Some(["-15", "-30", "-60"])),
     ("shadows", ["20", "40", "70"], Some(["-20", "-40", "-70"])),

@@ -14,7 +14,9 @@ pub const FILTER_LABELS: &[(&str, &str)] = &[
     ("hide", "Hide|a face"),
     ("auto", "Auto"),
     ("brightness", "Brightness"),
+    ("lightness", "Brightness"),
     ("contrast", "Contrast"),
+    ("curve", "Contrast"),
     ("saturation", "Saturation"),
     ("warmth", "Warmth"),
     ("shadows", "Shadows"),
@@ -89,20 +91,21 @@ pub const CHOICE_LABELS: &[(&str, &str)] = &[
     ("pink", "Pink"),
 ];
 
-/// Several steps with one name. Albums store only the steps.
+/// A choice of the filter `look`.
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Look {
     /// What people call it.
     pub label: &'static str,
-    /// Its steps, in the stored form.
+    /// Its step at full strength.
     pub recipe: &'static str,
 }
 
 /// The looks that are built in.
 pub const LOOKS: &[Look] = &[
-    Look { label: "Vivid", recipe: "shadows:20+contrast:8+saturation:30" },
-    Look { label: "Golden", recipe: "shadows:25+warmth:35+saturation:10" },
-    Look { label: "Soft", recipe: "contrast:-15+warmth:15+saturation:-20" },
-    Look { label: "Classic", recipe: "contrast:15+grayscale+vignette:35" },
+    Look { label: "Vivid", recipe: "look:vivid" },
+    Look { label: "Golden", recipe: "look:golden" },
+    Look { label: "Soft", recipe: "look:soft" },
+    Look { label: "Classic", recipe: "look:classic" },
+    Look { label: "Sepia", recipe: "look:sepia" },
 ];

@@ -11,9 +11,11 @@
 //!
 //! [`read`] makes a [`Wording`] of typed words: `tokens.rs` cuts them up, `words.rs` and `labels.rs` say what they mean, `parts.rs`
 //! groups them by step, and `steps.rs` writes each step, unless `refusals.rs` objects. `open.rs` then completes the open form for a
-//! photo's size.
+//! photo's size. `gentle.rs` keeps words from clipping light and dark shades, and `edit.rs` says how new steps change an edit.
 
 mod amounts;
+mod edit;
+mod gentle;
 mod labels;
 mod lengths;
 mod open;
@@ -26,13 +28,15 @@ mod tests;
 mod tokens;
 mod words;
 
+pub use self::edit::{Replacing, Role, is_placed};
+pub use self::gentle::GENTLE_FILTERS;
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
 pub use self::lengths::{AUTO, EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
 pub use self::sides::read_for_editor;
 use self::steps::StepWording;
 use self::tokens::Token;
-use self::words::{Meaning, Name, meaning_of};
+use self::words::{Meaning, Name, Qualifier, meaning_of};
 use crate::draft::Draft;
 use crate::error::RecipeError;
 
@@ -41,7 +45,7 @@ const TYPED_BYTES_MAX: usize = 4096;
 /// Typing errors are corrected only in a recipe with at most this many words, since each is compared with the whole vocabulary.
 const CORRECTED_TOKENS_MAX: usize = 40;
 
-/// What becomes of a length that was left out, such as the radius of `blur`.
+/// What becomes of a length that was left out, such as the radius of `blur`. It also decides what `sepia` means (`gentle.rs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lengths {
     /// It stays left out, so the text has to be read again.
@@ -137,6 +141,14 @@ pub fn read(typed_words: &[&str]) -> Result<Wording, Box<Misread>> {
 /// Whether a word is the name of a filter, or one of its synonyms.
 pub fn names_filter(word: &str) -> bool {
     matches!(meaning_of(word), Some(Meaning::Name(Name::Filter(_) | Name::Directed(..))))
+}
+
+/// Whether a word, such as `brighter` or `less`, asks for a change of the picture as it is, and not for a value.
+pub fn is_comparative(word: &str) -> bool {
+    matches!(
+        meaning_of(word),
+        Some(Meaning::Name(Name::Directed(..)) | Meaning::Qualifier(Qualifier::More | Qualifier::Less))
+    )
 }
 
 /// The name in a step `like:NAME`, which is empty if it was left out. `None` for any other step.

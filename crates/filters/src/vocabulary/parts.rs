@@ -51,6 +51,20 @@ impl Part {
         self.qualifiers.iter().any(|(qualifier, _)| *qualifier == wanted)
     }
 
+    /// The word that asks for a weak effect, such as `slightly` or `low`.
+    pub(super) fn word_for_little(&self) -> Option<&str> {
+        let asks_for_little = |(qualifier, word): &&(Qualifier, String)| {
+            *qualifier == Qualifier::Weak
+                || (*qualifier == Qualifier::Less && word.eq_ignore_ascii_case("low"))
+        };
+        self.qualifiers.iter().find(asks_for_little).map(|(_, word)| word.as_str())
+    }
+
+    /// Whether its number is a percentage of a look.
+    pub(super) fn is_look(&self) -> bool {
+        matches!(self.head, Some(Head::Name(Name::Look(_) | Name::Filter("sepia" | "grayscale"))))
+    }
+
     fn is_filter(&self, filter: &'static str) -> bool {
         self.head == Some(Head::Name(Name::Filter(filter)))
     }
@@ -89,7 +103,7 @@ impl Part {
         else {
             return None;
         };
-        let Some(Head::Name(Name::Directed("exposure" | "gamma", direction))) = other.head else {
+        let Some(Head::Name(Name::Directed("exposure" | "brightness", direction))) = other.head else {
             return None;
         };
 
@@ -135,6 +149,7 @@ impl Part {
             _ if blurs_background => self.head = Some(Head::Name(Name::Directed("backdrop", Qualifier::Up))),
             _ if self.is_only("backdrop") => {
                 self.head = next.head.take();
+                self.name = std::mem::take(&mut next.name);
                 self.qualifiers.push(behind);
             }
             _ => return Some(next),

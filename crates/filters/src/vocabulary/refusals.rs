@@ -10,6 +10,8 @@ use crate::error::RecipeError;
 
 /// Whoever types `crop 10%` wants to cut that much off. From this percentage on, it may be what is to stay.
 const KEPT_PERCENT_MIN: u32 = 25;
+/// From here on, a look's number is a percentage even without the sign.
+const BARE_PERCENT_MIN: u32 = 11;
 
 /// The filters and styles that a photo may have too much of, each with the words that lessen it.
 const OPPOSITES: [(&str, &str); 5] = [
@@ -37,6 +39,7 @@ pub(super) fn check(part: &Part, filter: Option<&'static str>) -> Checked {
 
     match filter {
         Some("crop") => check_crop(part),
+        Some("brightness") => check_brightness(part),
         Some(filter) => check_scale(part, filter),
         None => Ok(()),
     }
@@ -99,7 +102,12 @@ fn check_direction(part: &Part, filter: Option<&'static str>) -> Checked {
         if matches!(qualifier, Qualifier::Less | Qualifier::Down) && !is_harmless {
             let name = name_of(part);
             let wanted = "possible, because this filter can only add its effect";
-            let mut misread = refusal(name, "direction", wanted, word, "/undo takes an edit back".to_owned());
+            let advice = if part.is_look() {
+                format!("for a weaker look, type {} 50%; /undo takes an edit back", part.name)
+            } else {
+                "/undo takes an edit back".to_owned()
+            };
+            let mut misread = refusal(name, "direction", wanted, word, advice);
 
             misread.meant_word = OPPOSITES.iter().find(|(other, _)| *other == name).map(|(_, words)| *words);
             return Err(misread);
@@ -108,12 +116,12 @@ fn check_direction(part: &Part, filter: Option<&'static str>) -> Checked {
     Ok(())
 }
 
-/// Fails for `slightly sepia` and `rotate a bit`, which would give the whole effect.
+/// Fails for `slightly invert` and `rotate a bit`, which would give the whole effect.
 fn check_strength(part: &Part, filter: Option<&'static str>) -> Checked {
-    let asks_for_little = |(qualifier, word): &&(Qualifier, String)| {
-        *qualifier == Qualifier::Weak || (*qualifier == Qualifier::Less && word.eq_ignore_ascii_case("low"))
-    };
-    let Some((_, word)) = part.qualifiers.iter().find(asks_for_little) else { return Ok(()) };
+    if part.is_look() {
+        return check_percentage(part);
+    }
+    let Some(word) = part.word_for_little() else { return Ok(()) };
 
     // A number says exactly what `slightly` means.
     if !part.numbers.is_empty() || filter.is_some_and(amounts::has_strengths) {
@@ -123,10 +131,22 @@ fn check_strength(part: &Part, filter: Option<&'static str>) -> Checked {
     let advice = match name_of(part) {
         "rotate" | "straighten" => "give the degrees, as in straighten 2".to_owned(),
         "resize" => "give the size, as in resize 80%".to_owned(),
-        "Vivid" => "for a weaker effect, type slightly more saturation".to_owned(),
         _ => format!("leave out {word}"),
     };
     Err(refusal(name_of(part), "strength", "possible, because it has only one", word, advice))
+}
+
+/// Fails for `sepia 1`, which is the whole effect in CSS and would hardly show here.
+fn check_percentage(part: &Part) -> Checked {
+    let Some(number) = part.numbers.first() else { return Ok(()) };
+
+    let smallest = if part.has(Qualifier::Percent) { 0 } else { BARE_PERCENT_MIN };
+    if part.numbers.len() == 1 && number.parse().is_ok_and(|percent| (smallest..=100).contains(&percent)) {
+        return Ok(());
+    }
+
+    let advice = format!("give up to 100%, as in {} 50%", part.name);
+    Err(refusal(name_of(part), "strength", "a percentage", number, advice))
 }
 
 /// Fails for `clarity +20`, where 20 is a little in other programs and far too much here.
@@ -146,6 +166,19 @@ fn check_scale(part: &Part, filter: &'static str) -> Checked {
 
     let advice = format!("type {} without a number; /filters shows the scale of {filter}", part.name);
     Err(refusal(filter, "value", "on the scale of this filter", number, advice))
+}
+
+/// Fails for `brightness 110%`, which is a little brighter in CSS and in ImageMagick, and would wash the photo out here.
+fn check_brightness(part: &Part) -> Checked {
+    let Some(number) = part.numbers.first().filter(|_| part.has(Qualifier::Percent)) else {
+        return Ok(());
+    };
+    let Some(percent) = number.parse::<u32>().ok().filter(|percent| *percent > 100) else {
+        return Ok(());
+    };
+
+    let advice = format!("give the change, as in brightness +{}", (percent - 100).min(100));
+    Err(refusal("brightness", "change", "at most 100%", &format!("{number}%"), advice))
 }
 
 fn check_crop(part: &Part) -> Checked {

@@ -61,7 +61,7 @@ mod tests {
             ("flip:h", "flip:h", "flip:h"),
             ("flip:v, mirror", "flip:v+flip:h", "flip:v+flip:v"),
             ("resize 800x600", "resize:800x600", "resize:600x800"),
-            ("resize:800x600+sepia", "resize:800x600+sepia", "resize:800x600+sepia"),
+            ("resize:800x600+invert", "resize:800x600+invert", "resize:800x600+invert"),
         ] {
             assert_eq!(read_for_editor(text, photo.turned(180)).unwrap(), upright, "{text}");
             assert_eq!(read_for_editor(text, photo.turned(90)).unwrap(), sideways, "{text}");

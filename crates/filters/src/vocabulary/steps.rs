@@ -3,7 +3,7 @@
 use super::parts::{Head, Part};
 use super::tokens::NAMING_FILTERS;
 use super::words::{Meaning, Name, Qualifier, meaning_of, nearest_phrase};
-use super::{Lengths, Misread, amounts, lengths, refusals};
+use super::{Lengths, Misread, amounts, gentle, lengths, refusals};
 use crate::decimal;
 use crate::error::RecipeError;
 use crate::limits::LENGTH_MAX;
@@ -18,12 +18,16 @@ const PRINT_SIZES: [&str; 12] =
     ["4x6", "5x7", "6x8", "8x10", "8x12", "11x14", "16x20", "9x13", "10x15", "13x18", "15x20", "20x30"];
 /// In `scale 2` the number is a factor. From this many thousandths on, it counts pixels.
 const FACTOR_LIMIT: u32 = 10_000;
+/// The strength of `slightly vivid`, in percent.
+const WEAK_LOOK: &str = "50";
 
-/// One step, or the steps of a look.
+/// One step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct StepWording {
     /// Without the values that were left out, and without `backdrop:`.
     short_text: String,
+    /// What people get in its place, if programs get a step that clips.
+    gentle_text: Option<String>,
     is_behind: bool,
     /// Whether it is a style that was called by its name in the editor, and so gets the smaller photo that the editor gives it.
     pub wants_small_photo: bool,
@@ -32,17 +36,20 @@ pub(super) struct StepWording {
 impl StepWording {
     pub(super) fn text(&self, lengths: Lengths) -> String {
         let prefix = if self.is_behind { "backdrop:" } else { "" };
+        let step = self.short_text.as_str();
 
-        let write_step = |step: &str| {
-            let step = match lengths {
-                Lengths::LeftOut if self.wants_small_photo => step.trim_start_matches("style:").to_owned(),
-                Lengths::LeftOut => step.to_owned(),
-                Lengths::Fixed => with_default(step),
-                Lengths::Growing => lengths::with_auto(step).unwrap_or_else(|| with_default(step)),
-            };
-            format!("{prefix}{step}")
+        let step = match (lengths, &self.gentle_text) {
+            // This text is read again, and with a colon it would then be taken for the stored step.
+            (Lengths::LeftOut, Some(_)) => step.replace(':', "="),
+            (Lengths::LeftOut, None) if self.wants_small_photo => {
+                step.trim_start_matches("style:").to_owned()
+            }
+            (Lengths::LeftOut, None) => step.to_owned(),
+            (Lengths::Fixed, _) => with_default(step),
+            (Lengths::Growing, Some(gentle)) => with_default(gentle),
+            (Lengths::Growing, None) => lengths::with_auto(step).unwrap_or_else(|| with_default(step)),
         };
-        self.short_text.split('+').map(write_step).collect::<Vec<_>>().join("+")
+        format!("{prefix}{step}")
     }
 }
 
@@ -68,12 +75,19 @@ pub(super) fn write(part: Part) -> Result<StepWording, Box<Misread>> {
         Some(Head::Name(Name::Filter(filter))) => filter_step(filter, None, &part),
         Some(Head::Name(Name::Directed(filter, direction))) => filter_step(filter, Some(*direction), &part),
         Some(Head::Name(Name::Style(style))) => format!("style:{style}"),
-        Some(Head::Name(Name::Look(look))) => look.recipe.to_owned(),
+        Some(Head::Name(Name::Look(look))) => look_step(look.recipe, &part),
         Some(Head::Step(step)) => step.clone(),
         None => return Err(Box::new(RecipeError::Empty.into())),
     };
+
+    let (short_text, gentle_text) = match filter.and_then(|_| gentle::counterpart(&short_text)) {
+        Some(gentle) if gentle::spells_step(&part, &short_text) => (short_text, Some(gentle)),
+        Some(gentle) => (gentle, None),
+        None => (short_text, None),
+    };
     Ok(StepWording {
         short_text,
+        gentle_text,
         is_behind: part.has(Qualifier::Behind),
         wants_small_photo: matches!(part.head, Some(Head::Name(Name::Style(_)))),
     })
@@ -98,7 +112,8 @@ fn check_words(part: &Part, filter: Option<&'static str>) -> Result<(), Box<Misr
     };
     let qualifier =
         part.qualifiers.iter().find(|(qualifier, _)| is_misplaced(*qualifier)).map(|(_, word)| word);
-    let Some(word) = qualifier.or(part.numbers.first().filter(|_| filter.is_none())) else {
+    let takes_numbers = filter.is_some() || part.is_look();
+    let Some(word) = qualifier.or(part.numbers.first().filter(|_| !takes_numbers)) else {
         return Ok(());
     };
 
@@ -142,6 +157,8 @@ fn filter_step(filter: &str, direction: Option<Qualifier>, part: &Part) -> Strin
     let values = match filter {
         _ if !part.words.is_empty() => part.words.join(" ").trim_start_matches('#').to_owned(),
         "backdrop" => return backdrop_step(part),
+        "sepia" if strength_of_look(part).is_some() => return look_step("look:sepia", part),
+        "grayscale" => return grayscale_step(part),
         "rotate" | "straighten" => angle(filter, part),
         "flip" => flip_direction(part),
         "crop" => crop_values(part),
@@ -153,6 +170,29 @@ fn filter_step(filter: &str, direction: Option<Qualifier>, part: &Part) -> Strin
 
 fn step_text(filter: &str, values: &str) -> String {
     if values.is_empty() { filter.to_owned() } else { format!("{filter}:{values}") }
+}
+
+/// In percent. `None` if the part asks for the whole look.
+fn strength_of_look(part: &Part) -> Option<String> {
+    if part.numbers.is_empty() {
+        return part.word_for_little().map(|_| WEAK_LOOK.to_owned());
+    }
+    Some(part.numbers.join(","))
+}
+
+fn look_step(whole_look: &str, part: &Part) -> String {
+    match strength_of_look(part) {
+        Some(percent) => format!("{whole_look},{percent}"),
+        None => whole_look.to_owned(),
+    }
+}
+
+/// A part of `grayscale` takes that much of the colour away.
+fn grayscale_step(part: &Part) -> String {
+    match strength_of_look(part) {
+        Some(percent) => format!("saturation:-{percent}"),
+        None => "grayscale".to_owned(),
+    }
 }
 
 /// `backdrop` without another filter blurs.
@@ -292,8 +332,10 @@ fn step_with_number(
 
     // `darker 20%` counts levels, and `darker 1` counts stops.
     let filter = match filter {
-        "gamma" | "exposure" if direction.is_some() && (is_percent || thousandths > 3000) => "brightness",
-        "gamma" if direction.is_some() => "exposure",
+        "brightness" | "exposure" if direction.is_some() && (is_percent || thousandths > 3000) => {
+            "brightness"
+        }
+        "brightness" if direction.is_some() => "exposure",
         "exposure" if is_percent => "brightness",
         _ => filter,
     };

@@ -50,15 +50,20 @@ fn first_guesses_are_understood() {
         ("grey", "grayscale"),
         ("equalise", "equalize"),
         ("sketch", "pencil"),
-        ("vivid", "shadows:20+contrast:8+saturation:30"),
+        ("vivid", "look:vivid"),
+        ("a soft look", "look:soft"),
+        ("golden 30%", "look:golden,30"),
+        ("slightly vivid", "look:vivid,50"),
+        ("sepia 40", "look:sepia,40"),
+        ("black and white 80%", "saturation:-80"),
         ("watercolour", "style:watercolor"),
         ("style ink, sepia", "style:ink+sepia"),
         ("style starry and vignette", "style:starry+vignette:50"),
-        ("darker", "gamma:0.7"),
+        ("darker", "lightness:-30"),
         ("a bit brighter", "exposure:0.3"),
-        ("20% darker", "brightness:-20"),
-        ("sepia more contrast", "sepia+contrast:15"),
-        ("contrast up saturation down", "contrast:15+saturation:-30"),
+        ("20% darker", "lightness:-20"),
+        ("sepia more contrast", "sepia+curve:30"),
+        ("contrast up saturation down", "curve:30+saturation:-30"),
         ("reduce highlights by 30", "highlights:-30"),
         ("darker shadows, highlights brighter", "shadows:-40+highlights:40"),
         ("muted colours", "saturation:-30"),
@@ -88,6 +93,25 @@ fn first_guesses_are_understood() {
         ("colours of Sun-set.JPG", "transfer:Sun-set.JPG"),
     ];
     check_all(Lengths::Fixed, PHONE, &rows);
+}
+
+#[test]
+fn people_get_gentle_steps_and_scripts_keep_the_steps_that_they_spell() {
+    for (typed, for_people, for_scripts) in [
+        ("sepia", "look:sepia", "sepia"),
+        ("sepia behind", "backdrop:look:sepia", "backdrop:sepia"),
+        ("backdrop:sepia", "backdrop:look:sepia", "backdrop:sepia"),
+        ("contrast", "curve:30", "contrast:15"),
+        ("contrast +20", "curve:20", "contrast:20"),
+        ("contrast 20 behind", "backdrop:curve:20", "backdrop:contrast:20"),
+        ("brightness -20", "lightness:-20", "brightness:-20"),
+        ("contrast:20+brightness:20", "contrast:20+brightness:20", "contrast:20+brightness:20"),
+        ("less contrast", "contrast:-15", "contrast:-15"),
+        ("vintage", "look:sepia", "look:sepia"),
+    ] {
+        assert_eq!(stored(typed, Lengths::Growing, PHONE), for_people, "{typed}");
+        assert_eq!(stored(typed, Lengths::Fixed, PHONE), for_scripts, "{typed}");
+    }
 }
 
 #[test]
@@ -133,11 +157,13 @@ fn words_that_would_give_another_picture_are_refused_with_words_that_work() {
         ("darken the background", "darken behind"),
         ("background black and white", "black and white behind"),
         ("clarity +20", "clarity"),
+        ("brightness 110%", "brightness +10"),
         ("denoise 50", "denoise"),
         ("trim 5%", "crop 95%"),
         ("crop by 10%", "crop 90%"),
         ("crop 800x600+100+50", "crop:100,50,800,600"),
-        ("slightly vivid", "slightly more saturation"),
+        ("sepia 1", "sepia 50%"),
+        ("vivid 150%", "vivid 50%"),
         ("rotate a bit left", "straighten 2"),
         ("a little smaller", "resize 80%"),
     ] {
@@ -188,13 +214,15 @@ fn noise_is_reduced_with_the_same_radius_in_any_photo() {
 fn every_name_of_the_editor_can_be_typed() {
     for filter in crate::catalog() {
         let label = FILTER_LABELS.iter().find(|(name, _)| *name == filter.name).map(|(_, label)| *label);
-        assert_eq!(label.is_none(), filter.name == "backdrop", "{}", filter.name);
+        assert_eq!(label.is_none(), matches!(filter.name, "backdrop" | "look"), "{}", filter.name);
 
         let label = label.and_then(|label| label.split('|').next()).unwrap_or(filter.name);
         let values = filter.example.split_once(':').map_or("", |(_, values)| values);
-        assert_eq!(stored(format!("{label} {values}").trim(), Lengths::Fixed, PHONE), filter.example);
+        let lengths = if GENTLE_FILTERS.contains(&filter.name) { Lengths::Growing } else { Lengths::Fixed };
+        assert_eq!(stored(format!("{label} {values}").trim(), lengths, PHONE), filter.example);
 
-        for choice in filter.choices().iter().filter(|choice| choice.name != "none") {
+        for choice in filter.choices().iter().filter(|choice| choice.name != "none" && filter.name != "look")
+        {
             let (_, label) = CHOICE_LABELS.iter().find(|(name, _)| *name == choice.name).unwrap();
             let typed =
                 if filter.name == "style" { (*label).to_owned() } else { format!("Background: {label}") };
@@ -202,6 +230,7 @@ fn every_name_of_the_editor_can_be_typed() {
         }
     }
 
+    assert_eq!(LOOKS.len(), crate::step::choices("look").len());
     for look in LOOKS {
         assert_eq!(stored(look.label, Lengths::Growing, PHONE), look.recipe);
     }

@@ -1,5 +1,6 @@
 //! Cuts a typed recipe into words, numbers and the signs between steps.
 
+use super::gentle::must_stay_whole;
 use super::open::is_open;
 use super::words::{Meaning, Name, meaning_of};
 use crate::error::RecipeError;
@@ -81,7 +82,7 @@ fn take_from<'a>(text: &'a str, tokens: &mut Vec<Token>) -> &'a str {
     let (chunk, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     let word = chunk.trim_end_matches(',');
 
-    if is_open(word) {
+    if is_open(word) || must_stay_whole(word) {
         tokens.push(Token::Step(word.to_ascii_lowercase()));
     } else if !word.is_empty() && (has_extension(word) || follows_naming_filter(tokens)) {
         tokens.push(Token::Word(word.to_owned()));

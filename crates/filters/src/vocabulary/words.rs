@@ -122,7 +122,7 @@ const SYNONYMS: &[(&str, &str)] = &[
 const DIRECTED: &[(&str, &str, &str)] = &[
     ("exposure", "brighter, brighten, bright, lighter, lighten", ""),
     // Less exposure would turn white into gray.
-    ("gamma", "", "darker, darken, dark, dim, dimmer"),
+    ("brightness", "", "darker, darken, dark, dim, dimmer"),
     ("contrast", "contrasty, punchy", "flat, flatter, soft contrast, softer contrast"),
     (
         "saturation",
@@ -189,7 +189,8 @@ static PHRASES: LazyLock<Vec<(&'static str, Meaning)>> = LazyLock::new(|| {
         phrases.extend(list.split(", ").filter(|phrase| !phrase.is_empty()).map(|phrase| (phrase, meaning)));
     };
 
-    for filter in CATALOG {
+    // In `a soft look`, that word names no second step.
+    for filter in CATALOG.iter().filter(|filter| filter.name != "look") {
         add(filter.name, Meaning::Name(Name::Filter(filter.name)));
     }
     for style in step::choices("style") {
@@ -198,11 +199,13 @@ static PHRASES: LazyLock<Vec<(&'static str, Meaning)>> = LazyLock::new(|| {
     for color in step::choices("background") {
         add(color.name, Meaning::Color(color.name));
     }
-    for look in LOOKS {
+
+    // A gentle step has the label of the one that it replaces, and `gentle.rs` chooses between the two.
+    let is_free = |label: &str| !CATALOG.iter().any(|filter| filter.name.eq_ignore_ascii_case(label));
+    for look in LOOKS.iter().filter(|look| is_free(look.label)) {
         add(look.label, Meaning::Name(Name::Look(look)));
     }
-
-    for &(filter, label) in FILTER_LABELS {
+    for &(filter, label) in FILTER_LABELS.iter().filter(|(_, label)| is_free(label)) {
         add(label.split('|').next().unwrap_or(label), Meaning::Name(Name::Filter(filter)));
     }
     for &(choice, label) in CHOICE_LABELS {
@@ -261,7 +264,56 @@ pub(super) fn nearest_phrase(word: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use std::ops::ControlFlow;
+
     use super::*;
+    use crate::vocabulary::{Lengths, read};
+    use crate::{Channels, Raster, Recipe, Samples};
+
+    /// These are chosen for an effect that gives up shades, stretch the picture to black and white, or are a standard formula.
+    const CLIPPING_ON_PURPOSE: [&str; 11] = [
+        "gamma", "threshold", "posterize", "pencil", "edges", "cartoon", "levels", "autolevels", "auto",
+        "equalize", "unfade",
+    ];
+
+    #[test]
+    fn no_look_or_word_clips_a_gray_ramp() {
+        let ramp = Raster::new(256, 1, Channels::Gray, Samples::U8((0..=255).collect())).unwrap();
+        let mut tried_count = 0;
+
+        for (phrase, _) in PHRASES.iter() {
+            for typed in [
+                (*phrase).to_owned(),
+                format!("more {phrase}"),
+                format!("less {phrase}"),
+                format!("{phrase} 20%"),
+            ] {
+                let Ok(wording) = read(&[&typed]) else { continue };
+                let Ok(recipe) = wording.text(Lengths::Growing).parse::<Recipe>() else { continue };
+
+                let text = recipe.to_string();
+                let filter = text.split(':').next().unwrap();
+                let is_about_tones = recipe.shows_small() || filter == "enhance";
+                if !is_about_tones || CLIPPING_ON_PURPOSE.contains(&filter) {
+                    continue;
+                }
+
+                let result = recipe.apply(&ramp, &mut |_| ControlFlow::Continue(())).unwrap();
+                let Samples::U8(samples) = &result.samples else { panic!("the depth has changed") };
+                let is_pure =
+                    |pixel: &&[u8]| [0, 255].iter().any(|end| pixel.iter().all(|sample| sample == end));
+                let pure_count = samples.chunks(result.channels.count()).filter(is_pure).count();
+
+                // The ramp has one black and one white pixel, and 1 % of it is two more.
+                assert!(
+                    pure_count <= 4,
+                    "{typed} is {text}, which leaves {pure_count} pixels black or white"
+                );
+                tried_count += 1;
+            }
+        }
+        assert!(tried_count > 200, "only {tried_count} recipes were tried");
+    }
 
     #[test]
     fn no_phrase_has_two_meanings() {

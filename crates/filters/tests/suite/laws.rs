@@ -46,7 +46,9 @@ fn steps() -> impl Strategy<Value = String> {
         .prop_map(str::to_owned),
         (-255..=255_i32).prop_map(|n| format!("brightness:{n}")),
         (
-            prop::sample::select(vec!["contrast", "saturation", "warmth", "shadows", "highlights"]),
+            prop::sample::select(vec![
+                "contrast", "curve", "lightness", "saturation", "warmth", "shadows", "highlights"
+            ]),
             -100..=100_i32
         )
             .prop_map(|(name, n)| format!("{name}:{n}")),
@@ -57,6 +59,8 @@ fn steps() -> impl Strategy<Value = String> {
         (-450..=450_i32).prop_map(|tenths| format!("straighten:{}", f64::from(tenths) / 10.0)),
         (any::<u8>(), 1..=255_u8, any::<u8>()).prop_map(|(r, g, b)| format!("balance:{r},{g},{b}")),
         (1..30_u32, 1..30_u32).prop_map(|(width, height)| format!("hide:0,0,{width},{height}")),
+        (prop::sample::select(vec!["vivid", "golden", "soft", "classic", "sepia"]), 0..=100_u32)
+            .prop_map(|(name, percent)| format!("look:{name},{percent}")),
         (2..=64_u32).prop_map(|n| format!("posterize:{n}")),
         (0..=10_000_u32).prop_map(|n| format!("autolevels:{}.{:03}", n / 1000, n % 1000)),
         (0..=255_u32).prop_map(|t| format!("threshold:{t}")),
