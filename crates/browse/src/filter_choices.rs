@@ -3,16 +3,17 @@
 use std::sync::LazyLock;
 
 use filters::Recipe;
+use filters::vocabulary::is_placed;
 
-/// Filters whose example fits no particular photo, or that only move pixels.
-const LEFT_OUT: [&str; 7] = ["crop", "flip", "hide", "resize", "rotate", "straighten", "unskew"];
+/// These clip light or dark shades, and other filters do their jobs without that.
+const CLIPPING: [&str; 3] = ["brightness", "contrast", "sepia"];
 
 pub(crate) struct FilterChoice {
     pub recipe: String,
     pub description: &'static str,
 }
 
-/// Each filter with the parameters of its example, and then each style.
+/// Each look, each filter that fits any photo with the parameters of its example, and then each style.
 pub(crate) fn filter_choices() -> &'static [FilterChoice] {
     static CHOICES: LazyLock<Vec<FilterChoice>> = LazyLock::new(|| {
         let mut choices = Vec::new();
@@ -22,6 +23,11 @@ pub(crate) fn filter_choices() -> &'static [FilterChoice] {
                 styles.extend(filter.choices().iter().map(|style| FilterChoice {
                     recipe: format!("style:{}", style.name),
                     description: style.looks,
+                }));
+            } else if filter.name == "look" {
+                choices.extend(filter.choices().iter().map(|look| FilterChoice {
+                    recipe: format!("look:{}", look.name),
+                    description: look.looks,
                 }));
             } else if filter.name == "exposure" {
                 // No value can be typed here, so both directions are offered.
@@ -33,7 +39,7 @@ pub(crate) fn filter_choices() -> &'static [FilterChoice] {
                     recipe: "exposure:-0.7".to_owned(),
                     description: "makes it darker",
                 });
-            } else if !LEFT_OUT.contains(&filter.name) {
+            } else if !is_placed(filter.name) && !CLIPPING.contains(&filter.name) {
                 choices.push(FilterChoice {
                     recipe: filter.example.to_owned(),
                     description: filter.description,

@@ -91,7 +91,9 @@ impl CodecError {
                 "give a photo (JPEG, HEIC, PNG, TIFF, RAW and others) or a video (MP4, MOV)"
             }
             CodecError::Unsupported { .. } => "export it as JPEG, PNG or WebP and add that",
-            CodecError::OnlyKept { .. } => "/open NAME shows it in the system's viewer",
+            CodecError::OnlyKept { .. } => {
+                "/open NAME shows it in the system's viewer; /filter NAME RECIPE without further flags filters a video"
+            }
             CodecError::TooLarge { .. } | CodecError::FileTooLarge { .. } => "scale it down and add that",
             CodecError::ClipTooLong { .. } => "cut it shorter, or scale it down",
             CodecError::Damaged { .. } => "copy it again from where it came from",

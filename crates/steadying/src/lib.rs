@@ -31,9 +31,12 @@ mod steadier;
 mod tests;
 mod verdict;
 
-use filters::{Raster, Recipe, Step};
+use std::ops::ControlFlow;
+
+use codec::ClipWriter;
+use filters::{ClipFilter, Progress, Raster, Recipe, Step};
 use versions::VersionError;
-use versions::clip::Frames;
+use versions::clip::{FilteredClip, Frames, filter_clip};
 
 use steadier::Steadier;
 
@@ -66,6 +69,22 @@ impl Frames for SteadyFrames<'_> {
     fn damaged(&self) -> Option<String> {
         self.source.damaged()
     }
+}
+
+/// Filters all frames into `writer`, steadily if the recipe paints, and finishes the file. `clip_filter` has the same recipe, and
+/// `progress` is that of [`filter_clip`].
+pub fn write_filtered(
+    frames: &mut dyn Frames,
+    recipe: &Recipe,
+    clip_filter: &mut ClipFilter,
+    writer: &mut dyn ClipWriter,
+    progress: &mut dyn FnMut(u64, Option<Progress>) -> ControlFlow<()>,
+) -> Result<FilteredClip, VersionError> {
+    let mut steady_frames = SteadyFrames::new(frames, recipe);
+    let clip = filter_clip(&mut steady_frames, clip_filter, writer, progress)?;
+
+    writer.finish()?;
+    Ok(clip)
 }
 
 /// Whether a recipe paints, so that a film needs steadying for it.

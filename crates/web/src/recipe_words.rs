@@ -18,11 +18,17 @@ pub async fn list_words() -> Answer {
         vocabulary::LOOKS.iter().map(|look| json!({ "label": look.label, "recipe": look.recipe })).collect();
     let lengths: Map<String, Value> =
         vocabulary::LENGTHS.iter().map(|length| (length.filter.to_owned(), json!(length.position))).collect();
+    let role_of = |filter: &filters::FilterInfo| {
+        let role = vocabulary::Role::of(filter.name);
+        (filter.name.to_owned(), json!({ "kind": role.kind, "rank": role.rank }))
+    };
+    let roles: Map<String, Value> = filters::catalog().iter().map(role_of).collect();
 
     let words = json!({
         "filters": by_name(vocabulary::FILTER_LABELS),
         "choices": by_name(vocabulary::CHOICE_LABELS),
         "looks": looks,
+        "roles": roles,
         "lengths": lengths,
         "example_side": vocabulary::EXAMPLE_SIDE,
         "style_side": vocabulary::STYLE_SIDE,

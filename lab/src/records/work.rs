@@ -72,7 +72,7 @@ pub fn add_image(sql: &mut dyn Sql, upload: &Upload) -> Result<()> {
             return Err(error::new(
                 Code::NotAnImage,
                 "this is a video, and only pictures can be used here",
-                "use a picture",
+                "use a picture; calotype filters an album's video itself, without a job service",
             ));
         }
         Motion::Clip if !upload.header.has_more_frames || workload.is_for_album || upload.is_awaited => {

@@ -282,7 +282,7 @@ mod tests {
             ("filter a.jpg greyscale", "filter a.jpg grayscale"),
             (
                 "stage propose black and white sepia + vignette rotate left more contrast",
-                "stage propose grayscale sepia+vignette:50 rotate:270 contrast:15",
+                "stage propose grayscale sepia+vignette:50 rotate:270 curve:30",
             ),
             ("stage propose blur background", "stage propose blur:2 background:white"),
         ] {
@@ -333,7 +333,7 @@ mod tests {
     #[test]
     fn a_bare_name_gives_a_recipe() {
         // Their examples fit no particular photo.
-        const WITHOUT_DEFAULT: [&str; 5] = ["crop", "hide", "straighten", "transfer", "unskew"];
+        const WITHOUT_DEFAULT: [&str; 6] = ["crop", "hide", "look", "straighten", "transfer", "unskew"];
 
         for filter in filters::catalog() {
             let is_recipe = spelled(filter.name, Lengths::Fixed).parse::<filters::Recipe>().is_ok();

@@ -181,10 +181,15 @@ pub fn recipe_for_editor(recipe: &str, photo: PhotoSize) -> Result<String> {
     vocabulary::read_for_editor(recipe, photo).map_err(|misread| failure_of(&misread))
 }
 
-/// Whether a node has refused a recipe because it is of a release that does not know `blur:auto`.
+/// Whether a node has refused a recipe because it is of a release that does not know `blur:auto` or `look:sepia`.
 #[doc(hidden)]
 pub fn is_refusal_of_auto(failure: &Failure) -> bool {
-    failure.code == Code::Usage && failure.message.contains(&format!("{:?} is not", vocabulary::AUTO))
+    let names_auto = failure.message.contains(&format!("{:?} is not", vocabulary::AUTO));
+    let names_gentle_filter = vocabulary::GENTLE_FILTERS.iter().any(|name| {
+        let unknown = filters::RecipeError::UnknownFilter { name: (*name).to_owned(), suggestion: None };
+        failure.message == unknown.to_string()
+    });
+    failure.code == Code::Usage && (names_auto || names_gentle_filter)
 }
 
 /// Refuses `like:NAME`, which means nothing without an album.

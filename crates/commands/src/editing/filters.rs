@@ -1,7 +1,6 @@
 //! `filters`: lists the filters; answered without a node.
 
 use ::filters::Choice;
-use ::filters::vocabulary::{LOOKS, Look};
 
 use crate::prelude::*;
 use crate::registry::LocalAnswer;
@@ -77,11 +76,6 @@ impl Show for FilterList {
             let rows: Vec<_> = filter.described_choices.iter().map(row).collect();
             out += &format!("\n{}:\n{}", filter.name, lay_out_rows("  ", &rows));
         }
-
-        let row =
-            |look: &Look| vec![left(look.label.to_lowercase()).paint(|t| paint.bold(t)), left(look.recipe)];
-        let rows: Vec<_> = LOOKS.iter().map(row).collect();
-        out += &format!("\nlooks:\n{}", lay_out_rows("  ", &rows));
 
         Page { out, notes: String::new(), next: Some("/filter NAME RECIPE".to_owned()) }
     }

@@ -4,7 +4,7 @@
 //!
 //! A painting style would turn the camera's noise into flicker. So the clip is steadied for it, as by `calotype apply`.
 
-use codec::{Media, UndecodedMedia};
+use codec::Media;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
@@ -13,15 +13,14 @@ use node::import::{Import, ImportedFile};
 use node::poster;
 use node::together::load_background;
 
-use crate::editing::versions::{open_clip, progress_reporter, read_image_bytes, store_version};
+use crate::editing::versions::{open_clip, progress_reporter, read_image_bytes, store_version, video_kind};
 use crate::images::adding::{IfKnown, add_images, require_right_to_add};
-use crate::images::files::{lend_copy, with_fitting_ending};
+use crate::images::files::{lend_copy, temporary_folder, with_fitting_ending};
 use crate::images::importing::import_all;
 use crate::prelude::*;
 
 pub fn is_video(image: &Image) -> bool {
-    let media = image.shape.as_ref().and_then(|shape| UndecodedMedia::from_mime(&shape.media));
-    media.is_some_and(UndecodedMedia::is_film)
+    video_kind(image).is_some()
 }
 
 /// Adds a clip of a video to the album, and returns the clip's hash and name. What the album has already is not added twice.
@@ -35,14 +34,7 @@ pub async fn add_clip(
     let _ = progress_sender.try_send(Progress::new("making a clip of the video", 0, 1, "nothing"));
     let video_path = lend_copy(node, &video.name, video.hash, Some(progress_sender)).await?;
     // The folder is deleted when this function returns.
-    let folder = tempfile::tempdir().map_err(|error| {
-        let message = format!("cannot make a folder for the clip: {error}");
-        Failure::new(
-            Code::Denied,
-            message,
-            format!("check the folder for temporary files ({})", platform::dirs::TEMP_VARIABLE),
-        )
-    })?;
+    let folder = temporary_folder()?;
     let clip_path = folder.path().join(with_fitting_ending(&video.name, &["webp"]));
     tokio::select! {
         made = poster::make_clip(&video_path, &clip_path) => made?,

@@ -9,7 +9,9 @@ use messages::{Difference, Step};
 use node::verify_clip::check_clip;
 use node::verify_version::{CheckResult, check_version, checkable_recipe, recipe_with_background};
 
-use crate::editing::versions::{blocking_decoder, open_clip, progress_reporter, read_image_bytes};
+use crate::editing::versions::{
+    VIDEO_CODER, blocking_decoder, open_clip, progress_reporter, read_image_bytes, video_kind,
+};
 use crate::prelude::*;
 
 /// Verify a filtered version by computing it again
@@ -76,6 +78,7 @@ impl Command for Verify {
         };
         let (album, view, version, source_name) = node.read_snapshot(find_version).await??;
         let hash = view.image.hash;
+        let is_video = video_kind(&view.image).is_some();
         let source_text = source_name.as_deref().unwrap_or("its source");
         crate::common::transfers::require(node, version.source, source_text, progress_sender).await?;
         let background = version.recipe.parse::<filters::Recipe>().ok().and_then(|it| it.background_file());
@@ -96,6 +99,10 @@ impl Command for Verify {
         };
         if AlgorithmCall::is_in(&version.recipe) {
             verdict.why = Some("a program at a job service made it, so it is not verifiable".into());
+            return Ok(Reply::Verified(verdict));
+        }
+        if is_video {
+            verdict.why = Some("ffmpeg made this video, and its builds give different pixels".into());
             return Ok(Reply::Verified(verdict));
         }
         if let Err(why) = checkable_recipe(&version) {
@@ -180,7 +187,7 @@ impl Show for VersionVerdict {
                 format!("{name} is not what it says"),
                 "/why tells who made it, /removeImage takes it out",
             ),
-            None if AlgorithmCall::is_in(&self.recipe) => {
+            None if AlgorithmCall::is_in(&self.recipe) || self.pixel_engine.starts_with(VIDEO_CODER) => {
                 (Code::Partial, format!("{name} cannot be judged"), "/why tells who added it")
             }
             None => (

@@ -4,6 +4,7 @@
 
 use crdt::fact::Image;
 
+use super::replaced_edits;
 use crate::prelude::*;
 
 /// Checks before any work is done that the user may add images, and returns the album's id.
@@ -80,7 +81,7 @@ pub async fn add_images(
 pub(crate) async fn add_and_show(
     node: &Handle,
     before: Album,
-    versions: Vec<(String, Image)>,
+    mut versions: Vec<(String, Image)>,
     known: Vec<BlobHash>,
 ) -> Result<AddOutcome> {
     let id = before.id();
@@ -97,7 +98,10 @@ pub(crate) async fn add_and_show(
         let shown = new.chain(known.into_iter().map(|file| (file, file))).collect();
         let mut notes = crate::notes::set_top::notes_to_show(album, &stacks, shown);
         notes.extend(turns_of_sources(album, &versions));
-        start_adding_with_words(node, id, versions, IfKnown::LeaveOut, notes)
+
+        replaced_edits::mark_as_made_to_show(album, &mut versions, &notes);
+        let removes = replaced_edits::find_replaced(node, album, &stacks, &versions, &notes);
+        start_adding_and_removing(node, id, versions, IfKnown::LeaveOut, notes, removes)
     };
     let (outcome, durable) = node.with(start_adding).await??;
     wait_until_stored(durable).await?;
@@ -128,6 +132,18 @@ pub fn start_adding_with_words(
     if_known: IfKnown,
     words: Vec<Fact>,
 ) -> Result<(AddOutcome, Option<Durable>)> {
+    start_adding_and_removing(node, album_id, images, if_known, words, Vec::new())
+}
+
+/// Like [`start_adding_with_words`], and the same command removes some entries.
+pub(crate) fn start_adding_and_removing(
+    node: &mut Node,
+    album_id: AlbumId,
+    images: Vec<(String, Image)>,
+    if_known: IfKnown,
+    words: Vec<Fact>,
+    mut removes: Vec<crdt::FactId>,
+) -> Result<(AddOutcome, Option<Durable>)> {
     let files = stored_files(images.iter().map(|(_, image)| image));
     let renewal = match &images[..] {
         [(_, image)] if if_known == IfKnown::LeaveOut => {
@@ -140,7 +156,8 @@ pub fn start_adding_with_words(
     note_stored(node, files)?;
     facts.extend(renewal.facts);
     facts.extend(words);
-    let edit = write_edit_by(node, Origin::Person, album_id, facts, renewal.removes)?;
+    removes.extend(renewal.removes);
+    let edit = write_edit_by(node, Origin::Person, album_id, facts, removes)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
 }

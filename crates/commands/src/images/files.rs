@@ -129,6 +129,14 @@ pub fn write_failure(error: &BlobError) -> Failure {
     Failure::new(code, error.to_string(), hint)
 }
 
+/// A folder for a file that ffmpeg writes. Dropping it deletes it.
+pub(crate) fn temporary_folder() -> Result<tempfile::TempDir> {
+    tempfile::tempdir().map_err(|error| {
+        let hint = format!("check the folder for temporary files ({})", platform::dirs::TEMP_VARIABLE);
+        Failure::new(Code::Denied, format!("cannot make a folder for the clip: {error}"), hint)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

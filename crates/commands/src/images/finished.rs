@@ -44,7 +44,8 @@ pub struct Finishing {
 
 /// The wish that all pictures go out as JPEGs.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) struct JpegWish {
+#[doc(hidden)]
+pub struct JpegWish {
     /// The most pixels that the long side may have. A smaller picture is not enlarged.
     pub long_side: Option<u32>,
 }

@@ -20,6 +20,7 @@ pub(crate) mod importing;
 pub(crate) mod info;
 pub(crate) mod rate_image;
 pub(crate) mod remove_image;
+pub(crate) mod replaced_edits;
 pub(crate) mod save;
 pub(crate) mod turning;
 pub(crate) mod watch_folder;

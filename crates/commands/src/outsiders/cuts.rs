@@ -27,7 +27,7 @@ pub(crate) fn has_hide(recipe: &str) -> bool {
 
 /// Whether a step fits any photo, since it neither moves pixels nor names a part of the picture.
 pub(crate) fn is_of_look(step: &str) -> bool {
-    !has_hide(step) && !MOVING_FILTERS.contains(&filter_of(step))
+    !filters::vocabulary::is_placed(step)
 }
 
 /// All steps that lead from an original to a picture.

@@ -139,7 +139,9 @@ pub fn version_text(image: &ImageEntry) -> Option<String> {
 
 /// Marks a version that an algorithm of a job service has made. Empty for other images.
 pub fn unverifiable_mark(image: &ImageEntry) -> &'static str {
-    if image.recipe.as_deref().is_some_and(lab_client::AlgorithmCall::is_in) {
+    let is_video = image.media.as_deref().is_some_and(|media| media.starts_with("video/"));
+
+    if image.recipe.as_deref().is_some_and(|recipe| is_video || lab_client::AlgorithmCall::is_in(recipe)) {
         ", not verifiable"
     } else {
         ""

@@ -12,7 +12,6 @@ use std::time::Instant;
 use codec::clip::{GifWriter, WebpWriter};
 use codec::{ClipWriter, Media};
 use filters::{ClipFilter, FilterError, Recipe};
-use steadying::SteadyFrames;
 use tokio_util::sync::CancellationToken;
 use versions::VersionError;
 
@@ -132,11 +131,7 @@ fn filter(
     };
     let result = with_progress_line(ui, info.frames, stop, |on_progress| {
         pool.install(|| {
-            let mut steady_frames = SteadyFrames::new(&mut *frames, &recipe);
-            let clip =
-                versions::clip::filter_clip(&mut steady_frames, &mut clip_filter, &mut *writer, on_progress)?;
-            writer.finish()?;
-            Ok::<_, VersionError>(clip)
+            steadying::write_filtered(&mut *frames, &recipe, &mut clip_filter, &mut *writer, on_progress)
         })
     });
     let clip = match result {

@@ -9,7 +9,7 @@ use crate::selection::image_choice::ImageChoice;
 // The flags as they are typed.
 #[derive(Args)]
 pub(super) struct EditSwitches {
-    /// Append the recipe to each photo's current edit, and show the result in the album
+    /// Apply the recipe to each photo's current edit, and show the result in the album
     #[arg(long, conflicts_with_all = ["lab", "together"])]
     show: bool,
     /// Add the result as a separate photo
@@ -33,6 +33,9 @@ pub(crate) enum EditKind {
 pub(crate) struct FilterFlags {
     #[serde(skip_serializing_if = "Option::is_none")]
     edit: Option<EditKind>,
+    /// As in [`EditPhotos`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    replaces: bool,
 }
 
 impl FilterFlags {
@@ -42,7 +45,8 @@ impl FilterFlags {
             EditSwitches { separate: true, .. } => Some(EditKind::Separate),
             EditSwitches { .. } => None,
         };
-        Some(FilterFlags { edit })
+        let replaces = edit == Some(EditKind::Show) && line.is_interactive();
+        Some(FilterFlags { edit, replaces })
     }
 }
 
@@ -62,7 +66,8 @@ impl TakesFlags for Filter {
         let Some(kind) = flags.edit else { return run_boxed(self, node, progress_sender).await };
 
         let Filter { album, name, recipe, new_name, .. } = self;
-        let edit = EditPhotos { album, which: ImageChoice::from_names(vec![name]), recipe, new_name, kind };
+        let which = ImageChoice::from_names(vec![name]);
+        let edit = EditPhotos { album, which, recipe, new_name, kind, replaces: flags.replaces };
         run_boxed(edit, node, progress_sender).await
     }
 }
@@ -81,7 +86,10 @@ impl TakesFlags for FilterNamed {
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
         match flags.edit {
-            Some(kind) => run_boxed(edit_many(self.names, self.filter, kind), node, progress_sender).await,
+            Some(kind) => {
+                run_boxed(edit_many(self.names, self.filter, kind, flags.replaces), node, progress_sender)
+                    .await
+            }
             None => run_boxed(self, node, progress_sender).await,
         }
     }
@@ -101,13 +109,15 @@ impl TakesFlags for FilterMany {
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
         match flags.edit {
-            Some(kind) => run_boxed(edit_many(Vec::new(), self, kind), node, progress_sender).await,
+            Some(kind) => {
+                run_boxed(edit_many(Vec::new(), self, kind, flags.replaces), node, progress_sender).await
+            }
             None => run_boxed(self, node, progress_sender).await,
         }
     }
 }
 
-fn edit_many(names: Vec<String>, filter: FilterMany, kind: EditKind) -> EditPhotos {
+fn edit_many(names: Vec<String>, filter: FilterMany, kind: EditKind, replaces: bool) -> EditPhotos {
     let FilterMany { album, recipe, select, .. } = filter;
-    EditPhotos { album, which: ImageChoice { names, select }, recipe, new_name: None, kind }
+    EditPhotos { album, which: ImageChoice { names, select }, recipe, new_name: None, kind, replaces }
 }

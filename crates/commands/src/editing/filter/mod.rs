@@ -60,6 +60,7 @@ pub use crate::editing::together::Share;
 ///
 /// At the interactive prompt, a length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels.
 /// In scripts, in single commands and with --lab it is the value that /filters shows, and blur:auto asks for one that grows.
+/// Likewise `sepia` is look:sepia at the prompt, which keeps light shades, and elsewhere it is the older filter sepia.
 ///
 /// Give the names of one or more images, or patterns such as 'IMG*'. With --all, the recipe is applied to every image that
 /// matches the selection flags. Patterns and --all select only originals, unless you use --filter. Images that already have
@@ -68,10 +69,14 @@ pub use crate::editing::together::Share;
 /// If an image cannot be filtered, it is listed in the output, the other images are still filtered, and the exit code is 7.
 /// If you press Ctrl-C, the finished versions are kept. One /undo reverts the whole command.
 ///
-/// --show edits the photos. It appends the recipe to each photo's current edit, applies all the steps to the original, and
-/// makes the album show the result. An earlier crop is therefore kept. Among many photos, it skips those that would not
-/// change. --separate adds the result as a separate photo, for
-/// example to cut each print out of a scan. The step like:NAME copies the look of another photo.
+/// --show edits the photos. It adds the recipe to each photo's current edit, applies all the steps to the original, and makes
+/// the album show the result. A look, such as `vivid 50%`, replaces the earlier look. So does like:NAME, which copies the
+/// look and the sliders of another photo. What was cropped or hidden stays so. The earlier edit goes to the trash, unless
+/// somebody has named it, rated it or written about it. Among many photos, --show skips those that would not change.
+///
+/// --separate adds the result as a separate photo, for example to cut each print out of a scan.
+///
+/// Filtering a video needs ffmpeg. The result keeps the sound, and nobody can verify it.
 ///
 /// With --lab, a job service does the work (see docs/lab.md). As a check, this computer also computes one of the versions.
 /// If the two results differ, nothing from the service is added. The recipe can also be NAME:TEXT, which runs an algorithm

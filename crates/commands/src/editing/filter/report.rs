@@ -66,6 +66,9 @@ pub(crate) struct FilterKeys {
     /// With `--show`: the photos that show another picture now.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub edited: Vec<String>,
+    /// With `--show`: the earlier edits that went to the trash.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub replaced: Vec<String>,
     #[serde(flatten)]
     pub hide: HideWarning,
     /// With `--separate`: the links that may show the new photos.
@@ -125,6 +128,10 @@ impl FilterKeys {
         if !self.edited.is_empty() {
             page.out += &format!("the album now shows the edit of {}\n", human::list_names(&self.edited, 5));
             page.next = Some("/undo takes it back".to_owned());
+        }
+        if !self.replaced.is_empty() {
+            let earlier = human::count(self.replaced.len() as u64, "earlier edit", "earlier edits");
+            page.out += &format!("moved {earlier} to the trash\n");
         }
 
         page.notes.extend(self.warnings().iter().map(|warning| format!("{warning}\n")));

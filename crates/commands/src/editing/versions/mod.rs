@@ -7,6 +7,7 @@
 
 mod like;
 mod of_algorithm;
+mod of_video;
 mod recipe;
 pub(crate) mod sizing;
 mod storing;
@@ -24,6 +25,7 @@ use tokio::runtime::Handle as Runtime;
 use versions::VersionError;
 
 pub(crate) use self::of_algorithm::version_of_algorithm;
+pub(crate) use self::of_video::{VIDEO_CODER, video_kind};
 pub(crate) use self::recipe::read_open_recipe;
 pub use self::recipe::read_recipe;
 pub use self::storing::store_version;
@@ -40,6 +42,10 @@ pub async fn make_version(
     progress_sender: &ProgressSender,
     on_progress: impl FnMut(u64, u64) -> ControlFlow<()> + Send + 'static,
 ) -> Result<Option<Image>> {
+    if let Some(kind) = video_kind(source) {
+        return Box::pin(of_video::make(node, source, kind, recipe, progress_sender, on_progress)).await;
+    }
+
     let bytes = read_image_bytes(node, source.hash).await?;
     match apply_with_progress(node, &bytes, recipe.clone(), progress_sender, on_progress).await {
         Ok(version) => store_version(node, source, &recipe, version).await.map(Some),
@@ -74,7 +80,7 @@ pub async fn read_image_bytes(node: &Handle, hash: BlobHash) -> Result<Vec<u8>> 
         Err(store::BlobError::TooLarge { bytes, .. }) => Err(Failure::new(
             Code::TooLarge,
             format!("it has {}, and filters take files of up to 256 MiB", human::bytes(bytes)),
-            "/stage open NAME makes a short clip of a video",
+            "/filter NAME RECIPE without further flags filters a video of any size",
         )),
         Err(error) => {
             discard_if_damaged(node, hash).await;

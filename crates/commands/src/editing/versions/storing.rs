@@ -64,7 +64,7 @@ pub(crate) async fn store_version_as(
 }
 
 /// `sunset.jpg` with `grayscale+blur:2` becomes `sunset.grayscale+blur-2.jpg`, cut to the length that a name may have.
-fn version_name(source: &str, recipe: &str, extension: &str) -> String {
+pub(super) fn version_name(source: &str, recipe: &str, extension: &str) -> String {
     let stem = match source.rsplit_once('.') {
         Some((stem, ending)) if !stem.is_empty() && ending.len() <= 5 => stem,
         _ => source,
@@ -76,7 +76,8 @@ fn version_name(source: &str, recipe: &str, extension: &str) -> String {
             Some((filter, numbers)) if filter.ends_with("transfer") || numbers.len() >= 64 => filter,
             _ => step,
         };
-        typed_part.replace([':', ','], "-")
+        // People call a look by its name alone.
+        typed_part.replace("look:", "").replace([':', ','], "-")
     };
     let recipe_in_name = match AlgorithmCall::parse(recipe) {
         // Its text may have anything that a name cannot.
@@ -106,6 +107,7 @@ mod tests {
     #[test]
     fn a_version_is_named_after_source_and_recipe() {
         assert_eq!(version_name("sunset.jpg", "sepia", "jpg"), "sunset.sepia.jpg");
+        assert_eq!(version_name("sunset.jpg", "look:sepia+look:soft,50", "jpg"), "sunset.sepia+soft-50.jpg");
         assert_eq!(version_name("a.b.png", "grayscale+blur:2", "webp"), "a.b.grayscale+blur-2.webp");
         assert_eq!(
             version_name("a.png", "sepia+transfer:60,-2,0,3,4,5+blur:2", "webp"),

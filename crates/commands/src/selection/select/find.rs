@@ -330,7 +330,12 @@ impl FilterChoice {
             (FilterChoice::Any, Some(_)) => true,
             // A recipe looks like `grayscale+blur:2`.
             (FilterChoice::With(name), Some(version)) => {
-                version.recipe.split('+').any(|step| step.split(':').next() == Some(name))
+                // The name of a look counts too, so that `sepia` finds `look:sepia,50`.
+                let has_name = |step: &str| {
+                    let look = step.strip_prefix("look:").and_then(|values| values.split(',').next());
+                    step.split(':').next() == Some(name) || look == Some(name)
+                };
+                version.recipe.split('+').any(has_name)
             }
         }
     }

@@ -219,6 +219,11 @@ fn parse_version_filter(text: &str) -> Result<FilterChoice, String> {
     }
     let mut filter_names: Vec<String> =
         filters::catalog().iter().map(|filter| filter.name.to_owned()).collect();
+    for look in filters::vocabulary::LOOKS.iter().map(|look| look.label.to_lowercase()) {
+        if !filter_names.contains(&look) {
+            filter_names.push(look);
+        }
+    }
     if filter_names.iter().any(|name| name == text) {
         return Ok(FilterChoice::With(text.to_owned()));
     }

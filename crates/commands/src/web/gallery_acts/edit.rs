@@ -28,7 +28,8 @@ impl Command for GalleryEdit {
 
         let mut report = ChangeReport::default();
         let which = report.find_images(node, id, images, Section::Album).await?;
-        let request = EditPhotos { album: Some(id.hex()), which, recipe, new_name: None, kind };
+        let request =
+            EditPhotos { album: Some(id.hex()), which, recipe, new_name: None, kind, replaces: true };
         let edited = Box::pin(request.edit(node, attention, Wording::Editor, progress_sender)).await?;
 
         let reply = report.finish(node, id, edited.report.into_result(), edited.command).await?;

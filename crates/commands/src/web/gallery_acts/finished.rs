@@ -3,14 +3,19 @@
 use super::{OriginalFile, OriginalFiles, Originals};
 use crate::common::transfers;
 #[doc(hidden)]
-pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing};
+pub use crate::images::finished::{FileRecipient, FinishedFile, Finishing, JpegWish};
 use crate::images::writing::shown::finished_images;
 use crate::prelude::*;
 
 /// Asks for the same files as [`Originals`] does, with their names as finished files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[doc(hidden)]
-pub struct ListFinished(pub Originals);
+pub struct ListFinished {
+    #[serde(flatten)]
+    pub originals: Originals,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub jpegs: Option<JpegWish>,
+}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[doc(hidden)]
@@ -26,8 +31,9 @@ impl Command for ListFinished {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let label = self.0.album.clone();
-        let mut stored = OriginalFiles::try_from(self.0.run(node, progress_sender).await?)?;
+        let ListFinished { originals, jpegs } = self;
+        let label = originals.album.clone();
+        let mut stored = OriginalFiles::try_from(originals.run(node, progress_sender).await?)?;
 
         let sizes: BTreeMap<BlobHash, u64> = stored
             .files
@@ -37,7 +43,7 @@ impl Command for ListFinished {
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, None))
+            Ok::<_, Failure>(finished_images(album, &node::stacks::current(node, album), &pictures, jpegs))
         };
 
         let mut finishings = BTreeMap::new();

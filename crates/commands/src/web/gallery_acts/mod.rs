@@ -20,7 +20,7 @@ use platform::names::Style;
 #[doc(hidden)]
 pub use self::edit::GalleryEdit;
 #[doc(hidden)]
-pub use self::finished::{FileRecipient, FinishedFile, FinishedList, Finishing, ListFinished};
+pub use self::finished::{FileRecipient, FinishedFile, FinishedList, Finishing, JpegWish, ListFinished};
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};
 pub use self::standing::{MyStanding, Standing};
 use crate::changes::effects::{Effect, effects_text};

@@ -13,15 +13,18 @@ use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterKeys;
 use crate::editing::filter::{FilteredImages, KnownVersion};
 use crate::entrances::announcements::Publication;
-use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_with_words};
+use crate::images::adding::{IfKnown, KnownEntry, entries_of, read_stacks, start_adding_and_removing};
+use crate::images::replaced_edits;
 use crate::notes::set_top::notes_to_show;
 use crate::outsiders::cuts::{Edits, has_hide};
 use crate::prelude::*;
 
+/// `has_own_name` says that the user has named the picture, and so means to keep it after the next edit.
 pub(super) async fn add(
     node: &Handle,
     jobs: Arc<Jobs>,
     pictures: NamedImages,
+    has_own_name: bool,
     mut report: FilteredImages,
 ) -> Result<EditedPhotos> {
     let id = jobs.album;
@@ -36,7 +39,13 @@ pub(super) async fn add(
             }
         }
 
-        let Addition { images, notes, mut keys, .. } = addition;
+        let Addition { mut images, notes, mut keys, .. } = addition;
+        if !has_own_name {
+            replaced_edits::mark_as_made_to_show(album, &mut images, &notes);
+        }
+        let replaced = replaced_edits::find_replaced(node, album, &stacks, &images, &notes);
+        keys.replaced = replaced.iter().filter_map(|entry| album.shown_name(entry)).collect();
+
         match jobs.kind {
             _ if images.is_empty() => {}
             EditKind::Show => {
@@ -49,7 +58,8 @@ pub(super) async fn add(
             }
         }
 
-        let (outcome, durable) = start_adding_with_words(node, id, images, IfKnown::LeaveOut, notes)?;
+        let (outcome, durable) =
+            start_adding_and_removing(node, id, images, IfKnown::LeaveOut, notes, replaced)?;
         Ok::<_, Failure>((report, keys, outcome, durable))
     };
     let (mut report, keys, outcome, durable) = node.with(start_adding).await??;

@@ -10,6 +10,7 @@ mod plan;
 use std::sync::Arc;
 
 use decoder::explain::ExplainedError as _;
+use filters::vocabulary::{Replacing, liked_name};
 
 pub(super) use self::job::Jobs;
 use self::plan::Planner;
@@ -18,6 +19,7 @@ use super::making::{VersionMaker, filter_images};
 use super::named::images_to_filter;
 use super::report::FilterKeys;
 use super::{FailedVersion, FilteredImage, FilteredImages};
+use crate::arguments::recipe_words::open_form;
 use crate::editing::nobody::NobodyFound;
 use crate::editing::nobody::sources_without_person;
 use crate::editing::versions::read_open_recipe;
@@ -34,6 +36,9 @@ pub struct EditPhotos {
     pub(crate) recipe: String,
     pub(crate) new_name: Option<String>,
     pub(crate) kind: EditKind,
+    /// Whether each step replaces the earlier one of its kind. Otherwise only a recipe with `look:` or `like:` does that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) replaces: bool,
 }
 
 /// How closely the user has looked at what is edited.
@@ -61,10 +66,11 @@ impl EditPhotos {
         wording: Wording,
         progress_sender: &ProgressSender,
     ) -> Result<EditedPhotos> {
-        let EditPhotos { album, which, recipe, new_name, kind } = self;
+        let EditPhotos { album, which, recipe, new_name, kind, replaces } = self;
         let id = require_right_to_add(node, album).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
         let steps = read_open_recipe(node, Some(&id.hex()), &recipe).await?;
+        let replacing = replacing_for(&open_form(&recipe)?, kind, replaces);
 
         let make_plan = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -73,7 +79,9 @@ impl EditPhotos {
             } else {
                 images_to_filter(node, album, &which)?
             };
-            Ok::<_, Failure>(Planner::new(node, album, steps, kind, attention, wording).plan(views))
+            Ok::<_, Failure>(
+                Planner::new(node, album, steps, kind, replacing, attention, wording).plan(views),
+            )
         };
         let (mut report, jobs, hint) = node.read_snapshot(make_plan).await??;
 
@@ -87,13 +95,29 @@ impl EditPhotos {
         let unchanged = jobs.unchanged_names();
         report.left = made.left.saturating_sub(unchanged.len() as u64);
 
+        let has_own_name = new_name.is_some();
         if let (Some(name), [(_, image)]) = (new_name, &mut made.versions[..]) {
             image.name = name;
         }
-        let mut edited = adding::add(node, jobs, made.versions, report).await?;
+        let mut edited = adding::add(node, jobs, made.versions, has_own_name, report).await?;
         edited.keys.unchanged = unchanged;
         edited.keys.hint = hint;
         Ok(edited)
+    }
+}
+
+/// Which steps of a photo's edit make way for this recipe. The stored steps that scripts have always written are only appended.
+fn replacing_for(recipe: &str, kind: EditKind, replaces: bool) -> Replacing {
+    let mut steps = recipe.split('+');
+
+    if kind == EditKind::Separate {
+        Replacing::Nothing
+    } else if steps.clone().any(|step| liked_name(step).is_some()) {
+        Replacing::LookAndSliders
+    } else if replaces || steps.any(|step| step.starts_with("look:")) {
+        Replacing::SameKinds
+    } else {
+        Replacing::Nothing
     }
 }
 

@@ -6,7 +6,7 @@ use codec::UndecodedMedia;
 use crdt::ImageView;
 use crdt::fact::Image;
 use filters::Recipe;
-use filters::vocabulary::OpenRecipe;
+use filters::vocabulary::{OpenRecipe, Replacing};
 use node::stacks::{self, Stacks};
 
 use super::job::Job;
@@ -32,6 +32,7 @@ pub(super) struct Planner<'a> {
     /// What the user has typed.
     steps: OpenRecipe,
     kind: EditKind,
+    replacing: Replacing,
     attention: Attention,
     wording: Wording,
 }
@@ -42,6 +43,7 @@ impl<'a> Planner<'a> {
         album: &'a Album,
         steps: OpenRecipe,
         kind: EditKind,
+        replacing: Replacing,
         attention: Attention,
         wording: Wording,
     ) -> Self {
@@ -52,6 +54,7 @@ impl<'a> Planner<'a> {
             edits: Edits::of(album),
             steps,
             kind,
+            replacing,
             attention,
             wording,
         }
@@ -81,9 +84,13 @@ impl<'a> Planner<'a> {
                 let why = format!("{} is a video, and only photos can show an edit", photo.name);
                 report.failed.push(failed(
                     photo.name,
-                    Failure::new(Code::Usage, why, "/stage open NAME makes a short clip of a video"),
+                    Failure::new(
+                        Code::Usage,
+                        why,
+                        "without --show, /filter adds a filtered copy beneath the video",
+                    ),
                 ));
-            } else if is_of_many && self.kind == EditKind::Show && self.ends_with_steps(&base) {
+            } else if is_of_many && self.kind == EditKind::Show && self.has_steps(&base) {
                 report.already.push(KnownVersion {
                     source: photo.name,
                     name: base.name,
@@ -145,8 +152,8 @@ impl<'a> Planner<'a> {
         self.stacks.shown(self.album, &photo.image.hash).unwrap_or_else(|| photo.clone())
     }
 
-    /// Whether the steps are the last ones of this picture, or of its look.
-    fn ends_with_steps(&self, base: &ImageView) -> bool {
+    /// Whether this picture has the steps already: as its last ones, or where they would take their places.
+    fn has_steps(&self, base: &ImageView) -> bool {
         let texts =
             |recipe: &Recipe| -> Vec<String> { recipe.steps().iter().map(ToString::to_string).collect() };
         let Ok(own_steps) = recipe_for(self.album, &base.image, &self.steps) else { return false };
@@ -154,7 +161,14 @@ impl<'a> Planner<'a> {
         let mut present =
             self.edits.lineage(base.image.hash).map(|lineage| lineage.steps).unwrap_or_default();
 
-        if added.iter().all(|step| is_of_look(step)) {
+        let is_only_look = added.iter().all(|step| is_of_look(step));
+        if is_only_look && self.replacing != Replacing::Nothing {
+            let present: Vec<&str> = present.iter().map(String::as_str).collect();
+            let added: Vec<&str> = added.iter().map(String::as_str).collect();
+            return self.replacing.apply(&present, &added) == present;
+        }
+
+        if is_only_look {
             present.retain(|step| is_of_look(step));
         } else if let Ok(steps) = upright(self.album, &base.image.hash, &own_steps, self.wording) {
             added = texts(&steps);
@@ -167,17 +181,18 @@ impl<'a> Planner<'a> {
         let base_pixels = base.image.version.as_ref().map(|version| version.pixels.0);
         let steps = recipe_for(self.album, &base.image, &self.steps)?;
         let steps = upright(self.album, &base_file, &steps, self.wording)?;
-        let lineage = self.edits.lineage(base_file).map(|lineage| lineage.followed_by(&steps.to_string()));
-        let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
-
-        let (source, recipe) = match (self.kind, undone) {
-            (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
-            (EditKind::Show, None) => self.one_recipe(base.image, steps),
-            (EditKind::Separate, _) => {
-                self.check_separate(photo, undone)?;
-                (base.image, steps)
-            }
+        let (source, recipe) = match self.kind {
+            EditKind::Show => self.one_recipe(base.image, steps),
+            EditKind::Separate => (base.image, steps),
         };
+
+        let lineage = self.edits.lineage(source.hash).map(|lineage| lineage.followed_by(&recipe.to_string()));
+        let undone = self.edits.undone_by(&self.stacks, photo.image.hash, lineage.as_ref());
+        match (self.kind, undone) {
+            (EditKind::Show, Some(edit)) => return Err(self.edits.refusal(&photo.name, edit)),
+            (EditKind::Show, None) => {}
+            (EditKind::Separate, _) => self.check_separate(photo, undone)?,
+        }
 
         if !is_within_reach(self.node, &source.hash) {
             return Err(not_here(self.node, &source.hash, &source.name));
@@ -221,16 +236,24 @@ impl<'a> Planner<'a> {
         Err(refusal)
     }
 
-    /// The earliest file from which one recipe leads to `base` and on through the new steps. That is the original, unless the recipe
+    /// The earliest file from which one recipe makes the edit of `base` with the new steps. That is the original, unless the recipe
     /// would be too long, or has a step that cannot be run here.
     fn one_recipe(&self, base: Image, steps: Recipe) -> (Image, Recipe) {
+        let new_text = steps.to_string();
+        let new_steps: Vec<&str> = new_text.split('+').collect();
+
         let mut source = base;
         let mut recipe = steps;
+        let mut earlier_text = String::new();
 
         for _ in 0..GENERATIONS_MAX {
             let Some(version) = &source.version else { break };
             let Some(earlier) = self.entry(&version.source) else { break };
-            let Ok(longer) = format!("{}+{recipe}", version.recipe).parse::<Recipe>() else { break };
+
+            earlier_text = format!("{}+{earlier_text}", version.recipe);
+            let earlier_steps: Vec<&str> = earlier_text.split_terminator('+').collect();
+            let joined = self.replacing.apply(&earlier_steps, &new_steps).join("+");
+            let Ok(longer) = joined.parse::<Recipe>() else { break };
 
             // Another decoder may find a picture of another size in a RAW, and a cut would then lie elsewhere.
             let media = earlier.image.shape.as_ref().and_then(|shape| codec::Media::from_mime(&shape.media));

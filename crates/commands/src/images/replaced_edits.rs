@@ -1,0 +1,114 @@
+//! Moves an edit to the trash when a new edit of its photo is shown, so that members do not download every try.
+//!
+//! The removal is a part of the command that adds the new edit, so one `undo` brings the earlier edit back. No file is deleted.
+//!
+//! Only a version that was made to be shown goes this way. It is known by its time: its entry carries the same millisecond as the note
+//! that shows it. A version that somebody made first and chose later has two different times.
+
+use std::cell::LazyCell;
+
+use crdt::fact::Image;
+use crdt::note::Field;
+use crdt::{FactId, ImageView};
+use node::stacks::Stacks;
+use node::verify_version::checkable_recipe;
+
+use super::remove_image::require_right_to_remove;
+use crate::prelude::*;
+
+/// Gives each new picture the time of the note that shows it.
+pub(crate) fn mark_as_made_to_show(album: &Album, pictures: &mut [(String, Image)], notes: &[Fact]) {
+    let times: BTreeMap<BlobHash, u64> =
+        choices_in(notes).map(|choice| (choice.picture, choice.at)).collect();
+
+    for (_, picture) in pictures {
+        let is_new = album.images_of_blob(&picture.hash).is_empty();
+        if is_new && let Some(at) = times.get(&picture.hash) {
+            picture.at = *at;
+        }
+    }
+}
+
+/// The entries of the edits that these notes replace, and that nobody will miss. `pictures` are about to be added.
+pub(crate) fn find_replaced(
+    node: &Snapshot,
+    album: &Album,
+    stacks: &Stacks,
+    pictures: &[(String, Image)],
+    notes: &[Fact],
+) -> Vec<FactId> {
+    // This takes a pass over all versions, which the first edit of a photo does not need.
+    let ingredients = LazyCell::new(|| {
+        let of_album =
+            album.versions_from(BlobHash([0; 32])).flat_map(|(_, image, _)| ingredients_of(&image));
+        let of_new = pictures.iter().flat_map(|(_, image)| ingredients_of(image));
+        of_album.chain(of_new).collect::<BTreeSet<BlobHash>>()
+    });
+
+    let mut replaced = Vec::new();
+    for choice in choices_in(notes) {
+        let Some(edit) = stacks.shown(album, &choice.photo) else { continue };
+        let file = edit.image.hash;
+        let entries = album.images_of_blob(&file);
+
+        let shown_at = album.noted_at(&choice.photo, Field::Top);
+        let was_made_to_show = entries.iter().all(|entry| Some(entry.image.at) == shown_at);
+
+        if file != choice.picture
+            && was_made_to_show
+            && !entries.iter().any(|entry| is_cherished(album, entry))
+            && can_be_rebuilt(album, &edit.image)
+            && require_right_to_remove(node, album, &entries).is_ok()
+            && !ingredients.contains(&file)
+        {
+            replaced.extend(entries.iter().map(|entry| entry.id));
+        }
+    }
+    replaced
+}
+
+/// A note that says which picture a photo shows.
+struct Choice {
+    photo: BlobHash,
+    picture: BlobHash,
+    at: u64,
+}
+
+fn choices_in(notes: &[Fact]) -> impl Iterator<Item = Choice> {
+    notes.iter().filter_map(|fact| match fact {
+        Fact::Note(note) if note.field == Field::Top => {
+            let picture = BlobHash::from_hex(note.value.as_deref()?)?;
+            Some(Choice { photo: note.image?, picture, at: note.at })
+        }
+        _ => None,
+    })
+}
+
+/// Whether somebody has rated, described or renamed the version itself, or made it the album's cover.
+fn is_cherished(album: &Album, entry: &ImageView) -> bool {
+    let file = &entry.image.hash;
+    let is_renamed =
+        !matches!(album.read_fact(&entry.id), Some(Fact::Image(added)) if added.name == entry.image.name);
+
+    is_renamed
+        || album.ratings(file).next().is_some()
+        || !album.comments(file).is_empty()
+        || album.caption(file).is_some()
+        || album.tags(file).next().is_some()
+        || !album.presences(file).is_empty()
+        || album.cover() == Some(*file)
+}
+
+fn can_be_rebuilt(album: &Album, edit: &Image) -> bool {
+    let is_known_here = edit.version.as_ref().is_some_and(|version| checkable_recipe(version).is_ok());
+    is_known_here && ingredients_of(edit).iter().all(|file| !album.images_of_blob(file).is_empty())
+}
+
+/// The files of which a version is made: its source, and perhaps the picture of its background.
+fn ingredients_of(image: &Image) -> Vec<BlobHash> {
+    let Some(version) = &image.version else { return Vec::new() };
+
+    let background =
+        version.recipe.parse::<filters::Recipe>().ok().and_then(|recipe| recipe.background_file());
+    background.map(BlobHash).into_iter().chain([version.source]).collect()
+}
