@@ -225,7 +225,8 @@ pub fn edit_failure(error: EditError) -> Failure {
             Code::Denied,
             "you are not a member of this album",
             format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser")),
-        ),
+        )
+        .because(Reason::NotAMember),
         EditError::Author(AuthorError::Revoked) => Failure::new(
             Code::Denied,
             "this device was revoked on another of yours: nobody accepts what it adds",

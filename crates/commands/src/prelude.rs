@@ -10,7 +10,7 @@ pub use crdt::Album;
 pub use crdt::fact::{Fact, Role};
 pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
-pub use messages::{Code, Failure, Secret};
+pub use messages::{Code, Failure, Reason, Secret};
 pub use node::blobs::blocking;
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::view::{ImageEntry, Rating, image_named};

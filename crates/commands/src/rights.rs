@@ -22,17 +22,19 @@ pub fn require_role(node: &Snapshot, album: &Album, needed_role: Role) -> Result
 pub(crate) fn refuse_if_deleted(node: &Snapshot, album: &Album) -> Result<()> {
     let Some(owner) = node::albums::deleted_by(node, album) else { return Ok(()) };
     let name = album.name();
-    let (message, hint) = match node.my_role(album) {
+    let (message, hint, reason) = match node.my_role(album) {
         Role::Owner => (
             format!("you have deleted {name}, so it cannot be changed"),
             "/log shows the deletion's ID, /undo ID takes it back; /quitAlbum frees the album's disk space",
+            Reason::AlbumDeletedByYou { album: name.to_owned() },
         ),
         _ => (
             format!("{owner} has deleted {name}, so it cannot be changed"),
             "your copy stays; /copyImage NAME --to ALBUM and /export DIR take images out of it, /quitAlbum frees its disk space",
+            Reason::AlbumDeleted { album: name.to_owned(), by: owner },
         ),
     };
-    Err(Failure::new(Code::Denied, message, hint))
+    Err(Failure::new(Code::Denied, message, hint).because(reason))
 }
 
 pub(crate) fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role: Role) -> Result<()> {
@@ -76,6 +78,8 @@ pub(crate) fn refusal_of_removed(node: &Snapshot, album: &Album) -> Option<Failu
     let mut failure = removal_failure(album, node.uninvited(album)?);
 
     if !node.was_told_of_removal(album.id()) {
+        // Without its reason the gallery shows the message, which says that this is only hearsay.
+        failure.reply = None;
         failure.message = format!("the central server says: {}", failure.message);
         failure.hint =
             "no member has confirmed it; the images that you have stay: /getImages, /export".into();
@@ -133,6 +137,7 @@ fn removal_failure(album: &Album, remover: &str) -> Failure {
         "the images that you have stay here: /getImages, /export; a curator or the owner can {let_in}"
     );
     Failure::new(Code::Denied, message, hint)
+        .because(Reason::RemovedFromAlbum { album: album.name().to_owned(), by: remover.to_owned() })
 }
 
 /// As [`require_role`], for the album with this name or id; `None`: the current one.
@@ -146,7 +151,8 @@ pub async fn require_role_in(node: &Handle, album_label: Option<&str>, needed_ro
 pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
     if own_role == Role::None {
         let hint = format!("ask its owner to {}", Elsewhere::LET_YOU_IN_WITH.offer("/addUser"));
-        return Failure::new(Code::Denied, "you are not a member of this album", hint);
+        return Failure::new(Code::Denied, "you are not a member of this album", hint)
+            .because(Reason::NotAMember);
     }
     let hint = match needed_role {
         Role::Curator | Role::Owner => {
@@ -155,6 +161,7 @@ pub fn missing_role_failure(needed_role: Role, own_role: Role) -> Failure {
         _ => "ask its owner or a curator; /members shows who that is".to_owned(),
     };
     Failure::new(Code::Denied, format!("this needs the role {needed_role}, and yours is {own_role}"), hint)
+        .because(Reason::RoleTooLow)
 }
 
 /// Checks that the user may change a member's role; `Role::None` as the new role removes the member.

@@ -9,6 +9,7 @@
 
 mod failure;
 mod news;
+mod reason;
 #[doc(hidden)]
 pub mod wording;
 
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 pub use failure::*;
 pub use news::*;
+pub use reason::Reason;
 
 /// A password within a request. `Debug` does not show it, and its memory is wiped when it is dropped.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, zeroize::Zeroize, zeroize::ZeroizeOnDrop)]

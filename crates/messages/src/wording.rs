@@ -1,8 +1,8 @@
 //! The few words of failures and hints on which the program acts.
 //!
-//! A [`Failure`](crate::Failure) crosses the control socket as a code and two texts, so it cannot carry a finer cause as a type.
-//! Where the receiver needs one, the code that writes the text and the code that recognises it share an item of this file. Released
-//! versions write and expect the same words, so do not change them. All other text can be reworded freely.
+//! The failures of released versions have no [`Reason`](crate::Reason), but only a code and two texts. Where the receiver needs a
+//! finer cause from them, the code that writes the text and the code that recognises it share an item of this file. Released versions
+//! write and expect the same words, so do not change them. All other text can be reworded freely.
 
 /// The message of a request that was cut short because the node is ending.
 pub const SHUTTING_DOWN: &str = "calotype is shutting down here";

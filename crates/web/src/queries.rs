@@ -3,6 +3,8 @@
 //! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the same JSON that
 //! `--json` prints. `routes.rs` has their addresses.
 
+use std::collections::BTreeSet;
+
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
@@ -113,6 +115,8 @@ pub async fn show_home(
         /// These two are as in `api/me`.
         word: &'a str,
         largest: u64,
+        /// The names of the program's commands. The page leaves advice out that names one of them.
+        commands: BTreeSet<&'a str>,
     }
     match gallery.node.ask(Request::HomeAlbums).await.and_then(AlbumCards::try_from) {
         Ok(cards) => {
@@ -126,7 +130,13 @@ pub async fn show_home(
                 && person.is_none()
                 && cards.user.is_some()
                 && !gallery.guard.records.folder.are_words_kept();
+            let parsers = [commands::shell_parser(), commands::prompt_parser()];
             let answer = HomeAnswer {
+                commands: parsers
+                    .iter()
+                    .flat_map(|parser| parser.get_subcommands())
+                    .map(|it| it.get_name())
+                    .collect(),
                 cards,
                 start_album,
                 start_is_named: browser.is_album_named,

@@ -83,5 +83,13 @@ async fn send_tiles(
     from: TilesFrom,
     limit: usize,
 ) -> Answer {
-    json_response(gallery.node.ask(Tiles { album: Some(album), view, from, limit }.into()).await)
+    let is_guest = view.guest.is_some();
+    let request = Tiles { album: Some(album), view, from, limit }.into();
+
+    // The added keys tell members which tiles are their favourites.
+    json_response(if is_guest {
+        gallery.node.ask(request).await
+    } else {
+        gallery.node.reading_keys().ask(request).await
+    })
 }

@@ -46,7 +46,7 @@ async fn make_account(
             Ok(Reply::Session(session)) => return Ok(Some(session)),
             Ok(_) => return Err(control::unexpected_reply().into()),
             // Stopped before the account was made. A failure after that has the account as its reply.
-            Err(failure) if failure.reply.is_none() && stop.is_cancelled() => return Ok(None),
+            Err(failure) if !failure.has_reply() && stop.is_cancelled() => return Ok(None),
             // The name is taken, so ask the person for another one.
             Err(failure) if failure.code == Code::Exists && newcomer.was_asked_for_name => {
                 let other_name =

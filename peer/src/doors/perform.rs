@@ -267,7 +267,7 @@ async fn ask_and_print(
     let makes_account = matches!(request, Request::Register { .. });
     let reply = match ask_with_progress(request, &control.reading_keys(), ui, stop).await {
         // It was stopped before an account was made, so there is nothing to show.
-        Err(failure) if makes_account && failure.reply.is_none() && stop.is_cancelled() => {
+        Err(failure) if makes_account && !failure.has_reply() && stop.is_cancelled() => {
             return Ok(());
         }
         reply => reply?,
@@ -326,8 +326,10 @@ async fn confirm_and_quit(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let reply = ask_with_progress(quit.into(), control, ui, stop).await?;
-    let Reply::QuitQuestion(question) = &reply else { return Ok(ui.print_reply(&reply)?) };
+    let reply = ask_with_progress(quit.into(), &control.reading_keys(), ui, stop).await?;
+    let Reply::QuitQuestion(question) = &reply.clone().without_keys() else {
+        return Ok(ui.print_reply(&reply)?);
+    };
     let text = ui.spell_offers_about(&reply, |reply| render_reply(reply, Paint::Plain, None).out);
     if !run_blocking(move || password::is_confirmed(&text, "Quit the album? Type yes: ")).await? {
         ui.print_message("nothing was changed\n");

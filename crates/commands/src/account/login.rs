@@ -109,7 +109,7 @@ async fn login(node: &Handle, user: &str, password: Secret) -> Result<Reply> {
         Err(_) if opens_root => {}
         Err(_) => {
             let hint = "try again; if you changed it on another computer, type the earlier one while the central server is away";
-            return Err(Failure::new(Code::Auth, "wrong password", hint));
+            return Err(Failure::new(Code::Auth, "wrong password", hint).because(Reason::WrongPassword));
         }
     }
     sign_in(node).await?;

@@ -43,6 +43,7 @@ pub(super) async fn check(node: &Handle, user: &str) -> Result<Reply> {
     match client.check_new_name(user).await.map_err(central::client_failure) {
         Ok(()) => reply_done("the name is free"),
         Err(failure) if failure.code == Code::Exists => {
+            let failure = failure.because(Reason::AccountExists { name: user.to_owned() });
             Err(Failure { hint: hint_for_taken(node, user).await?, ..failure })
         }
         Err(failure) => Err(failure),

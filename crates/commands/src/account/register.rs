@@ -129,6 +129,7 @@ async fn handle_failed_registration(node: &Handle, user: &str, error: ClientErro
             let mut failure = central::client_failure(error);
             if failure.code == Code::Exists {
                 failure.hint = new_name::hint_for_taken(node, user).await?;
+                failure = failure.because(Reason::AccountExists { name: user.to_owned() });
             }
             Ok(failure)
         }

@@ -4,6 +4,7 @@
 use crdt::Draft;
 use crdt::note::{Field, Note};
 
+use super::only_here::OnlyHereKey;
 use crate::common::apart;
 use crate::prelude::*;
 
@@ -174,5 +175,13 @@ impl Show for ChangedAlbum {
             }
         };
         page_with_next(out, "/list, /undo")
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let only_here: OnlyHereKey = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.notes += &only_here.offer(&self.album);
+        Ok(page)
     }
 }

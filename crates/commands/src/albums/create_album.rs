@@ -1,14 +1,21 @@
 //! `create-album`: makes a new album, owned by this user.
 
+use super::members_of::CreateWithMembers;
 use crate::albums::entering::EnteredAlbum;
+use crate::command::run_boxed;
 use crate::prelude::*;
 
 /// Create an album and enter it
 ///
 /// You become the album's owner. To share the album, create an invitation code with /invite.
+///
+/// With --members-of, the members of an earlier album are in the new one from the start, and the output lists them. Viewers
+/// stay viewers, and all others become contributors. Later changes to one album's members do not affect the other.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<MembersFlag>())]
 #[command(after_help = "Example:
   calotype create-album trip
+  calotype create-album rome --members-of trip
   /createAlbum Summer in Rome")]
 pub struct Arguments {
     /// Name of the album
@@ -40,7 +47,9 @@ pub(crate) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
     if node.engine.albums().any(is_mine) {
         let message = format!("you have an album {name:?} already");
         let hint = format!("/enterAlbum {}, or choose another name", as_argument(name));
-        return Err(Failure::new(Code::Exists, message, hint));
+        return Err(
+            Failure::new(Code::Exists, message, hint).because(Reason::AlbumExists { name: name.to_owned() })
+        );
     }
     Ok(())
 }
@@ -48,28 +57,69 @@ pub(crate) fn refuse_own_name(node: &Node, name: &str) -> Result<()> {
 impl Command for CreateAlbum {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    takes_flags!();
 
     fn changes(&self) -> bool {
         true
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
-        let name = crdt::name::album_name(&self.name).map_err(|error| {
-            let message = format!("{:?} cannot be an album's name: {error}", self.name);
-            Failure::new(Code::Usage, message, "for example: /createAlbum trip")
-        })?;
-        let create = move |node: &mut Node| {
-            refuse_own_name(node, &name)?;
-            node::swarm::require_room_for_album(node, None)?;
-            let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;
-            node.enter_album(album);
-            Ok((album, node.durable(token)))
-        };
-        let (album, durable) = node.with(create).await??;
-        wait_until_stored(durable).await?;
+        let album = create(node, &self.name).await?;
         // Tells the central server, which keeps a list of each album's members.
         central::announce_members(node, album).await;
         let entered = node.with(move |node| EnteredAlbum::read(node, album)).await??;
         Ok(Reply::Entered(EnteredAlbum { created: true, ..entered }))
+    }
+}
+
+/// Creates an album durably, and enters it. The caller still has to tell the central server.
+pub(crate) async fn create(node: &Handle, typed_name: &str) -> Result<AlbumId> {
+    let name = crdt::name::album_name(typed_name).map_err(|error| {
+        let message = format!("{typed_name:?} cannot be an album's name: {error}");
+        Failure::new(Code::Usage, message, "for example: /createAlbum trip")
+    })?;
+
+    let create = move |node: &mut Node| {
+        refuse_own_name(node, &name)?;
+        node::swarm::require_room_for_album(node, None)?;
+        let (album, token) = node.engine.create(&name, clock_ms()).map_err(edit_failure)?;
+        node.enter_album(album);
+        Ok::<_, Failure>((album, node.durable(token)))
+    };
+    let (album, durable) = node.with(create).await??;
+
+    wait_until_stored(durable).await?;
+    Ok(album)
+}
+
+// The flag as it is typed and sent.
+#[derive(Default, Args, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct MembersFlag {
+    /// Start with the members of this album, by name or id
+    #[arg(long, value_name = "ALBUM")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    members_of: Option<String>,
+}
+
+impl TakesFlags for CreateAlbum {
+    type Flags = MembersFlag;
+
+    fn typed_flags(line: &ParsedLine) -> Option<MembersFlag> {
+        line.read("create-album")
+    }
+
+    async fn run_with_flags(
+        self,
+        flag: MembersFlag,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<Reply> {
+        match flag.members_of {
+            Some(members_of) => {
+                run_boxed(CreateWithMembers { create: self, members_of }, node, progress_sender).await
+            }
+            None => run_boxed(self, node, progress_sender).await,
+        }
     }
 }

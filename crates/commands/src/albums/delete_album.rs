@@ -3,13 +3,14 @@
 use crdt::note::{Field, YES};
 
 use super::about::{AlbumPart, change_album, set_note};
+use super::only_here::OnlyHereKey;
 use crate::prelude::*;
 
 /// End an album that you own, for all members
 ///
 /// Afterwards, nobody can change the album or join it. Each member is notified, and decides whether to keep a copy. No file
 /// is deleted from a member's computer until that member runs /quitAlbum, and this applies to you too. Until you quit the
-/// album, /undo reverts the deletion.
+/// album, /undo reverts the deletion. The output says how many of its photos are in no other album, and how to keep them.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype delete-album trip
@@ -43,6 +44,10 @@ impl Command for DeleteAlbum {
         let plan = |node: &Node, album: &Album| {
             Ok(set_note(node, album, Field::Deleted, None, Some(YES.to_owned())))
         };
-        change_album(node, self.album, AlbumPart::Deleted, plan).await
+        let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
+        let only_here = OnlyHereKey::read(node, id).await?;
+
+        let reply = change_album(node, Some(id.hex()), AlbumPart::Deleted, plan).await?;
+        Ok(reply.with_keys(&only_here))
     }
 }

@@ -54,7 +54,7 @@ fn text_failure(error: NameError) -> Failure {
     match error {
         NameError::TooLong { bytes, limit } => {
             let message = format!("the description is too long: {bytes} bytes, at most {limit} are allowed");
-            Failure::new(Code::TooLarge, message, "write less")
+            Failure::new(Code::TooLarge, message, "write less").because(Reason::TextTooLong)
         }
         NameError::Character(character) => {
             let message =

@@ -133,7 +133,8 @@ pub async fn open_album(
         if Instant::now() >= deadline {
             let message = format!("no member of {name} is online");
             let hint = "the album arrives automatically as soon as one of them is; then try again";
-            return Err(Failure::new(Code::Unreachable, message, hint));
+            return Err(Failure::new(Code::Unreachable, message, hint)
+                .because(Reason::NoMemberOnline { album: name.to_owned() }));
         }
         if let Some(client) = node.with(|node| node.central.client.clone()).await? {
             // An error is not the end: another member may connect by itself. If the central does not answer, the client
@@ -218,9 +219,11 @@ impl Show for EnteredAlbum {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let let_in: super::members_of::LetInKey = keys.read()?;
         let keys: EnteringKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
+        page.out.extend(let_in.line());
         page.out.extend(keys.followed.iter().map(FollowedAlbum::lines));
         if let Some(why) = &keys.not_followed {
             page.notes += &format!("warning: it replaces no album, because {}\n", clean(why));

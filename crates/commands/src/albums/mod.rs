@@ -9,6 +9,8 @@ pub(crate) mod entering;
 pub(crate) mod heir_warning;
 pub(crate) mod leave_album;
 pub(crate) mod list;
+pub(crate) mod members_of;
+pub(crate) mod only_here;
 pub(crate) mod rename_album;
 pub(crate) mod set_cover;
 pub(crate) mod succession_notes;

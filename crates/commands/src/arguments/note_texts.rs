@@ -21,7 +21,8 @@ pub(crate) fn refusal(what: &str, error: &NameError) -> Failure {
             Code::TooLarge,
             format!("the {what} is too long: {bytes} bytes, at most {limit} are allowed"),
             "write less; a letter with an accent takes two bytes",
-        ),
+        )
+        .because(Reason::TextTooLong),
         NameError::Character(control) => Failure::new(
             Code::Usage,
             format!("the {what} has the control character {}", control.escape_unicode()),

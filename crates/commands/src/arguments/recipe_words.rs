@@ -68,7 +68,7 @@ pub(crate) fn refuse_dashed_filter(
     let texts: Vec<String> = words.iter().map(|word| word.to_str().unwrap_or_default().to_owned()).collect();
     let is_dashed_filter = |text: &String| {
         let name = text.strip_prefix('-').filter(|name| name.len() > 3 && !name.starts_with('-'));
-        name.is_some_and(vocabulary::names_filter)
+        name.and_then(|name| name.split(' ').next()).is_some_and(vocabulary::names_filter)
     };
     let Some(position) = texts.iter().take_while(|text| *text != "--").position(is_dashed_filter) else {
         return Ok(());
@@ -99,6 +99,11 @@ pub(crate) fn refuse_dashed_filter(
 /// What is no recipe stays as it is, for the command to refuse.
 fn spelled(recipe: &str, lengths: Lengths) -> String {
     vocabulary::read(&[recipe]).map_or_else(|_| recipe.to_owned(), |wording| wording.text(lengths))
+}
+
+/// Whether one of the typed words asks for more or less than the picture has.
+pub(crate) fn has_comparative<'a>(words: impl Iterator<Item = &'a str>) -> bool {
+    words.flat_map(|word| word.split([' ', '+', ','])).any(vocabulary::is_comparative)
 }
 
 /// A typed recipe in the open form, in which only names of pictures and the size of the photo are left to look up.

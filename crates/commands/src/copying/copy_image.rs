@@ -1,17 +1,20 @@
 //! `copy-image`: puts images into another album too.
 
 use super::ImagesAndAlbum;
+use super::transfer::{CommentsFlag, Transfer};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
 /// Copy images to another album
 ///
 /// The copies keep their authors, names, captions, tags, dates and rotation. They also keep the ratings of people who are
-/// members of both albums. Other people's comments are copied as quotations.
+/// members of both albums, and your own comments. At the interactive prompt, other people's comments stay in their album.
+/// In scripts and single commands they are copied as quotations. --comments chooses between the two.
 ///
 /// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
 /// copy, use /undo in the other album.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<CommentsFlag>())]
 #[command(after_help = "Example:
   calotype copy-image --min-rating 4 --to best
   /copyImage sunset.jpg moon.jpg --to Summer in Rome")]
@@ -38,9 +41,9 @@ pub struct CopyImage {
 
 impl Command for CopyImage {
     const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        super::uncovered_by_copy(node, node.album(request.album.as_deref())?, &request.which)
-    });
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
+    takes_flags!();
     selects_by!(which.select);
     completes_names_in!(which.names);
 
@@ -53,7 +56,6 @@ impl Command for CopyImage {
     }
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_move = false;
-        super::copy(node, (self.album, self.which, self.to), is_move, progress_sender).await
+        super::copy(node, Transfer::of_copy(self), progress_sender).await
     }
 }

@@ -5,6 +5,7 @@
 
 pub(crate) mod copy_image;
 pub(crate) mod move_image;
+pub(crate) mod transfer;
 pub(crate) mod undoing;
 pub(crate) mod words;
 
@@ -15,6 +16,7 @@ use messages::Progress;
 use node::blobs::discard_if_damaged;
 use node::stacks::Reach;
 
+use self::transfer::{Transfer, WhoseComments};
 use crate::changes::effects::RemovedEntry;
 use crate::common::apart;
 use crate::common::transfers;
@@ -91,22 +93,24 @@ struct Plan {
     out_of_reach: Vec<String>,
     /// The users whose stars do not go along.
     stars_left: Vec<String>,
+    /// How many comments do not go along.
+    /// How many comments of the images are by other people.
+    comments_of_others: u64,
     is_move: bool,
+    comments: WhoseComments,
 }
 
 impl Plan {
     /// Checks the user's rights in both albums, and finds the images. Copying needs no right in the album that has them.
-    fn make(
-        node: &Snapshot,
-        from: Option<&str>,
-        which: &ImageChoice,
-        to: &str,
-        is_move: bool,
-    ) -> Result<Self> {
-        let (from, to) = (node.album(from)?, node.album(Some(to))?);
+    fn make(node: &Snapshot, transfer: &Transfer) -> Result<Self> {
+        let Transfer { album, which, to, .. } = transfer;
+        let Transfer { is_move, comments, .. } = *transfer;
+
+        let (from, to) = (node.album(album.as_deref())?, node.album(Some(to))?);
         if from.id() == to.id() {
             let message = format!("these images are in {} already", to.name());
-            return Err(Failure::new(Code::Usage, message, "--to names the other album; /list shows yours"));
+            return Err(Failure::new(Code::Usage, message, "--to names the other album; /list shows yours")
+                .because(Reason::SameAlbum { album: to.name().to_owned() }));
         }
         rights::require_role(node, to, Role::Contributor).map_err(|failure| Failure {
             message: format!("in {}: {}", to.name(), failure.message),
@@ -150,7 +154,22 @@ impl Plan {
         let mut stars_left: Vec<String> = outside.iter().map(|user| node.name_of(user)).collect();
         stars_left.sort();
 
-        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, stars_left, is_move })
+        let all_comments = views.iter().flat_map(|view| from.comments(&view.image.hash));
+        let comments_of_others =
+            all_comments.filter(|comment| !WhoseComments::Own.includes(node, from, comment)).count() as u64;
+
+        Ok(Self {
+            from: from.id(),
+            to: to.id(),
+            views,
+            removed,
+            left,
+            out_of_reach,
+            stars_left,
+            comments_of_others,
+            is_move,
+            comments,
+        })
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -200,7 +219,8 @@ impl Plan {
         }
         draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
         for (&file, &is_new) in &files {
-            words::Words { node, from, to, file, is_new, is_move: self.is_move, now }.add_to(&mut draft);
+            words::Words { node, from, to, file, is_new, is_move: self.is_move, whose: self.comments, now }
+                .add_to(&mut draft);
         }
         crdt::overruled::mark_as_typed(&mut draft.facts);
 
@@ -306,15 +326,11 @@ async fn replace_bad_originals(
     Ok(())
 }
 
-/// Copies images to the album `to`, and with `is_move` then removes them.
-async fn copy(
-    node: &Handle,
-    (from, which, to): (Option<String>, ImageChoice, String),
-    is_move: bool,
-    progress_sender: &ProgressSender,
-) -> Result<Reply> {
+/// Copies images to the other album, and for a move then removes them.
+async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSender) -> Result<Reply> {
+    let is_move = transfer.is_move;
     let make_plan = move |node: &Snapshot| {
-        let plan = Plan::make(node, from.as_deref(), &which, &to, is_move)?;
+        let plan = Plan::make(node, &transfer)?;
         Ok::<_, Failure>((plan.missing_files(node)?, plan))
     };
     let (missing_files, plan) = node.read_snapshot(make_plan).await??;
@@ -343,7 +359,12 @@ async fn copy(
         });
     }
 
-    let keys = CopyKeys { stars_left: plan.stars_left.clone() };
+    let comments_of_others = Some(plan.comments_of_others).filter(|count| *count > 0);
+    let keys = CopyKeys {
+        stars_left: plan.stars_left.clone(),
+        comments_left: comments_of_others.filter(|_| plan.comments != WhoseComments::All),
+        comments_quoted: comments_of_others.filter(|_| plan.comments == WhoseComments::All),
+    };
     let reply = move |report| Reply::Copied(report).with_keys(&keys);
     if !is_move {
         return Ok(reply(report));
@@ -373,6 +394,12 @@ struct CopyKeys {
     /// The users whose stars stay behind, since they are not members of both albums.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     stars_left: Vec<String>,
+    /// How many comments of other people stay behind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    comments_left: Option<u64>,
+    /// How many comments of other people the other album has now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    comments_quoted: Option<u64>,
 }
 
 impl ReplyKeys for CopyKeys {}
@@ -435,6 +462,15 @@ impl Show for CopiedImages {
             let users = human::list_names(&keys.stars_left, 10);
             page.notes +=
                 &format!("the stars of {users} stay behind: only those of members of both albums go along\n");
+        }
+        if let Some(count) = keys.comments_left {
+            let comments =
+                human::count(count, "comment of another person stays", "comments of other people stay");
+            page.notes += &format!("{comments} behind; --comments all takes them along\n");
+        }
+        if let Some(count) = keys.comments_quoted {
+            let comments = human::count(count, "comment of another person", "comments of other people");
+            page.notes += &format!("{comments} can be read there too; --comments own leaves them behind\n");
         }
         Ok(page)
     }

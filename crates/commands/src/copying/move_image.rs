@@ -1,7 +1,7 @@
 //! `move-image`: copies images to another album, and then removes them from this one.
 
 use super::ImagesAndAlbum;
-use crate::images::remove_image::uncovered_by_removal;
+use super::transfer::{CommentsFlag, Transfer};
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
 
@@ -10,6 +10,7 @@ use crate::selection::image_choice::ImageChoice;
 /// The images are copied as with /copyImage, and then moved to this album's trash. You therefore need permission to remove
 /// them. /undo in either album reverts the whole move.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<CommentsFlag>())]
 #[command(after_help = "Example:
   calotype move-image 'IMG_00*' --to family
   /moveImage sunset.jpg --to Summer in Rome")]
@@ -36,18 +37,14 @@ pub struct MoveImage {
 
 impl Command for MoveImage {
     const ACCESS: Access = Access::Visitor;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        let album = node.album(request.album.as_deref())?;
-        let mut uncovered = super::uncovered_by_copy(node, album, &request.which)?;
-        uncovered.extend(uncovered_by_removal(node, album, &request.which)?);
-        Ok(uncovered)
-    });
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|request, node| Transfer::of_move(request.clone()).uncovered(node));
+    takes_flags!();
     deletes_by_names_in!(which.names);
     const GIVES_KEYS_TO_GALLERY: bool = true;
     selects_by!(which.select);
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
-        let is_move = true;
-        super::copy(node, (self.album, self.which, self.to), is_move, progress_sender).await
+        super::copy(node, Transfer::of_move(self), progress_sender).await
     }
 }

@@ -5,6 +5,7 @@ use crdt::limits::WORDS_BYTES_MAX;
 use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
 
+use super::transfer::WhoseComments;
 use crate::outsiders::cuts::Edits;
 use crate::prelude::*;
 
@@ -18,6 +19,7 @@ pub(super) struct Words<'a> {
     /// are filled.
     pub(super) is_new: bool,
     pub(super) is_move: bool,
+    pub(super) whose: WhoseComments,
     pub(super) now: u64,
 }
 
@@ -93,7 +95,20 @@ impl Words<'_> {
         };
 
         let is_new = |comment: &&NoteView| origins.insert(CommentOrigin::of(self.node, comment));
-        self.from.comments(&self.file).iter().filter(is_new).filter_map(copy).collect()
+        let goes_along = |comment: &&NoteView| self.whose.includes(self.node, self.from, comment);
+        self.from.comments(&self.file).iter().filter(goes_along).filter(is_new).filter_map(copy).collect()
+    }
+}
+
+impl WhoseComments {
+    /// Guests' comments and earlier quotations are signed by the user too, but they are not the user's own words.
+    pub(super) fn includes(self, node: &Snapshot, album: &Album, comment: &NoteView) -> bool {
+        let is_own = || {
+            let is_of_guest = album.guest_of(&comment.note.clone().into(), comment.user).is_some();
+            let is_quotation = CommentOrigin::of(node, comment).author != node.name_of(&comment.user);
+            Some(comment.user) == node.user() && !is_of_guest && !is_quotation
+        };
+        self == WhoseComments::All || (self == WhoseComments::Own && is_own())
     }
 }
 

@@ -69,7 +69,8 @@ impl Command for SetDate {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         // clap has checked these, but anything can be written to the socket.
-        let refusal = |hint| Failure::new(Code::Usage, "the date cannot be read", hint);
+        let refusal =
+            |hint| Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate);
         let to = self.to.as_deref().map(parse_date).transpose().map_err(refusal)?;
         let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };

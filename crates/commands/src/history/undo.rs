@@ -417,7 +417,8 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
         UndoError::Undone(command) => {
             let undoing_id = command.undone_by.map(|id| id.hex()[..8].to_owned());
             let hint = format!("/undo {} does it again", undoing_id.unwrap_or_default());
-            (Code::Exists, format!("{} is undone already", short_id(&command)), hint)
+            let message = format!("{} is undone already", short_id(&command));
+            return Failure::new(Code::Exists, message, hint).because(Reason::AlreadyUndone);
         }
         UndoError::Held(command) => {
             let hold_reason = HistoryReader::new(node, album).entry(&command).held.unwrap_or_default();

@@ -13,6 +13,7 @@ pub(crate) mod file_names;
 mod file_stamp;
 pub(crate) mod files;
 pub(crate) mod finished;
+pub(crate) mod folder_albums;
 pub(crate) mod get_images;
 pub(crate) mod get_metadata;
 mod grown_file;

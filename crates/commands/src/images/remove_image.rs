@@ -292,7 +292,8 @@ pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[I
             let message = format!(
                 "you added {name}, but {restorer_name} restored it: only they and curators can remove it now"
             );
-            return Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[view.user]));
+            return Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[view.user]))
+                .because(Reason::ImageOfOtherMember);
         }
         if of_others.len() == views.len() {
             return only_of_others(node, album, views);
@@ -302,7 +303,7 @@ pub(crate) fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[I
             of_others.len(),
             views.len()
         );
-        Failure { hint, ..failure }
+        Failure { hint, ..failure }.because(Reason::ImageOfOtherMember)
     })
 }
 
@@ -329,7 +330,7 @@ fn only_of_others(node: &Snapshot, album: &Album, views: &[ImageView]) -> Failur
         Elsewhere::A_CURATOR_WITH.offer("/setRole"),
         as_argument(&name_of(node.user()))
     );
-    Failure::new(Code::Denied, message, hint)
+    Failure::new(Code::Denied, message, hint).because(Reason::ImageOfOtherMember)
 }
 
 impl Show for RemovedImage {

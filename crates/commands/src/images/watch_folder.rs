@@ -44,7 +44,8 @@ impl Arguments {
         let dir = paths::resolve_path(&self.dir, context)?;
         if !dir.is_dir() {
             let message = format!("there is no folder {}", dir.display());
-            return Err(Failure::new(Code::NotFound, message, "check the path"));
+            return Err(Failure::new(Code::NotFound, message, "check the path")
+                .because(Reason::MissingFolder { folder: dir.display().to_string() }));
         }
         let strip_gps = self.strip_gps || context.settings.strip_gps.value;
         Ok(DoorTask::WatchFolder(WatchedFolder { album: context.album(), dir, strip_gps }))

@@ -95,7 +95,8 @@ impl Command for RenameImage {
                         Code::Exists,
                         message,
                         "choose another name, or rename that one first",
-                    ));
+                    )
+                    .because(Reason::ImageExists { name: name.clone() }));
                 }
                 match album.fact(&view.id).map(|element| element.fact) {
                     Some(Fact::Image(added)) if name != view.image.name => {

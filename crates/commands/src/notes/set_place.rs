@@ -91,7 +91,8 @@ async fn locate(node: &Handle, typed: String) -> Result<((f64, f64), Vec<String>
     let found = blocking(move || Gazetteer::load().locate(&typed)).await;
     let Some(position) = found.first().map(|it| it.position) else {
         let hint = "name a larger town near it, or copy latitude and longitude from a map: 41.89,12.49";
-        return Err(Failure::new(Code::NotFound, format!("no place {shown:?} is known"), hint));
+        return Err(Failure::new(Code::NotFound, format!("no place {shown:?} is known"), hint)
+            .because(Reason::UnknownPlace { name: shown.to_string() }));
     };
     Ok((
         (position.latitude(), position.longitude()),

@@ -29,7 +29,7 @@ impl std::fmt::Debug for PageFields {
 
 /// Fields and images are taken out as they are read, so that [`Input::finish`] can refuse the rest.
 pub(super) struct Input<'a> {
-    node: &'a Snapshot,
+    pub node: &'a Snapshot,
     album: Option<String>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
@@ -43,7 +43,8 @@ fn vault_address(typed: &str, endpoint: Option<&str>, region: Option<String>) ->
             Code::Usage,
             "a folder needs its full path here",
             "copy it from the file manager",
-        )),
+        )
+        .because(Reason::RelativeFolder)),
         address => Ok(address),
     }
 }
@@ -243,7 +244,8 @@ impl<'a> Input<'a> {
                 Code::Usage,
                 "a code with a server's address cannot be used here",
                 hint,
-            ));
+            )
+            .because(Reason::CodeWithServer));
         }
         Ok((node::normalize_code(&code)?, None))
     }
@@ -261,6 +263,11 @@ impl<'a> Input<'a> {
             "" => Err(Failure::new(Code::Usage, "the password is empty", "type at least one character")),
             typed => Ok(Secret(typed.nfc().collect())),
         }
+    }
+
+    /// The album of the page's address.
+    pub fn album_itself(&self) -> Result<&'a Album> {
+        self.node.album(self.album()?.as_deref())
     }
 
     pub fn has(&self, name: &str) -> bool {
@@ -314,7 +321,7 @@ impl<'a> Input<'a> {
         let images = self.images.take().filter(|images| !images.is_empty());
         let images =
             images.ok_or_else(|| Failure::new(Code::Usage, "no image is chosen", "choose one first"))?;
-        let album = self.node.album(self.album()?.as_deref())?;
+        let album = self.album_itself()?;
         let mut removed: BTreeMap<BlobHash, Vec<crdt::ImageView>> = BTreeMap::new();
         for view in if searches_trash { album.gone() } else { Vec::new() } {
             removed.entry(view.image.hash).or_default().push(view_of_removed(&view));
@@ -330,7 +337,8 @@ impl<'a> Input<'a> {
             (views, missing) if views.is_empty() => {
                 let name = shorten(missing.first().map_or("", String::as_str), IMAGE_NAME_COLUMNS);
                 let message = format!("{name} is not in the album any more");
-                Err(Failure::new(Code::NotFound, message, "somebody else was quicker; /log tells who"))
+                Err(Failure::new(Code::NotFound, message, "somebody else was quicker; /log tells who")
+                    .because(Reason::ImageRemoved))
             }
             (views, _) => Ok(views),
         }

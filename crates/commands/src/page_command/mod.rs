@@ -10,6 +10,7 @@
 mod answer;
 mod input;
 mod keys;
+mod library;
 mod rule;
 mod visitors;
 
@@ -20,6 +21,7 @@ use self::rule::{Rule, anywhere, at_home, at_home_either};
 use crate::account::approve_device::Approval;
 use crate::account::devices::Devices;
 use crate::albums::list::List;
+use crate::albums::members_of::CreateWithMembers;
 use crate::api::*;
 use crate::common::codes;
 use crate::editing::filter::EditKind;
@@ -75,6 +77,7 @@ fn request_for(command: &str) -> Option<Rule> {
         "rate" => anywhere(|page| {
             Ok(act(page.album()?, GalleryChange::Rate { images: page.images()?, stars: page.get("stars")? }))
         }),
+        "take-heart-back" => anywhere(library::take_heart_back),
         "remove" => at_home(|page| {
             Ok(act(
                 page.album()?,
@@ -179,12 +182,9 @@ fn request_for(command: &str) -> Option<Rule> {
                 request_for(&command).ok_or_else(|| input::refusal("there is no such command".into()))?;
             Ok(Uncovers { request: Box::new(rule.make_request(page)?) })
         }),
-        "copy-image" => anywhere(|page| {
-            Ok(CopyImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? })
-        }),
-        "move-image" => {
-            at_home(|page| Ok(MoveImage { album: page.album()?, which: page.stacks()?, to: page.get("to")? }))
-        }
+        "copy-image" => anywhere(|page| library::transfer(page, false)),
+        "move-image" => at_home(|page| library::transfer(page, true)),
+        "only-here" => anywhere(library::count_only_here),
 
         // Who is in the photos.
         "people" => {
@@ -369,9 +369,13 @@ fn request_for(command: &str) -> Option<Rule> {
 
         // Albums and members.
         "list" => anywhere(|_| Ok(List {})),
-        "create-album" => {
-            at_home(|page| Ok(CreateAlbum { name: check::album_name(&page.get::<String>("name")?)? }))
-        }
+        "create-album" => at_home_either::<CreateAlbum, CreateWithMembers>(|page| {
+            let create = CreateAlbum { name: check::album_name(&page.get::<String>("name")?)? };
+            Ok(match page.get("members_of")? {
+                Some(members_of) => CreateWithMembers { create, members_of }.into(),
+                None => create.into(),
+            })
+        }),
         "enter-album" => at_home(|page| Ok(EnterAlbum::new(page.album()?.unwrap_or_default()))),
         "rename-album" => at_home(|page| Ok(RenameAlbum { album: page.album()?, name: page.get("name")? })),
         "describe-album" => {

@@ -14,11 +14,11 @@ use crate::vaults::continued::FormerVault;
 
 /// The added keys that never have a path. A key that is neither here nor in [`PlaceKeys`] is withheld.
 const HARMLESS_KEYS: &[&str] = &[
-    "access", "added_again", "archived_from", "carried_by", "chosen_links", "counts_further_copies",
-    "edit_of", "edited", "gone_on", "hint", "inherited", "kept_edits", "later_work", "links_of_others",
-    "nobody_found", "offline", "overruled", "public_links", "purged_edits", "same_file_as", "shows_the_same",
-    "shut_out", "stars_left", "still_shown", "successions", "unchanged", "uncovered", "unlisted_files",
-    "verdicts",
+    "access", "added_again", "archived_from", "carried_by", "chosen_links", "comments_left",
+    "counts_further_copies", "edit_of", "edited", "favourites", "gone_on", "hint", "inherited", "kept_edits",
+    "later_work", "links_of_others", "nobody_found", "offline", "overruled", "public_links", "purged_edits",
+    "same_file_as", "shows_the_same", "shut_out", "stars_left", "still_shown", "successions", "unchanged",
+    "uncovered", "unlisted_files", "verdicts",
 ];
 
 /// It replaces advice, which often has a command with a path.
@@ -48,6 +48,10 @@ pub(super) fn withhold_paths(answer: Result<Reply>, home: &Path) -> Result<Reply
 
     if let Some(reply) = Reply::from_failure(&failure) {
         failure.reply = reply_without_paths(reply)?.for_failure();
+    }
+
+    if let Some(Reason::MissingFolder { .. }) = failure.reason() {
+        failure.reply = None;
     }
 
     // An error of the disk names the file that it is about.

@@ -49,7 +49,8 @@ impl Command for Say {
         if bytes > CHAT_BYTES_MAX {
             let message =
                 format!("the chat line is too long: {bytes} bytes, at most {CHAT_BYTES_MAX} are allowed");
-            return Err(Failure::new(Code::Usage, message, "write less, or several lines"));
+            return Err(Failure::new(Code::Usage, message, "write less, or several lines")
+                .because(Reason::TextTooLong));
         }
         if self.text.trim().is_empty() {
             return Err(Failure::new(Code::Usage, "the chat line is empty", "write something"));

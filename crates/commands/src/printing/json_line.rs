@@ -1,6 +1,6 @@
 //! Writes a value as one line of `--json`, with `"schema":1` first. Characters that would act on a terminal are escaped.
 
-use messages::Code;
+use messages::{Code, Reason};
 use serde::Serialize;
 use terminal::clean;
 
@@ -25,6 +25,8 @@ pub(crate) struct Error<'a> {
     pub(crate) hint: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) retry_after_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) reason: Option<Reason>,
 }
 
 /// An object with the keys of `content`.

@@ -78,7 +78,7 @@ impl Destination {
     pub(super) async fn required(folder: &GalleryFolder) -> Result<Self> {
         Self::remembered(folder).await?.ok_or_else(|| {
             let hint = "name one once: /webSpace PLACE --url ADDRESS. Share in the gallery has a guide";
-            Failure::new(Code::Usage, "no web space is set up", hint)
+            Failure::new(Code::Usage, "no web space is set up", hint).because(Reason::NoWebSpace)
         })
     }
 

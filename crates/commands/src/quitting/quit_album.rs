@@ -7,6 +7,7 @@ use node::custody::Custody;
 
 use crate::albums::entering::refresh_album_list;
 use crate::albums::list::pick_known_album;
+use crate::albums::only_here::OnlyHereKey;
 use crate::common::transfers::has_other_members;
 use crate::prelude::*;
 use crate::system::sync::Sync;
@@ -148,8 +149,16 @@ impl Command for QuitAlbum {
         node.vaults.loaded_for(id).await?;
         let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
-            QuitConsent::Ask => return Ok(Reply::QuitQuestion(question)),
-            QuitConsent::CannotAsk => return Err(question.unasked_failure()),
+            QuitConsent::Ask => {
+                return Ok(Reply::QuitQuestion(question).with_keys(&OnlyHereKey::read(node, id).await?));
+            }
+            QuitConsent::CannotAsk => {
+                let mut failure = question.unasked_failure();
+                let offer = OnlyHereKey::read(node, id).await?.offer(&question.album);
+
+                failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
+                return Err(failure);
+            }
             QuitConsent::LastCopies(count) if count < question.last_copies.len() as u64 => {
                 let message = "more last copies have come while you were asked; nothing was changed";
                 return Err(Failure::new(Code::Busy, message, "type the command again"));
@@ -371,6 +380,14 @@ impl Show for QuitQuestion {
             out += "The album is deleted, so the other members may delete their copies too.\n";
         }
         out.into()
+    }
+
+    fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
+        let only_here: OnlyHereKey = keys.read()?;
+        let mut page = self.page(paint, columns);
+
+        page.out += &only_here.offer(&self.album);
+        Ok(page)
     }
 }
 

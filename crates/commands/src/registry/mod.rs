@@ -63,7 +63,8 @@ use crate::account::{
     recovery_words, register, revoke_device, set_name,
 };
 use crate::albums::{
-    create_album, delete_album, describe_album, enter_album, leave_album, list, rename_album, set_cover,
+    create_album, delete_album, describe_album, enter_album, leave_album, list, members_of, rename_album,
+    set_cover,
 };
 use crate::api::*;
 use crate::arguments::context::Context;
@@ -72,7 +73,7 @@ use crate::cli::names::Spelling;
 use crate::cli::properties::properties_of;
 use crate::cli::watch;
 use crate::command::{Command as _, Show};
-use crate::copying::{copy_image, move_image};
+use crate::copying::{copy_image, move_image, transfer};
 use crate::dates::{set_date, timeline};
 use crate::editing::{apply, filter, filters, recipe_names, stage, stage_made, verify};
 use crate::extension::{FlagReceiver, ParsedLine};
@@ -81,8 +82,9 @@ use crate::find::{duplicates, index, keep_best, places, search, similar};
 use crate::guests::{admit_guest, guest_link, guest_links, guest_proxy, guest_talk};
 use crate::history::{get_or_set, last_change, log, seen, undo, why};
 use crate::images::{
-    add_image, export, export_follow, export_shown, export_tree, export_web, get_images, get_metadata, info,
-    rate_image, remove_image, save, watch_folder, watched_album, watched_notes, watched_status,
+    add_image, export, export_follow, export_shown, export_tree, export_web, folder_albums, get_images,
+    get_metadata, info, rate_image, remove_image, save, watch_folder, watched_album, watched_notes,
+    watched_status,
 };
 use crate::keep::{borrow, delete_set_aside, free_space, holders, last_copies, pin, storage, unpin};
 use crate::notes::naming::{
@@ -139,6 +141,7 @@ commands! {
     // Albums.
     list: plain List says List answers Albums(Albums);
     create_album: typed CreateAlbum(Arguments) asks CreateAlbum;
+    members_of: asks CreateWithMembers;
     enter_album: typed EnterAlbum(Arguments) asks EnterAlbum;
     leave_album: plain LeaveAlbum says LeaveAlbum;
     rename_album: typed RenameAlbum(Arguments) changes RenameAlbum;
@@ -156,6 +159,7 @@ commands! {
     get_metadata: typed GetMetadata(GetMetadata) asks GetMetadata answers Metadata(Metadata);
     get_or_set: in_album GetOrSet asks GetOrSet answers OrSet(OrSet);
     add_image: typed AddImage(Arguments) changes AddClassic changes AddClassics changes AddImage answers Added(AddedImages);
+    folder_albums: answers FolderAlbums(FolderAlbums);
     watch_folder: typed WatchFolder(Arguments) changes Appeared;
     watched_album: asks FindWatchedAlbum;
     watched_notes: asks JudgeWatchedFiles;
@@ -163,6 +167,7 @@ commands! {
     remove_image: typed RemoveImage(Arguments) changes RemoveImage changes RemoveImages answers Removed(RemovedImage) answers RemovedMany(RemovedImages);
     copy_image: typed CopyImage(Arguments) asks CopyImage;
     move_image: typed MoveImage(Arguments) changes MoveImage;
+    transfer: changes Transfer;
     rate_image: typed RateImage(Arguments) changes RateImage changes RateImages answers Rated(RatedImage) answers RatedMany(RatedImages);
     filter: typed Filter(Arguments) asks FilterNamed changes Filter changes FilterAtLab changes FilterMany changes EditPhotos answers Filtered(FilteredImage) answers FilteredMany(FilteredImages);
     filters: typed Filters(Filters);

@@ -55,8 +55,7 @@ enum Verdict {
 impl RefusedLine {
     /// `words` are those after the program's name, or after the slash. `None` if they cannot be the cause of the failure.
     pub fn new(words: &[String], spelling: Spelling, failure: &Failure) -> Option<Self> {
-        let has_done_nothing =
-            matches!(failure.code, Code::Usage | Code::NotFound) && failure.reply.is_none();
+        let has_done_nothing = matches!(failure.code, Code::Usage | Code::NotFound) && !failure.has_reply();
         if !has_done_nothing {
             return None;
         }

@@ -208,9 +208,13 @@ impl<'a> Reader<'a> {
             return None;
         }
 
+        // The steps alone would not tell `filter --show` that they add to the earlier values.
+        let wording = vocabulary::read(words).ok()?;
+        let is_comparison = recipe_words::has_comparative(words.iter().copied());
+
         Some(Group {
             positions: positions.to_vec(),
-            value: vocabulary::read(words).ok()?.text(Lengths::LeftOut),
+            value: if is_comparison { words.join(" ") } else { wording.text(Lengths::LeftOut) },
             thing: Thing::Recipe,
             fit: Fit::Exact,
             is_joined: !recipe_words::is_read_as_one(words),

@@ -156,7 +156,10 @@ impl Command for ReadRange {
             let album = node.album(album.as_deref())?;
             let view =
                 BlobHash::from_hex(&hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
-            let gone = || Failure::new(Code::NotFound, "this image is not in the album any more", "");
+            let gone = || {
+                Failure::new(Code::NotFound, "this image is not in the album any more", "")
+                    .because(Reason::ImageRemoved)
+            };
             view.map(|view| (view.image.hash, view.name)).ok_or_else(gone)
         };
         let (blob, name) = node.read_snapshot(find).await??;

@@ -232,7 +232,7 @@ impl Account {
             let message = "wrong password";
             let hint = "if you changed it on another computer, this one still has the earlier one; \
                         /changePassword --forgot sets a new one by the 24 recovery words";
-            Failure::new(Code::Auth, message, hint)
+            Failure::new(Code::Auth, message, hint).because(messages::Reason::WrongPassword)
         })
     }
 

@@ -83,7 +83,8 @@ pub fn normalize_code(typed: &str) -> Result<String, Failure> {
             }
             _ => "type it as you were told, for example /join 7-carpet-monkey-lamp".to_owned(),
         };
-        Failure::new(Code::Usage, error.to_string(), hint)
+        let failure = Failure::new(Code::Usage, error.to_string(), hint);
+        if error == CodeError::Malformed { failure.because(messages::Reason::MalformedCode) } else { failure }
     })
 }
 

@@ -53,4 +53,5 @@ impl PageRoutes {
 /// The answer to a route or a command that does not work away from home.
 pub fn only_at_home() -> Failure {
     Failure::new(Code::Denied, "away from home a phone only sees, adds and comments", "do it at home")
+        .because(commands::api::Reason::OnlyAtHome)
 }

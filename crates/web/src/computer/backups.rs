@@ -36,7 +36,10 @@ impl Chosen {
     pub(crate) fn path(&self) -> Result<PathBuf> {
         if !self.folder.is_absolute() || !self.folder.is_dir() {
             let why = format!("there is no folder {}", self.folder.display());
-            return Err(Failure::new(Code::NotFound, why, "plug the drive in, or choose another folder"));
+            return Err(Failure::new(Code::NotFound, why, "plug the drive in, or choose another folder")
+                .because(commands::api::Reason::MissingFolder {
+                    folder: self.folder.display().to_string(),
+                }));
         }
         Ok(self.name.as_ref().map_or_else(|| self.folder.clone(), |name| self.folder.join(name)))
     }

@@ -68,7 +68,7 @@ impl Download {
             return Err(Failure::new(Code::TooLarge, why, "add it again"));
         }
 
-        let reader = RangeReader::new(&gallery.node, &self.album_id, &file.hash, 0..stored_size);
+        let reader = RangeReader::new(&gallery.node, self.album_of(file), &file.hash, 0..stored_size);
         let stored = reader.through(&self.mask).into_bytes().await?;
 
         match Box::pin(finishing.finish(decoder, stored, self.recipient)).await {

@@ -8,7 +8,7 @@
 mod archive;
 mod finished;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -24,18 +24,20 @@ use super::guests::names::mask_for;
 use super::in_album::InAlbum;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
-use super::responses::{Answer, or_failure, response, set_header};
+use super::responses::{Answer, QUERY_HINT, or_failure, response, set_header};
 use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use commands::api::{
-    Borrow, Code, Failure, FileRecipient, FinishedList, ListFinished, OriginalFile, OriginalFiles, Originals,
-    PageImage, Result,
+    Borrow, Code, Failure, FileRecipient, FinishedList, JpegWish, ListFinished, OriginalFile, OriginalFiles,
+    Originals, PageImage, Result,
 };
 use commands::sharing::Guest;
 use commands::ui::json;
 
 /// Every browser saves this type, and none displays it.
 const BYTES: &str = "application/octet-stream";
+/// The name of an archive with the photos of several albums.
+const SEVERAL_ALBUMS: &str = "Photos";
 /// No file is longer, so an entry that states more is false. It must not overflow the length of an archive.
 const FILE_BYTES_MAX: u64 = 1 << 40;
 
@@ -44,7 +46,10 @@ const FILE_BYTES_MAX: u64 = 1 << 40;
 pub struct Downloads(Mutex<VecDeque<(u64, Arc<Download>)>>);
 
 struct Download {
+    /// The album in its address.
     album_id: String,
+    /// By their hashes, the albums of the files that come from other ones.
+    other_albums: BTreeMap<String, String>,
     originals: OriginalFiles,
     /// The CRC-32 of each file, once it was read for an archive.
     crcs: Vec<OnceLock<u32>>,
@@ -56,7 +61,7 @@ struct Download {
 }
 
 /// The page's request for a download.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct DownloadRequest {
     images: Vec<PageImage>,
@@ -64,6 +69,12 @@ struct DownloadRequest {
     stacks: bool,
     #[serde(default)]
     finished: bool,
+    /// Only for finished files.
+    #[serde(default)]
+    jpegs: Option<JpegWish>,
+    /// Further images for the same archive, by the ids of their albums.
+    #[serde(default)]
+    others: BTreeMap<String, Vec<PageImage>>,
 }
 
 /// The answer to [`DownloadRequest`].
@@ -124,8 +135,8 @@ pub async fn send_original(
         let recipient = if is_guest { FileRecipient::Outsider } else { FileRecipient::Member };
 
         let finished = request.uri.query() == Some("finished");
-        let wish =
-            DownloadRequest { images: vec![PageImage { hash, name: file.name }], stacks: false, finished };
+        let images = vec![PageImage { hash, name: file.name }];
+        let wish = DownloadRequest { images, finished, ..DownloadRequest::default() };
         send(gallery.clone(), Download::of(&gallery, album, wish, mask, recipient).await?, &request).await
     };
     or_failure(answer.await)
@@ -161,9 +172,20 @@ impl Download {
         mask: NameMask,
         recipient: FileRecipient,
     ) -> Result<Arc<Download>> {
-        let request = Originals { album: Some(album_id.clone()), images: wish.images, stacks: wish.stacks };
         let FinishedList { stored: mut originals, mut finishings } =
-            list_files(gallery, request, wish.finished).await?;
+            wish.list_files(gallery, &album_id, &wish.images).await?;
+
+        let mut other_albums = BTreeMap::new();
+        for (album, images) in &wish.others {
+            let mut list = wish.list_files(gallery, album, images).await?;
+            originals.album = SEVERAL_ALBUMS.to_owned();
+            originals.missing.extend(list.stored.missing);
+
+            for file in add_with_free_names(&mut originals.files, list.stored.files) {
+                finishings.extend(list.finishings.remove_entry(&file));
+                other_albums.insert(file, album.clone());
+            }
+        }
 
         let false_ones = originals.files.extract_if(.., |file| file.size > FILE_BYTES_MAX);
         originals.missing.extend(false_ones.map(|file| file.name));
@@ -175,7 +197,8 @@ impl Download {
 
         let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
         let crcs = vec![OnceLock::new(); hashes.len()];
-        let mut download = Download { album_id, crcs, originals, mask, recipient, finished: BTreeMap::new() };
+        let mut download =
+            Download { album_id, other_albums, crcs, originals, mask, recipient, finished: BTreeMap::new() };
 
         let mut last_read = None;
         for (index, hash) in hashes.into_iter().enumerate() {
@@ -217,7 +240,11 @@ impl Download {
         file: &'a OriginalFile,
         range: Range<u64>,
     ) -> RangeReader<'a> {
-        RangeReader::new(&gallery.node, &self.album_id, &file.hash, range).through(&self.mask)
+        RangeReader::new(&gallery.node, self.album_of(file), &file.hash, range).through(&self.mask)
+    }
+
+    fn album_of(&self, file: &OriginalFile) -> &str {
+        self.other_albums.get(&file.hash).unwrap_or(&self.album_id)
     }
 
     /// Where each file's header begins in the archive, and last where the directory begins.
@@ -298,17 +325,50 @@ impl Download {
     }
 }
 
-async fn list_files(gallery: &Gallery, request: Originals, wants_finished: bool) -> Result<FinishedList> {
-    if wants_finished {
-        match gallery.node.ask(ListFinished(request.clone()).into()).await {
-            // Above an older node the files are given as they are stored, as in that release.
-            Err(failure) if commands::control::was_not_understood(&failure) => {}
-            reply => return reply?.try_into(),
-        }
-    }
+impl DownloadRequest {
+    /// The files of these images of one album, in the form that the request asks for.
+    async fn list_files(&self, gallery: &Gallery, album: &str, images: &[PageImage]) -> Result<FinishedList> {
+        let originals =
+            Originals { album: Some(album.to_owned()), images: images.to_vec(), stacks: self.stacks };
 
-    let stored = gallery.node.ask(request.into()).await?.try_into()?;
-    Ok(FinishedList { stored, finishings: BTreeMap::new() })
+        if self.jpegs.is_some_and(|jpegs| jpegs.long_side == Some(0)) {
+            return Err(Failure::new(Code::Usage, "a picture needs at least one pixel", QUERY_HINT));
+        }
+        if self.finished {
+            let request = ListFinished { originals: originals.clone(), jpegs: self.jpegs };
+            match gallery.node.ask(request.into()).await {
+                // Above an older node the files are given as they are stored, as in that release.
+                Err(failure) if commands::control::was_not_understood(&failure) => {}
+                reply => return reply?.try_into(),
+            }
+        }
+
+        let stored = gallery.node.ask(originals.into()).await?.try_into()?;
+        Ok(FinishedList { stored, finishings: BTreeMap::new() })
+    }
+}
+
+/// Adds the files of another album, and returns the hashes of those that were new. Two albums may each have an `IMG_1.jpg`, and
+/// unpacking must not let one overwrite the other.
+fn add_with_free_names(files: &mut Vec<OriginalFile>, more: Vec<OriginalFile>) -> Vec<String> {
+    let known: BTreeSet<String> = files.iter().map(|file| file.hash.clone()).collect();
+    let mut taken: BTreeSet<String> = files.iter().map(|file| file.name.to_lowercase()).collect();
+    let mut added = Vec::new();
+
+    for mut file in more.into_iter().filter(|file| !known.contains(&file.hash)) {
+        let first_name = file.name.clone();
+        let (stem, extension) = first_name.split_at(first_name.rfind('.').unwrap_or(first_name.len()));
+
+        let mut number = 1;
+        while !taken.insert(file.name.to_lowercase()) {
+            number += 1;
+            file.name = format!("{stem} ({number}){extension}");
+        }
+
+        added.push(file.hash.clone());
+        files.push(file);
+    }
+    added
 }
 
 /// Whether the ending of a file's name fits its content. Systems choose the program for a file by its ending, and any member

@@ -140,7 +140,8 @@ impl Offer {
             return Err(Failure::new(Code::TooLarge, why, "cut it into shorter videos"));
         }
         if self.size == 0 {
-            return Err(Failure::new(Code::NotAnImage, "the file is empty", ""));
+            return Err(Failure::new(Code::NotAnImage, "the file is empty", "")
+                .because(commands::api::Reason::EmptyFile));
         }
         if self.fingerprint.len() != 64 || self.sampled && self.size < SAMPLED_BYTES_MIN {
             return Err(usage_failure("this is no fingerprint of such a file"));

@@ -2,6 +2,7 @@
 //! is carried out by `edit/`.
 
 use super::{EditPhotos, Filter, FilterMany, FilterNamed};
+use crate::arguments::recipe_words::has_comparative;
 use crate::command::run_boxed;
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -45,7 +46,11 @@ impl FilterFlags {
             EditSwitches { separate: true, .. } => Some(EditKind::Separate),
             EditSwitches { .. } => None,
         };
-        let replaces = edit == Some(EditKind::Show) && line.is_interactive();
+
+        // `a bit brighter` after `brighter` must not replace the larger value by the smaller one.
+        let builds_on_picture = has_comparative(line.typed_words().iter().map(String::as_str));
+
+        let replaces = edit == Some(EditKind::Show) && line.is_interactive() && !builds_on_picture;
         Some(FilterFlags { edit, replaces })
     }
 }

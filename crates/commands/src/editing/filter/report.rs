@@ -195,7 +195,14 @@ impl FilteredImage {
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
         let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
         let name = as_argument(&self.image.name);
-        let next = if self.image.recipe.as_deref().is_some_and(has_hide) {
+        let hides = self.image.recipe.as_deref().is_some_and(has_hide);
+        let is_video = self.image.media.as_deref().is_some_and(|media| media.starts_with("video/"));
+
+        let next = if hides && is_video {
+            format!(
+                "/save {name} PATH gives the covered copy; the album and its links still show the whole video"
+            )
+        } else if hides {
             format!("/setTop {name} shows it in the photo's place; until then nothing is hidden")
         } else {
             format!("/show {name}, /save {name} PATH, /rateImage {name} 5")

@@ -343,7 +343,7 @@ fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
 
     album_here(node, id)?.images_of_blob(&show.image).into_iter().next().ok_or_else(|| {
         let message = "the image on the stage is not in the album any more";
-        Failure::new(Code::NotFound, message, "/restore NAME brings it back")
+        Failure::new(Code::NotFound, message, "/restore NAME brings it back").because(Reason::ImageRemoved)
     })
 }
 

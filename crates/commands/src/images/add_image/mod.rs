@@ -54,8 +54,10 @@ use crate::rights::will_contribute;
 /// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
 /// any word as the hash.
 #[derive(Debug, Args)]
+#[command(args = arguments_of::<super::folder_albums::AsAlbumsFlag>())]
 #[command(after_help = "Example:
   calotype add-image ~/trip/*.jpg ~/more
+  calotype add-image ~/Pictures/*/ --as-albums
   calotype add-image ~/Downloads/takeout-*.zip --tag-folders
   /addImage ~/trip/*.jpg ~/more")]
 pub struct Arguments {
@@ -122,6 +124,7 @@ impl Command for AddImage {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
     needs_one_album!(Edits);
+    takes_flags!();
 
     fn typed_file(&self) -> Option<TypedFile> {
         TypedFile::entry(&self.album, self.name.as_ref())
@@ -152,6 +155,15 @@ impl AddImage {
         progress_sender: &ProgressSender,
     ) -> Result<(AddedImages, Option<CommandId>)> {
         Box::pin(self.add_noting_hashes(found_by, None, node, progress_sender, &mut BTreeMap::new())).await
+    }
+
+    /// Whether a folder could be read, and has no photo or video at all.
+    pub(super) async fn finds_nothing_in(node: &Handle, folder: PathBuf) -> Result<bool> {
+        let home = node.with(|node| node.home.path().to_owned()).await?;
+        let (sources, report) = blocking(move || Sources::find(vec![folder], None, &home)).await?;
+
+        let is_readable = report.failed.iter().all(|failed| failed.code == Code::NotFound);
+        Ok(sources.file_count() == 0 && report.left_out.is_empty() && is_readable)
     }
 
     /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album. `sent` is given for the files of a browser.

@@ -44,7 +44,8 @@ impl Command for RenamePerson {
             {
                 let [from, into] = [person, other].map(|it| quote_if_needed(&it.name));
                 let hint = format!("if they are one person: /mergePeople {from} {into}");
-                return Err(Failure::new(Code::Exists, format!("somebody else is called {name}"), hint));
+                return Err(Failure::new(Code::Exists, format!("somebody else is called {name}"), hint)
+                    .because(Reason::PersonExists { name: name.to_string() }));
             }
 
             // Somebody without photos may have the name. They get another, and are not merged: a link that was published for them would

@@ -19,6 +19,7 @@ const FIRST_FILES_WAIT: Duration = Duration::from_secs(3);
 pub(crate) fn read_link(text: &str, chosen: Option<&str>) -> Result<(Link, Place)> {
     let link = Link::parse(text).ok_or_else(|| {
         Failure::new(Code::Usage, "the link is incomplete or changed", "copy all of it again")
+            .because(Reason::DamagedLink)
     })?;
     let stated = Place::stated(&link.address, &link.credentials);
     let place = match (chosen, stated) {
@@ -33,14 +34,16 @@ pub(crate) fn read_link(text: &str, chosen: Option<&str>) -> Result<(Link, Place
                 Code::Usage,
                 "the link leads to an http address, or into a private network",
                 hint,
-            ));
+            )
+            .because(Reason::LinkToPrivateAddress));
         }
         (None, None) => {
             return Err(Failure::new(
                 Code::Usage,
                 "the link's vault is a folder",
                 "say where it is here: --vault FOLDER",
-            ));
+            )
+            .because(Reason::LinkToFolder));
         }
     };
     Ok((link, place))

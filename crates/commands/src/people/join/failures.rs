@@ -12,6 +12,7 @@ pub(super) fn wrong_words(code: &SpokenCode) -> Failure {
         format!("the words of code {number} are wrong, or somebody in between changed a message"),
         "the code is used up now, unless it is for several people: check its words, or ask for a new one",
     )
+    .because(Reason::WrongCodeWords)
 }
 
 pub(super) fn different_centrals() -> Failure {
@@ -36,7 +37,8 @@ pub(super) fn nobody_answered(online: u32) -> Failure {
             "ask them to check that computer's date and time, then join again; or ask for a new code",
         ),
     };
-    Failure::new(Code::Unreachable, message, hint)
+    let failure = Failure::new(Code::Unreachable, message, hint);
+    if online == 0 { failure.because(Reason::NoInviterOnline) } else { failure }
 }
 
 pub(super) fn no_connection() -> Failure {

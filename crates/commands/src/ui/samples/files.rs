@@ -16,7 +16,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         location_unsure: Vec::new(),
         failed: Vec::new(),
     };
+    let folder_albums = crate::images::folder_albums::FolderAlbums {
+        albums: vec![AddedImages { album: HOSTILE_TEXT.into(), ..AddedImages::default() }],
+        empty_folders: vec![HOSTILE_TEXT.into()],
+    };
     vec![
+        ("folder-albums", Reply::FolderAlbums(folder_albums)),
         ("stored-files", Reply::StoredFiles(StoredFiles { files: vec![file] })),
         ("checked-range", Reply::CheckedRange(range)),
         ("added-uploads", Reply::AddedUploads(added)),

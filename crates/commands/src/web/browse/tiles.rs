@@ -99,10 +99,22 @@ pub enum TileKind {
     Other,
 }
 
+/// The added key of a page of tiles.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct FavouritesKey {
+    /// The hashes of the tiles that have the user's heart. Guests are not told.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    favourites: Vec<String>,
+}
+
+impl ReplyKeys for FavouritesKey {}
+
 impl Command for Tiles {
     const ACCESS: Access = Access::Visitor;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+    const GIVES_KEYS_TO_GALLERY: bool = true;
 
     fn access(&self) -> Access {
         self.view.access(self.album.as_deref())
@@ -110,8 +122,12 @@ impl Command for Tiles {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Reply> {
         let meant = Meant::by(node, self.album.clone()).await?;
-        let read = move |shelf: &Shelf<'_>| Ok((self.read(shelf)?, timeline::film_lengths(shelf.node)));
-        let (mut page, lengths) = meant.read(node, read).await?;
+        let read = move |shelf: &Shelf<'_>| {
+            let page = self.read(shelf)?;
+            let favourites = self.favourites_in(shelf, &page);
+            Ok((page, favourites, timeline::film_lengths(shelf.node)))
+        };
+        let (mut page, favourites, lengths) = meant.read(node, read).await?;
         let blobs = node.blobs.clone();
         let add_lengths = move || {
             let deadline = Instant::now() + FILM_READING_TIME;
@@ -119,7 +135,7 @@ impl Command for Tiles {
                 let film = BlobHash::from_hex(&tile.hash);
                 tile.duration_ms = film.and_then(|film| lengths.get(&blobs, film, deadline));
             }
-            Reply::Tiles(page)
+            Reply::Tiles(page).with_keys(&FavouritesKey { favourites })
         };
         Ok(blocking(add_lengths).await)
     }
@@ -143,6 +159,19 @@ impl Tiles {
         };
         let tiles = self.tiles(shelf, &mut tops.iter().skip(offset).map(|top| top.file));
         Ok(TilePage { total: tops.len() as u64, offset: offset as u64, tiles })
+    }
+
+    fn favourites_in(&self, shelf: &Shelf<'_>, page: &TilePage) -> Vec<String> {
+        let user = shelf.node.user().filter(|_| self.view.guest.is_none());
+        let has_heart = |file: &BlobHash| {
+            shelf
+                .albums
+                .iter()
+                .any(|album| is_favourite(album, file, user) && album.glances_of(file).next().is_some())
+        };
+
+        let files = page.tiles.iter().filter_map(|tile| BlobHash::from_hex(&tile.hash));
+        files.filter(has_heart).map(|file| file.hex()).collect()
     }
 
     fn tiles(&self, shelf: &Shelf<'_>, files: &mut dyn Iterator<Item = BlobHash>) -> Vec<Tile> {
@@ -172,7 +201,13 @@ impl Tiles {
                 0 if entry.lost => u32::from(recoverable.contains(&file)),
                 places => places,
             };
+
+            // Among all photos a tile counts the comments of every album that has its photo.
+            let holders = albums.iter().filter(|album| album.glances_of(&file).next().is_some());
+            let comments: usize = holders.map(|album| album.comments(&file).len()).sum();
+
             let tile = Tile {
+                comments: (comments > 0).then_some(comments as u32),
                 is_new: new_files.contains(&file),
                 copies,
                 ..tile(albums[at], &timelines[at], file, entry)
@@ -230,7 +265,6 @@ fn tile(album: &Album, timeline: &Timeline, file: BlobHash, entry: ImageEntry) -
         versions: if_any(beneath.versions),
         shows,
         stars: entry.rating.mean,
-        comments: if_any(album.comments(&file).len() as u32),
         caption: entry.caption.flatten(),
         local: entry.local,
         lost: entry.lost,

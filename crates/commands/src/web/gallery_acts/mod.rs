@@ -253,7 +253,11 @@ impl ChangeReport {
         let hint = "somebody else was quicker; /log tells who";
         if views.is_empty() {
             let name = missing.first().map_or("the image", String::as_str);
-            return Err(Failure::new(Code::NotFound, format!("{name} is {message}"), hint));
+            let failure = Failure::new(Code::NotFound, format!("{name} is {message}"), hint);
+            return Err(match section {
+                Section::Album => failure.because(Reason::ImageRemoved),
+                Section::Trash => failure,
+            });
         }
         let missing_image = |name| FailedImage { name, message: message.into(), hint: hint.into() };
         self.failed.extend(missing.into_iter().map(missing_image));

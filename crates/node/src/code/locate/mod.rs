@@ -204,6 +204,7 @@ fn code_not_open_failure(number: u32, searched: &str, is_named: bool) -> Failure
         }
     };
     Failure::new(Code::NotFound, format!("no code with the number {number} is open {searched}"), hint)
+        .because(messages::Reason::UnknownCode { number })
 }
 
 #[cfg(test)]
