@@ -9,6 +9,8 @@ import { t, tn } from "../core/language.js";
 import { refreshViews } from "../core/news.js";
 import { addressParts, go } from "../core/router.js";
 import { bytes } from "../core/text.js";
+import { offerToKeep } from "./keeping.js";
+import { membersField } from "./members_of.js";
 import { withNameOffer } from "./name_offer.js";
 
 /** @typedef {{api: import("../core/api.js").Api, me: {album: string, role?: string}, deleted?: boolean}} Target */
@@ -33,7 +35,14 @@ export function codeField(value) {
   return [field(t("Code or link"), "code", { ...exact, value, placeholder: "7-carpet-monkey-lamp", on: { input } }), place];
 }
 
-export const askNewAlbum = (name = "") => formDialog({ title: t("New album"), fields: nameField(name), yes: t("Make it"), submit: (values) => home.run("create-album", values) });
+export function askNewAlbum(name = "") {
+  // The form does not wait for its second field, because people begin to type the name at once.
+  const members = h("div", { hidden: true });
+  membersField().then((field) => field && members.replaceWith(field));
+
+  const fields = [nameField(name), members];
+  return formDialog({ title: t("New album"), fields, yes: t("Make it"), submit: (values) => home.run("create-album", values) });
+}
 
 export async function makeAlbum() {
   const made = await askNewAlbum();
@@ -77,9 +86,17 @@ async function describe({ api }) {
 /** @param {Target} target */
 async function deleteAlbum({ api, me }) {
   const effect = t("Nobody can change it or be let in any more. Each member is told, and keeps their copy until they leave the album. So do you.");
-  const text = [h("p", null, effect), h("p", null, t("Until you leave it, you can restore it from the trash."))];
+  const keeping = await offerToKeep(api, me.album).catch(showError);
+  if (!keeping) return;
+
+  const text = [h("p", null, effect), h("p", null, t("Until you leave it, you can restore it from the trash.")), keeping.offer];
   if (!(await confirm({ title: t("Delete {album}?", { album: me.album }), text, yes: t("Delete the album"), danger: true }))) return;
-  if (await change(api, api.run("delete-album"), t("Deleted {album}", { album: me.album }))) go("#/albums");
+
+  const kept = await keeping.keepIfTicked().catch(showError);
+  if (!kept) return;
+
+  const doneText = [t("Deleted {album}", { album: me.album }), kept.text].filter(Boolean).join(" · ");
+  if (await change(api, api.run("delete-album"), doneText)) go("#/albums");
 }
 
 /**
@@ -118,6 +135,10 @@ const onlyInVaultsText = (names) =>
 export async function quit({ api, me }) {
   const question = await api.run("quit-album").catch(showError);
   if (!question) return;
+
+  const keeping = await offerToKeep(question.here ? api : null, me.album).catch(showError);
+  if (!keeping) return;
+
   /** @type {string[]} */
   const lost = question.last_copies;
   /** @type {string[]} */
@@ -129,8 +150,13 @@ export async function quit({ api, me }) {
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
     h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them."), " ", t("You find them in the trash.")),
+    keeping.offer,
   ];
   if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;
+
+  const kept = await keeping.keepIfTicked().catch(showError);
+  if (!kept) return;
+
   const work = progress(t("Checking the other copies"));
   const onProgress = (/** @type {{done: number, total: number}} */ { done, total }) => work.set(done, total);
   const report = await api.run("quit-album", { consent: { "last-copies": lost.length } }, null, { onProgress }).catch(showError);
@@ -139,7 +165,7 @@ export async function quit({ api, me }) {
   /** @type {{name: string}[]} */
   const aside = report.set_aside;
   const note = aside.length > 0 && t("Set aside: {names}", { names: firstNames(aside.map(({ name }) => name)) });
-  await change(api, report, [t("You have left {album}.", { album: me.album }), note].filter(Boolean).join(" "));
+  await change(api, report, [t("You have left {album}.", { album: me.album }), kept.text, note].filter(Boolean).join(" "));
   if (addressParts()[0] === "album") go("#/albums");
 }
 

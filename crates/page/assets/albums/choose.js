@@ -4,23 +4,20 @@ import { albumApi, home } from "../core/api.js";
 import { closed, dialog } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
-import { nameOf } from "../core/names.js";
 import { isAtLeast } from "../core/rights.js";
-import { listed } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { audienceText } from "../sharing/audience.js";
+import { audienceText, membersText } from "../sharing/audience.js";
 import { askNewAlbum } from "./actions.js";
 import { inOrder } from "./order.js";
 
-const NAMES_MAX = 4;
-
 /**
  * Offers the albums that the user may add to, and a new one. Resolves to null if they cancel.
- * @param {string | null} exceptId @param {string} title @param {string} [noteText] Stands above the albums.
+ * @param {string | null} exceptId @param {string} title @param {import("../core/dom.js").Child} note Stands above the albums.
  * @param {string} [newName] Is suggested for a new album.
+ * @param {import("../core/dom.js").ButtonOptions} [otherButton] Closes the dialog without an album.
  * @returns {Promise<{id: string, name: string} | null>}
  */
-export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags and comments go along."), newName = "") {
+export async function chooseAlbum(exceptId, title, note, newName = "", otherButton) {
   const { albums, user } = await home.get("api/home");
   let [chosen, wantsNew] = [/** @type {import("../core/types.js").Album | null} */ (null), false];
   const offered = albums.filter((album) => album.id !== exceptId && !album.deleted && isAtLeast(album, "contributor"));
@@ -29,14 +26,12 @@ export async function chooseAlbum(exceptId, title, noteText = t("Captions, tags 
       chosen = album;
       element.close();
     };
-    const others = album.members.filter(({ name }) => name !== user).map(({ name }) => nameOf(name));
-    const who = others.length > NAMES_MAX ? tn(album.members.length, "{n} member", "{n} members") : listed(others);
-    const facts = [tn(album.count, "{n} photo", "{n} photos"), who, audienceText(album)].filter(Boolean).join(" · ");
+    const facts = [tn(album.count, "{n} photo", "{n} photos"), membersText(album, user), audienceText(album)].filter(Boolean).join(" · ");
     const words = h("span", null, h("bdi", null, album.name), h("small", { class: "muted" }, facts));
     return h("button", { type: "button", class: "choice", on: { click } }, thumbnail(albumApi(album.id), album.cover), words);
   });
-  const note = h("p", { class: "muted" }, noteText);
-  const element = dialog({ title, body: [note, h("div", null, choices)], buttons: [{ label: t("New album"), icon: "plus", onClick: () => (wantsNew = true) }] });
+  const buttons = [{ label: t("New album"), icon: "plus", onClick: () => (wantsNew = true) }, otherButton ?? null];
+  const element = dialog({ title, body: [typeof note === "string" ? h("p", { class: "muted" }, note) : note, h("div", null, choices)], buttons });
   // The members of an album get what goes there, so Enter alone must not choose one.
   /** @type {HTMLElement | null} */ (element.querySelector(".sheet-buttons button"))?.focus({ preventScroll: true });
   await closed(element);

@@ -1,12 +1,11 @@
-// Removes photos among all photos. Each goes to the trash of the albums that have it.
+// Moves photos to the trash of the albums through which a list has them. Among all photos that may be several.
 
 import { confirm } from "../core/dialogs.js";
 import { h } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
-import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
-import { albumsWith, byAlbum, inEach, standingIn } from "./albums.js";
+import { byAlbum, holdersOf, inEach, mayEditIn } from "./albums.js";
 
 /** @typedef {import("../timeline/actions.js").Targets} Targets */
 /** @typedef {import("../timeline/actions.js").Image} Image */
@@ -32,13 +31,11 @@ async function askWhichAlbums(groups) {
  * Asks first, unless each photo is in only one album and the user may remove from it. One Undo takes all back.
  * @param {Targets} targets
  */
-export async function removeFromAlbums({ me, images }) {
-  const groups = byAlbum(images, (image) => albumsWith(image, me)).map((group) => {
-    const standing = standingIn(me, group.api.id ?? "");
-    return { ...group, album: standing.album, isAllowed: isAtLeast(standing, "contributor") };
-  });
+export async function removeFromAlbums(targets) {
+  const { images } = targets;
+  const groups = byAlbum(images, (image) => holdersOf(targets, image)).map((group) => ({ ...group, isAllowed: mayEditIn(group) }));
 
-  const isPlain = images.every((image) => albumsWith(image, me).length === 1) && groups.every((group) => group.isAllowed);
+  const isPlain = images.every((image) => holdersOf(targets, image).length === 1) && groups.every((group) => group.isAllowed);
   const chosen = isPlain ? groups : await askWhichAlbums(groups);
   if (!chosen.length) return null;
 
@@ -59,6 +56,7 @@ export async function removeFromAlbums({ me, images }) {
 
   return change(chosen[0].api, work, () => {
     const [name] = namesByHash.values();
+    if (!images[0].album_ids) return tn(namesByHash.size, "Moved {name} to the trash", "Moved {n} photos to the trash", { name });
     return tn(namesByHash.size, "Moved {name} to the trash of {albums}", "Moved {n} photos to the trash of {albums}", { name, albums: listed(albums) });
   });
 }

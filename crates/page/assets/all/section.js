@@ -1,19 +1,73 @@
-// The albums that have the photo in sight, in the viewer's details.
+// The albums that have the photo in sight, and their conversations, in the viewer's details.
 
-import { h, icon } from "../core/dom.js";
+import { button, fill, h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
-import { standingIn } from "./albums.js";
+import { membersText } from "../sharing/audience.js";
+import { commentSection } from "../viewer/talk.js";
+import { holdersOf } from "./albums.js";
+import { offerEdit } from "./edits.js";
 
-/** @param {import("../viewer/talk.js").Subject} subject @returns {import("../viewer/talk.js").Section} */
-export function albumSection({ me, image }) {
-  const { holders = [], album } = me;
-  const link = (/** @type {string} */ id) =>
-    h("a", { class: "chip", href: `#/album/${id}/photo/${image().hash}` }, icon("albums"), h("bdi", null, standingIn(me, id).album));
+/** @import { Section, Subject } from "../viewer/talk.js" */
+
+/** @param {Subject} subject @returns {Section} */
+export function albumSection(subject) {
+  const { api, me, image, album_ids: albumIds } = subject;
+  const holders = albumIds ? holdersOf(subject, subject) : [];
+
+  /** @param {import("./albums.js").Holder} holder */
+  const link = (holder) => h("a", { class: "chip", href: `#/album/${holder.api.id}/photo/${image().hash}` }, icon("albums"), h("bdi", null, holder.album));
+  const aboutEdit = h("div", { class: "photo-edit-offer" });
   const element = h(
     "section",
-    { class: "photo-albums", hidden: !holders.length },
+    { class: "photo-albums", hidden: holders.length === 0 },
     holders.length > 0 && [h("h3", null, t("Albums")), h("div", { class: "row" }, holders.map(link))],
-    holders.length > 1 && h("small", { class: "muted" }, t("What you write or edit here goes into {album}.", { album })),
+    holders.length > 1 && h("small", { class: "muted" }, t("The caption, tags, names and place above are those of {album}, and are changed only there.", { album: me.album })),
+    aboutEdit,
   );
-  return { element, show() {} };
+
+  async function showOffer() {
+    const offer = await offerEdit(api, image());
+    fill(aboutEdit, offer && h("p", null, offer.text), offer?.action && button(offer.action));
+    element.hidden = holders.length === 0 && !offer;
+  }
+
+  // Inside an album the tile does not tell whether other albums have the photo, so each edited one is looked up.
+  return { element, show: ({ image: { stack } }) => (stack?.shows && !me.guest ? showOffer().catch(() => {}) : fill(aboutEdit)) };
+}
+
+/**
+ * One conversation for each album of the photo. Those with the most members come first, because that is where a reply is awaited.
+ * @param {Subject} subject
+ * @returns {Section & {field: HTMLElement}}
+ */
+export function conversations(subject) {
+  const holders = holdersOf(subject, subject);
+  if (holders.length === 1) return commentSection(subject);
+
+  const cardOf = (/** @type {import("./albums.js").Holder} */ { api }) => subject.me.cards?.find(({ id }) => id === api.id);
+  holders.sort((one, other) => (cardOf(other)?.members.length ?? 0) - (cardOf(one)?.members.length ?? 0));
+
+  const threads = holders.map((holder) => {
+    const { api, ...standing } = holder;
+    const card = cardOf(holder);
+    const audience = { album: holder.album, members: card ? membersText(card, subject.me.user) : "", hasOwnCaption: api.id !== subject.api.id };
+    return { api, section: commentSection({ ...subject, api, me: { ...subject.me, ...standing } }, audience) };
+  });
+
+  let loadCount = 0;
+  return {
+    element: h("div", { class: "viewer-conversations" }, threads.map(({ section }) => section.element)),
+    field: threads[0].section.field,
+    async show(details) {
+      const load = ++loadCount;
+      for (const { api, section } of threads) {
+        // An album may lack the file in sight, if that is a version.
+        const own = api.id === subject.api.id ? details : await api.get(`api/image/${details.image.hash}`).catch(() => null);
+        if (load !== loadCount) return;
+
+        if (own) section.show(own);
+        else section.element.hidden = true;
+      }
+    },
+  };
 }

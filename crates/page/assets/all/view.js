@@ -1,12 +1,13 @@
 // The views over all albums: All photos, Favourites and the map.
 
 import { allAlbums, home } from "../core/api.js";
-import { button } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { keepCurrent, onNews } from "../core/news.js";
 import { tellNews } from "../core/news_toasts.js";
 import { go } from "../core/router.js";
+import { listMenu } from "../timeline/list_actions.js";
 import { showTimeline } from "../timeline/timeline.js";
+import { takeWish } from "./adding.js";
 
 /** @import { Home, Me, ViewContext } from "../core/types.js" */
 
@@ -15,7 +16,7 @@ export async function show(root, { me: { account, user, word, largest, albums },
   if (!account) return go("#/welcome", { replace: true });
   const favourites = name === "favourites";
   /** @type {Me} */
-  const me = { album: favourites ? t("Favourites") : t("All photos"), user, word, largest, role: user ? "viewer" : "none", cards: albums };
+  const me = { album: favourites ? t("Favourites") : t("All photos"), user, word, largest, cards: albums };
   document.title = `${me.album} · calotype`;
   // In place, since the viewer has copies of `me`.
   const loadAlbums = async () => albums.splice(0, Infinity, ...(await home.get("api/home", {}, signal)).albums);
@@ -24,8 +25,16 @@ export async function show(root, { me: { account, user, word, largest, albums },
 
   const context = { api: allAlbums, me, parts, signal };
   if (name === "map") return (await import("../map/view.js")).show(root, context);
-  const { head, choice, settled, navigate } = await showTimeline(root, context, `#/${name}`, { favourites });
-  head.tools.append(button({ label: t("Choose photos"), icon: "select", iconOnly: true, kind: "plain", onClick: () => choice?.begin() }));
+
+  const wish = takeWish(context);
+  const timeline = await showTimeline(root, context, `#/${name}`, { favourites, moreActions: wish?.moreActions });
+  const { head, choice, settled, navigate } = timeline;
+  head.tools.append(listMenu(context, timeline));
+  if (wish) {
+    head.notes.append(wish.note);
+    choice?.begin();
+  }
+
   settled.then(async () => head.notes.append((await import("../succession/notes.js")).successionNotes({ isAbovePhotos: true, signal }))).catch(() => {});
   return { navigate };
 }

@@ -3,6 +3,7 @@
 import { confirmFeeders, sharesAlbum } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
+import { learnCommands } from "./terminal_talk.js";
 import { mayUncover } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
@@ -14,13 +15,14 @@ import { mayUncover } from "./uncovering.js";
  * `offline` (nobody answers), `ended` (this browser is not let in any more).
  */
 export class ApiError extends Error {
-  /** @param {{code: string, message: string, hint?: string, status?: number, reply?: any}} failure */
-  constructor({ code, message, hint = "", status = 0, reply = {} }) {
+  /** @param {{code: string, message: string, hint?: string, reason?: import("./known_failures.js").Reason, status?: number, reply?: any}} failure */
+  constructor({ code, message, hint = "", reason, status = 0, reply = {} }) {
     super(message);
     // Views tell a stopped request as they would with `fetch`.
     this.name = code === "stopped" ? "AbortError" : "ApiError";
     this.code = code;
     this.hint = hint;
+    this.reason = reason;
     this.status = status;
     /** The whole answer, which may say what was done before the failure. */
     this.reply = reply;
@@ -78,6 +80,7 @@ async function getJson(url, signal) {
   const reply = await readJson(await send(url, { signal }), signal);
   if (hasWord) secretWord = reply.word;
   if (hasWord) learnNames(reply.names);
+  if (hasWord && reply.commands) learnCommands(reply.commands);
   return reply;
 }
 

@@ -10,6 +10,7 @@ import { failedPhotoText, failureText, nodeText, undoneText } from "./wording.js
 
 /** @typedef {import("./api.js").Api} Api */
 /** @typedef {{api: Api, commands: string[], doneText?: string}} Undoable `doneText` is what the page said of the change. */
+/** @typedef {{label: string, onClick: () => unknown}} Action */
 
 const TOAST_MS = 5000;
 /** Long enough to read an error or to reach a button. */
@@ -18,26 +19,31 @@ const LONG_TOAST_MS = 12_000;
 /**
  * Shows a short message in place of the one before. It stays while the pointer or the focus is on it.
  * @param {string} text
- * @param {{action?: {label: string, onClick: () => unknown} | null, kind?: "error" | "news"}} [options] News never replace a
- *   message about the user's own doing.
+ * @param {{action?: Action | null, offer?: Action | null, kind?: "error" | "news"}} [options] `offer` is a second button. News never
+ *   replace a message about the user's own doing.
  */
-export function toast(text, { action, kind } = {}) {
-  const onClick = () => {
-    element.remove();
-    action?.onClick();
+export function toast(text, { action, offer, kind } = {}) {
+  /** @param {Action} chosen */
+  const buttonFor = (chosen) => {
+    const onClick = () => {
+      element.remove();
+      chosen.onClick();
+    };
+    return button({ label: chosen.label, kind: "plain", onClick });
   };
   const element = h(
     "div",
     { class: `toast ${kind ?? ""}` },
     kind === "error" && icon("warning"),
     h("p", null, text),
-    action && button({ label: action.label, kind: "plain", onClick }),
+    offer && buttonFor(offer),
+    action && buttonFor(action),
   );
   toastSlot.querySelector(kind === "news" ? ".news" : ".toast:not(.news)")?.remove();
   raiseTray();
   toastSlot.append(element);
   const hide = () => (element.matches(":hover, :focus-within") ? setTimeout(hide, TOAST_MS) : element.remove());
-  setTimeout(hide, action || kind === "error" ? LONG_TOAST_MS : TOAST_MS);
+  setTimeout(hide, action || offer || kind === "error" ? LONG_TOAST_MS : TOAST_MS);
 }
 
 /**
@@ -45,8 +51,8 @@ export function toast(text, { action, kind } = {}) {
  * @param {unknown} error
  */
 export function errorText(error) {
-  const { code, message = String(error), hint } = /** @type {import("./wording.js").Failure} */ (error ?? {});
-  return failureText({ code, message, hint });
+  const { code, message = String(error), hint, reason } = /** @type {import("./wording.js").Failure} */ (error ?? {});
+  return failureText({ code, message, hint, reason });
 }
 
 /**
@@ -147,9 +153,10 @@ function withFailures(text, { failed }) {
  * @param {Api} api
  * @param {T | Promise<T>} promiseOfAnswer
  * @param {string | ((answer: T) => string)} [doneText] By default the node's own words, if the page is in English.
+ * @param {{text: string, action: Action | null} | null} [offer] What the user may want to do next. Undo does not repeat its text.
  * @returns {Promise<T | null>} The answer, or null after a failure.
  */
-export async function change(api, promiseOfAnswer, doneText) {
+export async function change(api, promiseOfAnswer, doneText, offer) {
   try {
     const answer = await promiseOfAnswer;
     const done = typeof doneText === "function" ? doneText(answer) : (doneText ?? (isEnglish ? nodeText(answer.did ?? "") : ""));
@@ -157,7 +164,8 @@ export async function change(api, promiseOfAnswer, doneText) {
     if (entry) undoable.push(entry);
     const text = withFailures(answer.failed?.length && answer.done === 0 ? "" : done || (entry ? t("Done") : ""), answer);
     const kind = answer.failed?.length ? "error" : undefined;
-    if (text) toast(withAudience(text, answer), { kind, action: entry && { label: t("Undo"), onClick: () => undo(entry) } });
+    const action = entry && { label: t("Undo"), onClick: () => undo(entry) };
+    if (text) toast([withAudience(text, answer), offer?.text].filter(Boolean).join(" · "), { kind, action, offer: offer?.action });
     return answer;
   } catch (error) {
     showError(error);

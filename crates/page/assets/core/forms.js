@@ -10,6 +10,7 @@ import { t } from "./language.js";
  * @typedef {object} FormOptions
  * @property {import("./dom.js").Child} fields
  * @property {string} yes The label of its button.
+ * @property {{label: string, needsFields: boolean}} [other] A second way to send the form. Its values then have the key `other`.
  * @property {(values: Record<string, string>, options: import("./api.js").PostOptions) => Promise<unknown>} submit
  */
 
@@ -26,17 +27,16 @@ export const field = (label, name, props) =>
  * @param {FormOptions & {back: {label: string, onClick: () => unknown}, signal: AbortSignal, error?: unknown}} options
  *   `signal` stops the request. `error` is shown at first.
  */
-export function form({ fields, yes, submit, back, signal, error }) {
+export function form({ fields, yes, other, submit, back, signal, error }) {
   const problem = h("p", { class: "problem", role: "alert" }, Boolean(error) && errorText(error));
   const doing = h("p", { class: "muted", role: "status" });
   const waiting = h("div", { class: "column", hidden: true }, h("progress", { "aria-label": yes }), doing);
-  const send = async (/** @type {SubmitEvent} */ event) => {
+  /** @type {(event: Event, values?: Record<string, string>) => Promise<void>} */
+  const send = async (event, values = {}) => {
     event.preventDefault();
     if (!waiting.hidden) return;
     waiting.hidden = false;
     fill(problem);
-    /** @type {Record<string, string>} */
-    const values = {};
     new FormData(element).forEach((value, name) => (values[name] = String(value)));
     for (const input of element.querySelectorAll("input")) {
       if ("trimmed" in input.dataset) values[input.name] = input.value.trim();
@@ -58,7 +58,10 @@ export function form({ fields, yes, submit, back, signal, error }) {
     if (back.label === t("Cancel")) forgetDrafts(element);
     back.onClick();
   };
-  const buttons = h("div", { class: "sheet-buttons" }, button({ ...back, onClick: leave }), button({ label: yes, kind: "primary", submits: true }));
+  const sendOther = (/** @type {Event} */ event) => (!other?.needsFields || element.reportValidity()) && send(event, { other: "yes" });
+  const otherButton = other && button({ label: other.label, onClick: sendOther });
+  const buttons = h("div", { class: "sheet-buttons" }, button({ ...back, onClick: leave }), otherButton, button({ label: yes, kind: "primary", submits: true }));
+  /** @type {HTMLFormElement} */
   const element = h("form", { class: "column", on: { submit: send } }, fields, problem, waiting, buttons);
   keepDrafts(element, "form");
   return element;
@@ -70,12 +73,13 @@ export function form({ fields, yes, submit, back, signal, error }) {
  * @param {Omit<FormOptions, "submit"> & {title: string, subject?: string, submit: (...given: Parameters<FormOptions["submit"]>) => Promise<T>}} options
  * @returns {Promise<T | null>}
  */
-export async function formDialog({ title, subject, fields, yes, submit }) {
+export async function formDialog({ title, subject, fields, yes, other, submit }) {
   let result = null;
   const stop = new AbortController();
   const body = form({
     fields,
     yes,
+    other,
     signal: stop.signal,
     back: { label: t("Cancel"), onClick: () => element.close() },
     submit: async (values, options) => {
@@ -88,6 +92,15 @@ export async function formDialog({ title, subject, fields, yes, submit }) {
   await closed(element);
   stop.abort();
   return result;
+}
+
+/**
+ * A checkbox with its label.
+ * @param {import("./dom.js").Child} label
+ */
+export function tickBox(label) {
+  const input = h("input", { type: "checkbox" });
+  return { input, element: h("label", { class: "choice" }, input, h("span", null, label)) };
 }
 
 /**

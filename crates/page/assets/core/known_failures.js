@@ -1,62 +1,56 @@
-// The page's own words for the failures that users commonly meet.
-//
-// A failure has only a coarse code, so it is recognised by the node's message. peer/tests/tidy/wording.rs checks that the node
-// still writes the words of each pattern. For that, a pattern begins its line, and has only plain words and `(.+)`.
+// The page's own words for the failures that users commonly meet. The node gives each of these a stable reason with its values
+// (`crates/messages/src/reason.rs`), and peer/tests/tidy/wording.rs checks that every reason has a text here.
 
 import { t } from "./language.js";
+import { nameOf } from "./names.js";
 
-/** The text within the quotes of Rust's `{:?}`. @param {string} text */
-const unescaped = (text) => text.replace(/\\(["\\])/g, "$1");
+/** @typedef {{kind: string} & Record<string, string>} Reason */
 
-/** @type {[RegExp, (...values: string[]) => string][]} */
-const KNOWN_FAILURES = [
+/** @type {Record<string, (values: Reason) => string>} */
+const TEXTS = {
   // Albums and photos.
-  [/^you have an album "(.+)" already$/, (name) => t("You already have an album “{name}”. Choose another name.", { name: unescaped(name) })],
-  [/^(.+) has an image "(.+)" already$/, (_, name) => t("The album already has a photo “{name}”. Choose another name.", { name: unescaped(name) })],
-  [/^(.+) has deleted (.+), so it cannot be changed$/, (who, album) => t("{who} has deleted “{album}”, so it cannot be changed. Your copy stays.", { who, album })],
-  [/^you have deleted (.+), so it cannot be changed$/, (album) => t("You have deleted “{album}”. To change it, restore it from the Trash.", { album })],
-  [/^(.+) is not in the album any more$/, () => t("This photo was removed meanwhile. Activity shows by whom.")],
-  [/^these images are in (.+) already$/, (album) => t("These photos are already in “{album}”.", { album })],
-  [/^not a photo or video$/, () => t("That is not a photo or video that calotype can use.")],
-  [/^the file is empty$/, () => t("The file is empty.")],
-  [/^no place "(.+)" is known$/, (name) => t("The place “{name}” is not known. Name a larger town near it, or copy its latitude and longitude from a map.", { name: unescaped(name) })],
-  [/^the (.+) is too long: (.+) bytes, at most (.+) are allowed$/, () => t("This text is too long. Make it shorter.")],
-  [/^somebody else is called (.+)$/, (name) => t("Somebody else is called “{name}”. Choose another name, or merge the two people.", { name })],
-  [/^(.+) is undone already$/, () => t("This change is already undone.")],
+  album_exists: ({ name }) => t("You already have an album “{name}”. Choose another name.", { name }),
+  image_exists: ({ name }) => t("The album already has a photo “{name}”. Choose another name.", { name }),
+  album_deleted: ({ album, by }) => t("{who} has deleted “{album}”, so it cannot be changed. Your copy stays.", { album, who: nameOf(by) }),
+  album_deleted_by_you: ({ album }) => t("You have deleted “{album}”. To change it, restore it from the Trash.", { album }),
+  image_removed: () => t("This photo was removed meanwhile. Activity shows by whom."),
+  same_album: ({ album }) => t("These photos are already in “{album}”.", { album }),
+  empty_file: () => t("The file is empty."),
+  unknown_place: ({ name }) => t("The place “{name}” is not known. Name a larger town near it, or copy its latitude and longitude from a map.", { name }),
+  unreadable_date: () => t("This date or shift cannot be read. Write a shift with its unit, such as -7h, 30m or 2mo."),
+  text_too_long: () => t("This text is too long. Make it shorter."),
+  person_exists: ({ name }) => t("Somebody else is called “{name}”. Choose another name, or merge the two people.", { name }),
+  already_undone: () => t("This change is already undone."),
 
   // Members.
-  [/^this needs the role (.+), and yours is (.+)$/, () => t("Your role in this album does not allow this. Ask its owner, whom you find under Members.")],
-  [/^you are not a member of this album$/, () => t("You are not a member of this album. Ask its owner for a code.")],
-  [/^you were removed from (.+) by (.+)$/, (album, who) => t("{who} has removed you from “{album}”. The photos that you have stay here.", { who, album })],
-  [/^no member of (.+) is online$/, (album) => t("No member of “{album}” is online. Try again when one of them has calotype running.", { album })],
+  image_of_other_member: () => t("Another member added this photo. Ask them, or somebody who can remove and invite. Members shows who that is."),
+  role_too_low: () => t("Your role in this album does not allow this. Ask its owner, whom you find under Members."),
+  not_a_member: () => t("You are not a member of this album. Ask its owner for a code."),
+  removed_from_album: ({ album, by }) => t("{who} has removed you from “{album}”. The photos that you have stay here.", { album, who: nameOf(by) }),
+  no_member_online: ({ album }) => t("No member of “{album}” is online. Try again when one of them has calotype running.", { album }),
 
   // Codes.
-  [/^a code is a number and three words, like 7-carpet-monkey-lamp$/, () => t("A code is a number and three words, like 7-carpet-monkey-lamp. Type all of it.")],
-  [/^the words of code (.+) are wrong, or somebody in between changed a message$/, () => t("The words of the code are wrong, or somebody has interfered. A code for one person is now used up, so ask for a new one.")],
-  [/^no code with the number (.+) is open (.+)$/, (number) => t("No code with the number {number} was found. Check the number, and that calotype runs on the computer that made it. A code ends after one use, one wrong try or a day.", { number })],
-  [/^nobody who can let you in is online$/, () => t("Nobody who can let you in is online. Ask them to start calotype, then try the same code again.")],
-  [/^the link is incomplete or changed$/, () => t("The link is incomplete or changed. Copy all of it again.")],
-  [/^the link's vault is a folder$/, () => t("The vault of this link is a folder. Enter below the link where it is on this computer.")],
-  [/^the link leads to an http address, or into a private network$/, () => t("The link leads to an unencrypted address, or into a private network. If you expect that, enter the vault’s address below the link.")],
-  [/^a code with a server's address cannot be used here$/, () => t("A code with a server’s address cannot be used here. Try the part before the @.")],
+  malformed_code: () => t("A code is a number and three words, like 7-carpet-monkey-lamp. Type all of it."),
+  wrong_code_words: () => t("The words of the code are wrong, or somebody has interfered. A code for one person is now used up, so ask for a new one."),
+  unknown_code: ({ number }) => t("No code with the number {number} was found. Check the number, and that calotype runs on the computer that made it. A code ends after one use, one wrong try or a day.", { number }),
+  no_inviter_online: () => t("Nobody who can let you in is online. Ask them to start calotype, then try the same code again."),
+  damaged_link: () => t("The link is incomplete or changed. Copy all of it again."),
+  link_to_folder: () => t("The vault of this link is a folder. Enter below the link where it is on this computer."),
+  link_to_private_address: () => t("The link leads to an unencrypted address, or into a private network. If you expect that, enter the vault’s address below the link."),
+  code_with_server: () => t("A code with a server’s address cannot be used here. Try the part before the @."),
 
   // The account and the disks.
-  [/^there is an account (.+) already$/, (name) => t("The name “{name}” is taken. Choose another one.", { name })],
-  [/^wrong password$/, () => t("Wrong password. If you changed it on another computer, try the earlier one. Your recovery words can set a new one.")],
-  [/^a folder needs its full path here$/, () => t("A folder needs its full path here. Copy it from the file manager.")],
-  [/^there is no folder (.+)$/, (folder) => t("There is no folder {folder}. Plug the drive in, or choose another folder.", { folder })],
-  [/^no web space is set up$/, () => t("No web space is set up. Share has a guide for that.")],
-  [/^away from home a phone only sees, adds and comments$/, () => t("Away from home, a phone can only see, add and comment. Do this at home.")],
-];
+  account_exists: ({ name }) => t("The name “{name}” is taken. Choose another one.", { name }),
+  wrong_password: () => t("Wrong password. If you changed it on another computer, try the earlier one. Your recovery words can set a new one."),
+  relative_folder: () => t("A folder needs its full path here. Copy it from the file manager."),
+  missing_folder: ({ folder }) => t("There is no folder {folder}. Plug the drive in, or choose another folder.", { folder }),
+  no_web_space: () => t("No web space is set up. Share has a guide for that."),
+  only_at_home: () => t("Away from home, a phone can only see, add and comment. Do this at home."),
+};
 
 /**
- * The cause and the way out in the page's language, if the message is a known one.
- * @param {string} message
+ * The cause and the way out in the page's language, if the reason is a known one.
+ * @param {Reason} reason
  * @returns {string | undefined}
  */
-export function knownFailure(message) {
-  for (const [pattern, word] of KNOWN_FAILURES) {
-    const found = pattern.exec(message);
-    if (found) return word(...found.slice(1));
-  }
-}
+export const knownFailure = (reason) => (Object.hasOwn(TEXTS, reason.kind) ? TEXTS[reason.kind](reason) : undefined);

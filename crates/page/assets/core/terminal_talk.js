@@ -2,28 +2,21 @@
 
 import { t } from "./language.js";
 
-/** The program's commands. wording.spec.js compares this list and the next with the program's own. */
-export const COMMANDS = [
-  "add-image", "add-user", "add-vault", "answers", "apply", "approve-device", "backup", "block", "browse", "browsers", "caption",
-  "central", "change-password", "chat", "comment", "comments", "compare", "completions", "config", "confirm-words", "connect",
-  "connections", "continue-album", "copy-image", "create-album", "delete-album", "delete-set-aside", "demo", "describe-album",
-  "devices", "doctor", "duplicates", "empty-trash", "enter-album", "escrow", "export", "faces", "filter", "filters", "forbid-faces",
-  "forget-person", "free-space", "fsck", "gallery", "get-images", "get-metadata", "get-or-set", "guest-link", "guest-links",
-  "guest-proxy", "held", "help", "hide-person", "holders", "household", "index", "info", "invite", "invites", "join", "keep-best",
-  "leave-album", "link", "list", "log", "login", "logout", "man", "members", "merge-people", "move-image", "name-faces", "name-person",
-  "net", "notices", "offline", "online", "open", "peers", "people", "pin", "places", "preview", "publish", "published", "purge",
-  "purges", "quit-album", "rate-image", "recover", "recovery-words", "register", "rehearse", "remove-image", "remove-user", "remove-vault",
-  "rename-album", "rename-image", "rename-person", "restore", "restore-backup", "revoke-device", "save", "say", "search", "service",
-  "set-cover", "set-date", "set-name", "set-place", "set-role", "set-top", "show", "similar", "split-person", "stage", "status",
-  "storage", "sync", "tag", "tags", "timeline", "trash", "turn", "tv", "unblock", "undo", "unname-person", "unpin", "untag", "up",
-  "vaults", "verify", "verify-user", "watch", "watch-folder", "web-space", "why",
-];
+/** The program's commands, as `api/home` names them. A guest's page is not told, and takes all that looks like one for one. @type {string[] | null} */
+let commands = null;
 
+/** @param {string[]} names */
+export function learnCommands(names) {
+  commands = names;
+}
+
+/** The words with which the steps in an edit's name begin. wording.spec.js compares them with the program's filters and looks. */
 export const FILTERS = [
-  "auto", "autolevels", "backdrop", "background", "balance", "blur", "box", "brightness", "cartoon", "clahe", "contrast", "crop",
-  "edges", "enhance", "equalize", "exposure", "flip", "gamma", "grayscale", "hide", "highlights", "invert", "kuwahara", "levels",
-  "median", "oil", "pencil", "pixelate", "posterize", "resize", "rotate", "saturation", "sepia", "shadows", "sharpen", "straighten",
-  "style", "threshold", "transfer", "unfade", "unskew", "vignette", "warmth",
+  "auto", "autolevels", "backdrop", "background", "balance", "blur", "box", "brightness", "cartoon", "clahe", "classic", "contrast",
+  "crop", "curve", "edges", "enhance", "equalize", "exposure", "flip", "gamma", "golden", "grayscale", "hide", "highlights", "invert",
+  "kuwahara", "levels", "lightness", "look", "median", "oil", "pencil", "pixelate", "posterize", "resize", "rotate", "saturation",
+  "sepia", "shadows", "sharpen", "soft", "straighten", "style", "threshold", "transfer", "unfade", "unskew", "vignette", "vivid",
+  "warmth",
 ];
 
 /** The node puts what a user has typed in quotes. An apostrophe, as in "Bob's", opens nothing. */
@@ -43,7 +36,7 @@ const masked = (text) => text.replace(QUOTED, (_, before, quoted) => before + "_
 function findTerminalTalk(text) {
   for (const found of masked(text).matchAll(CANDIDATE)) {
     const name = found[1] ?? found[2]?.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-    if (!name || name.startsWith("--") || COMMANDS.includes(name)) return found.index;
+    if (!name || name.startsWith("--") || (commands?.includes(name) ?? true)) return found.index;
   }
   return -1;
 }

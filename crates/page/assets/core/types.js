@@ -13,7 +13,8 @@
  *   "tags": Rust.TagList,
  *   "comments": Rust.CommentList,
  *   "find": Rust.HitList,
- *   "tiles": Rust.TilePage,
+ *   "tiles": Rust.TilePage & {favourites?: string[]},
+ *   "only-here": Rust.TilePage,
  *   "index": Rust.IndexQuestion | Rust.IndexReport,
  *   "index-faces": Rust.IndexedFaces,
  *   "faces": Rust.FaceList,
@@ -80,7 +81,7 @@
  *   "delete-set-aside": Rust.DeletedSetAside,
  *   "log": Rust.AddedKeys & Omit<Rust.History, "entries"> & {entries: (Rust.History["entries"][number] & {text: string, pictures: ImageId[]})[]},
  * }
- * & Record<"add" | "rate" | "remove" | "restore" | "undo", Rust.ChangeReport>
+ * & Record<"add" | "rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
  * & Record<`${"name" | "unname" | "rename" | "split" | "hide" | "forget"}-person` | "merge-people" | "forbid-faces", Rust.NotedImages>
  * & Record<"people" | "people-in", Rust.PeopleList>
@@ -109,6 +110,7 @@
  * @property {Record<string, string>} filters The English label of each filter.
  * @property {Record<string, string>} choices The same for the words that `style` and `background` take.
  * @property {{label: string, recipe: string}[]} looks
+ * @property {Record<string, {kind: string, rank: number | null}>} roles By filter: what it is in an edit (`order.js`).
  * @property {Record<string, number>} lengths By filter: which of its parameters counts pixels.
  * @property {number} example_side The long side of a photo for which the catalog's examples look good.
  * @property {number} style_side The long side to which a photo is reduced for a style.
@@ -122,7 +124,7 @@
  *   "api/me": Rust.StandingAnswer,
  *   "api/images": Rust.Images,
  *   "api/months": Rust.MonthCounts,
- *   "api/tiles": Rust.TilePage,
+ *   "api/tiles": Rust.TilePage & {favourites?: string[]},
  *   "api/members": Rust.MemberList,
  *   "api/stage": Rust.StageAnswer,
  *   "api/filters": Rust.FilterList,
@@ -158,13 +160,13 @@
  * }} Routes
  */
 
-/** @typedef {Omit<Rust.Tile, "author"> & Partial<Rust.Tile>} Tile One picture of the timeline. A stack is one tile. */
+/** @typedef {Omit<Rust.Tile, "author"> & Partial<Rust.Tile> & {is_favourite?: boolean}} Tile One picture of the timeline. A stack is one tile. */
 
 /**
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.
- * Among all photos, `cards` has all albums, and `holders` the ids of those that have the photo in sight.
+ * Among all photos there is no role either, and `cards` has all albums.
  * @typedef {Pick<Rust.StandingAnswer, "album" | "word" | "largest"> & Partial<Rust.StandingAnswer>
- *   & {cards?: Album[], holders?: string[], guest?: boolean, published?: boolean, may_add?: boolean, may_send?: boolean, may_comment?: boolean, may_download?: boolean}} Me
+ *   & {cards?: Album[], guest?: boolean, published?: boolean, may_add?: boolean, may_send?: boolean, may_comment?: boolean, may_download?: boolean}} Me
  */
 
 /** @typedef {Rust.HomeAnswer} Home */

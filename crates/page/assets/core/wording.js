@@ -4,7 +4,8 @@ import { isEnglish, t } from "./language.js";
 import { plainAdvice, plainMessage, withoutRecipes } from "./terminal_talk.js";
 import { sentence } from "./text.js";
 
-/** @typedef {{code?: string, message?: string, hint?: string}} Failure */
+/** @typedef {{code?: string, message?: string, hint?: string, reason?: Reason}} Failure */
+/** @typedef {import("./known_failures.js").Reason} Reason */
 
 /** What each code of a failure means. @type {Record<string, string>} */
 const CODE_MEANINGS = {
@@ -26,7 +27,7 @@ const CODE_MEANINGS = {
   ended: t("This browser is no longer connected."),
 };
 
-/** @type {(message: string) => string | undefined} */
+/** @type {(reason: Reason) => string | undefined} */
 let knownFailure = () => undefined;
 
 /**
@@ -38,10 +39,10 @@ export function recogniseFailuresBy(lookUp) {
 }
 
 /**
- * A warning or a report of the node, as a sentence. Unless it is a known one, it stays English.
+ * A warning or a report of the node, as a sentence. It stays English.
  * @param {string} message
  */
-export const nodeText = (message) => knownFailure(message) ?? sentence(plainMessage(message));
+export const nodeText = (message) => sentence(plainMessage(message));
 
 /**
  * A hint of the node, as a sentence. It is empty if all of its advice is for a terminal.
@@ -54,8 +55,8 @@ export const adviceText = (hint) => sentence(plainAdvice(hint));
  * comes first.
  * @param {Failure} failure
  */
-export function failureText({ code = "", message = "", hint }) {
-  const known = knownFailure(message);
+export function failureText({ code = "", message = "", hint, reason }) {
+  const known = reason && knownFailure(reason);
   if (known) return known;
 
   const details = [nodeText(message), adviceText(hint ?? "")].filter(Boolean).join(" ");
@@ -66,8 +67,8 @@ export function failureText({ code = "", message = "", hint }) {
  * Why one of several photos was not changed.
  * @param {Failure & {name: string}} failure The name is empty if the failure is about no photo.
  */
-export function failedPhotoText({ name, code, message }) {
-  const why = failureText({ code, message });
+export function failedPhotoText({ name, code, message, reason }) {
+  const why = failureText({ code, message, reason });
   return name ? `${withoutRecipes(name)}: ${why}` : why;
 }
 

@@ -15,7 +15,7 @@ export const SLIDERS = new Map([
   ["exposure", range(-30, 30, 10)],
   ["highlights", PERCENT],
   ["shadows", PERCENT],
-  ["contrast", PERCENT],
+  ["curve", PERCENT],
   ["warmth", PERCENT],
   ["saturation", PERCENT],
   ["sharpen", range(0, 30, 10)],

@@ -26,6 +26,7 @@ const LABELS = new Map(
     EV: t("Amount"),
     G: t("Amount"),
     AMOUNT: t("Amount"),
+    PERCENT: t("Amount"),
     BLACK: t("Black"),
     WHITE: t("White"),
     LEVELS: t("Levels"),
@@ -44,6 +45,9 @@ const LABELS = new Map(
 const RANGE = /([A-Z]+) \((-?[\d.]+)(?:-| to )([\d.]+)/g;
 /** The values of the last parameters, if a step has none for them. */
 const DEFAULTS = /([\d.,]*\d)(?: \w+)? if left out|else ([\d.]+)/;
+
+/** @type {(step: string) => string[]} */
+const valuesOf = (step) => withoutBehind(step).split(":")[1]?.split(",") ?? [];
 
 export class Catalog {
   /** @param {Filter[]} filters */
@@ -71,7 +75,7 @@ export class Catalog {
     const filter = this.filterFor(step);
     if (!filter) return [];
     const ranges = [...filter.parameters.matchAll(RANGE)];
-    const given = withoutBehind(step).split(":")[1]?.split(",") ?? [];
+    const given = valuesOf(step).filter((value) => !filter.choices?.includes(value));
     const defaults = DEFAULTS.exec(filter.parameters)?.slice(1).join("").split(",") ?? [];
     const parameters = ranges.map(([, name, minText, maxText], index) => {
       const [min, max] = [Number(minText), Number(maxText)];
@@ -119,7 +123,8 @@ export function withValues(step, values) {
   const filter = filterOf(withoutBehind(step));
   // White must stay above black.
   if (filter === "levels") values = [values[0], Math.max(values[1], values[0] + 1), ...values.slice(2)];
-  return `${step.startsWith(BEHIND) ? BEHIND : ""}${filter}:${values.join(",")}`;
+  const name = filter === "look" ? valuesOf(step).slice(0, 1) : [];
+  return `${step.startsWith(BEHIND) ? BEHIND : ""}${filter}:${[...name, ...values].join(",")}`;
 }
 
 /**

@@ -57,7 +57,7 @@ export function chooseRecipes({ api, image, title, yes, countMax }) {
     draft.follow(() => {
       const isFull = chosen.size + 1 >= countMax;
       another.setAttribute("aria-disabled", String(!draft.recipe || isFull));
-      fill(note, isFull && t("The vote has room for no further one."));
+      fill(note, isFull && t("The vote cannot take a further one."));
     });
     return h("div", { class: "editor-chosen" }, list, another, note);
   };

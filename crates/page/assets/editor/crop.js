@@ -87,6 +87,7 @@ export function cropTool(session) {
     h("div", { class: "crop-ratios", role: "group", "aria-label": t("Proportions") }, ratioButtons),
     tiltSlider.element,
     h("p", { class: "muted" }, size, hint),
+    h("p", { class: "muted" }, t("Members of the album can still see the original.")),
   );
 
   draft.follow(() => {

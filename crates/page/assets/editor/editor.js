@@ -1,9 +1,9 @@
 // Edits one photo, and saves the result as the version that the album shows of it.
 
-import { namesOfOthers } from "../all/albums.js";
+import { turnEverywhere } from "../all/corrections.js";
+import { offerEdit } from "../all/edits.js";
 import { change, progress, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
-import { listed } from "../core/text.js";
 import { resume } from "./resume.js";
 import { openWorkbench } from "./workbench.js";
 
@@ -15,7 +15,7 @@ const QUARTER_TURN = /^rotate:(90|180|270)$/;
 
 /**
  * Opens the editor.
- * @param {{api: Api, me?: import("../core/types.js").Me, image: ImageId & {shows?: ImageId | null}}} options
+ * @param {{api: Api, me: import("../core/types.js").Me, image: ImageId & {shows?: ImageId | null}}} options
  * @returns {Promise<boolean>} Whether the album shows another picture now.
  */
 export async function openEditor({ api, me, image }) {
@@ -25,41 +25,40 @@ export async function openEditor({ api, me, image }) {
     yes: t("Save"),
     mayCrop: true,
     start,
-    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save(api, draft, signal) : turn(api, draft)),
+    finish: (draft, signal) => (start || !QUARTER_TURN.test(draft.recipe) ? save({ api, me }, draft, signal) : turn({ api, me }, draft)),
     saveAsNew: (draft, signal) => saveAsNew(api, draft, signal),
   });
   if (!saved) return false;
 
-  // Among all photos an edit is saved in one album, and the links of the others go on showing the photo as it was.
-  const others = me ? namesOfOthers({ api, me }, me.holders ?? []) : [];
-  const onlyHere = me && others.length > 0 && t("Saved only in {album}. The photo is unchanged in {others}.", { album: me.album, others: listed(others) });
-  await change(api, saved.answer, onlyHere || saved.text);
+  // The edit is saved whatever becomes of this question.
+  const offer = saved.isOtherPicture ? await offerEdit(api, image).catch(() => null) : null;
+  await change(api, saved.answer, saved.text, offer);
   return saved.isOtherPicture;
 }
 
 /**
  * The album can show a photo turned, which costs no second file.
- * @param {Api} api
+ * @param {import("../all/albums.js").Shown} album
  * @param {import("./draft.js").Draft} draft
  * @returns {Promise<Saved | null>}
  */
-async function turn(api, { photo, recipe }) {
-  const answer = await api.run("turn", { quarters: Number(QUARTER_TURN.exec(recipe)?.[1]) / 90 }, [photo]);
-  return { answer, text: t("Turned {name}", { name: photo.name }), isOtherPicture: false };
+async function turn(album, { photo: { hash, name }, recipe }) {
+  const answer = await turnEverywhere({ ...album, images: [{ hash, name }] }, Number(QUARTER_TURN.exec(recipe)?.[1]) / 90);
+  return { answer, text: [t("Turned {name}", { name }), ...answer.remarks].join(" · "), isOtherPicture: false };
 }
 
 /**
- * @param {Api} api
+ * @param {import("../all/albums.js").Shown} album
  * @param {import("./draft.js").Draft} draft
  * @param {AbortSignal} closed
  * @returns {Promise<Saved | null>}
  */
-async function save(api, { photo, recipe }, closed) {
+async function save({ api, me }, { photo, recipe }, closed) {
   if (!recipe) {
     return { answer: await api.run("set-top", {}, [photo]), text: t("The album now shows {name}", { name: photo.name }), isOtherPicture: true };
   }
   const answer = await runFilter(api, photo, { recipe, show: true }, closed);
-  if (answer.images?.length) return { answer, text: t("Saved for everybody. The original is kept."), isOtherPicture: true };
+  if (answer.images?.length) return { answer, text: t("Saved in {album}. The original is kept.", { album: me.album }), isOtherPicture: true };
   await change(api, answer);
   return null;
 }

@@ -8,10 +8,9 @@ import { choosePhoto } from "./choose_photo.js";
 import { STEPS_MAX } from "./draft.js";
 import { mirrored, turned } from "./geometry.js";
 import { BEHIND, filterOf, stepName } from "./names.js";
-import { hasFixedPlace, withStep } from "./order.js";
+import { kindOf, withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
-import { fitsAnyPhoto } from "./placing.js";
-import { builtInLooks, recentLooks, withoutBuiltInLook } from "./presets.js";
+import { recentLooks } from "./presets.js";
 import { isStyle } from "./style_size.js";
 
 /** @import { Session } from "./workbench.js" */
@@ -24,31 +23,27 @@ import { isStyle } from "./style_size.js";
 
 export const GROUPS = [t("Filters"), t("Styles"), t("Background"), t("More")];
 const [FILTERS, STYLES, BACKGROUND, MORE] = GROUPS;
-/** What the editor opens on. The looks of several steps stand between these two lists. */
-const FIXES = ["enhance", "balance", "unfade"];
-const FIRST_LOOKS = ["grayscale", "sepia"];
-/** Filters that add up, as do those with a fixed place. Of each other kind, a new choice replaces the one before. */
-const ADJUSTMENTS = ["auto", "brightness", "autolevels", "gamma", "levels", "clahe", "equalize", "median", "blur", "box"];
-/** These have a tool or a slider instead of a picture. */
-const WITHOUT_PICTURE = ["crop", "straighten", "unskew", "hide", ...SLIDERS.keys()];
+/** What the editor opens on. */
+const FIRST_FILTERS = ["enhance", "balance", "unfade", "look", "grayscale"];
+/** These clip light or dark shades, and other filters do their jobs without that. */
+const CLIPPING = ["sepia", "contrast", "brightness"];
+/** The others have a tool or a slider instead of a picture. */
+const WITHOUT_PICTURE = [...CLIPPING, "crop", "straighten", "unskew", "hide", ...SLIDERS.keys()];
 const TAKE_A_PHOTO = ["transfer", "style", "background"];
 const GOOD_BEHIND = ["grayscale", "pencil", "style:starry"];
 
 /** @param {string} step */
 function groupOf(step) {
   const filter = filterOf(step);
-  if (FIXES.includes(filter) || FIRST_LOOKS.includes(filter)) return FILTERS;
+  if (FIRST_FILTERS.includes(filter)) return FILTERS;
   return { style: STYLES, backdrop: BACKGROUND, background: BACKGROUND }[filter] ?? MORE;
 }
 
 /**
- * Steps of the same kind replace each other.
+ * The pictures of one group that treat the background are tried one after the other, so they replace each other too.
  * @param {string} step
  */
-function kindOf(step) {
-  if (hasFixedPlace(step) || !fitsAnyPhoto(step) || ADJUSTMENTS.includes(filterOf(step))) return filterOf(step);
-  return groupOf(step) === BACKGROUND ? "behind" : "look";
-}
+const slotOf = (step) => (groupOf(step) === BACKGROUND ? "behind" : kindOf(step));
 
 /**
  * @param {import("./catalog.js").Filter} filter
@@ -72,10 +67,7 @@ export function lookList(session, group) {
   const buttons = filters.flatMap(looksOf).map((look) => lookButton(session, look));
   const list = h("div", { class: "editor-looks" }, buttons);
 
-  if (group === FILTERS) {
-    buttons[FIXES.length].before(...builtInLooks(session, (step) => kindOf(step) === "look"));
-    recentLooks(session).then((recent) => list.append(...recent));
-  }
+  if (group === FILTERS) recentLooks(session).then((recent) => list.append(...recent));
   return list;
 }
 
@@ -96,18 +88,16 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
   /** @param {string} chosen */
   const put = (chosen) => {
     const { steps, selected } = draft;
-    const sameKind = steps.flatMap((other, index) => (kindOf(other) === kindOf(chosen) ? index : []));
-    const index = sameKind.includes(selected) ? selected : sameKind.at(-1);
-    const kept = selected >= 0 && kindOf(chosen) === "look" ? withoutBuiltInLook(steps) : steps;
-    if (selected >= 0 && index !== undefined && kept.length === steps.length) return draft.replace(index, chosen);
+    const sameSlot = steps.flatMap((other, index) => (slotOf(other) === slotOf(chosen) ? index : []));
+    const index = sameSlot.includes(selected) ? selected : sameSlot.at(-1);
+    if (selected >= 0 && index !== undefined) return draft.replace(index, chosen);
 
-    const longer = selected >= 0 && hasFixedPlace(chosen) ? withStep(kept, chosen) : [...kept, chosen];
+    const longer = selected >= 0 ? withStep(steps, chosen) : [...steps, chosen];
     if (longer.length - draft.boxes.length > STEPS_MAX) toast(t("No further step can be added"));
     else draft.set(longer, longer.lastIndexOf(chosen));
   };
   const choose = async () => {
     const present = draft.steps.findIndex((other) => stepName(other) === name);
-    const isChosen = withoutBuiltInLook(draft.steps).includes(draft.steps[present]);
     if (takesPhoto) {
       const other = await choosePhoto(api, name);
       if (!other) return;
@@ -115,7 +105,7 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
       showSample(`${step}:${other}`);
     } else if (filter.name === "flip") draft.setGeometry(mirrored(draft.geometry));
     else if (filter.name === "rotate") draft.setGeometry(turned(draft.geometry, 1));
-    else if (isChosen && draft.selected >= 0) draft.select(present);
+    else if (present >= 0 && draft.selected >= 0) draft.select(present);
     else if (filter.name === "resize") put(`resize:${Math.ceil(draft.side / 2)}`);
     // Another look takes the place of a style, and the photo then has its full size again.
     else put(catalog.grow(step, kindOf(step) === "look" && draft.selected >= 0 && draft.steps.some(isStyle) ? draft.side : draft.lastSide));
@@ -129,6 +119,6 @@ function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
     h("span", { class: "editor-sample" }, picture, takesPhoto && icon("plus")),
     takesPhoto ? `${name}…` : name,
   );
-  draft.follow(() => element.setAttribute("aria-pressed", String(withoutBuiltInLook(draft.steps).some((other) => stepName(other) === name))));
+  draft.follow(() => element.setAttribute("aria-pressed", String(draft.steps.some((other) => stepName(other) === name))));
   return element;
 }

@@ -2,7 +2,7 @@
 
 import { t } from "../core/language.js";
 import { backgroundOf, withBackgroundName } from "./backgrounds.js";
-import { labelOf, words } from "./words.js";
+import { labelOf, translateLabel, words } from "./words.js";
 import { withoutUprightTurns } from "./upright.js";
 
 /** The filter that applies another one only to what is behind people, as it begins a step. */
@@ -35,6 +35,9 @@ export function stepName(step) {
 
   const background = backgroundOf(step);
   if (background) return t("Background: {name}", { name: background.name });
+
+  const look = words.looks.find(({ recipe }) => recipe === step.split(",")[0]);
+  if (look) return translateLabel(look.label);
 
   const filter = filterOf(step);
   // A longer word, or one with other signs, names or describes a photo.

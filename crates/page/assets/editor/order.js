@@ -1,30 +1,25 @@
-// The order of the steps that correct light and colour. It is fixed, so the result does not depend on the order of the clicks, and
-// no step clips what a later one should bring back.
+// Where a step goes in an edit, and which step it replaces. The program has the rule (`filters/src/vocabulary/edit.rs`), and tells the
+// kind and the rank of each filter.
 
 import { filterOf } from "./names.js";
-import { isBox, isGeometry } from "./placing.js";
+import { words } from "./words.js";
 
-/** `*` stands for all other filters. */
-const ORDER = ["balance", "unfade", "enhance", "exposure", "highlights", "shadows", "contrast", "warmth", "saturation", "*", "sharpen", "vignette"];
+/** @type {(step: string) => string} Steps of the same kind replace each other. */
+export const kindOf = (step) => words.roles[filterOf(step)]?.kind ?? filterOf(step);
 
-/** @type {(step: string) => boolean} */
-export const hasFixedPlace = (step) => ORDER.includes(filterOf(step));
-
-/** @param {string} step */
-function rankOf(step) {
-  if (isBox(step) || isGeometry(step)) return -1;
-  return ORDER.indexOf(hasFixedPlace(step) ? filterOf(step) : "*");
-}
+/** @type {(step: string) => number | null} Null if it moves pixels or names a part of the picture. */
+const rankOf = (step) => words.roles[filterOf(step)]?.rank ?? null;
 
 /**
- * The steps with one more, which takes the place of one with the same filter.
+ * The steps with one more, which takes the place of one of its kind.
  * @param {string[]} steps
  * @param {string} step
  */
 export function withStep(steps, step) {
   const result = [...steps];
-  const same = steps.findIndex((other) => filterOf(other) === filterOf(step));
-  const later = steps.findIndex((other) => rankOf(other) > rankOf(step));
+  const rank = rankOf(step) ?? Infinity;
+  const same = steps.findIndex((other) => kindOf(other) === kindOf(step));
+  const later = steps.findIndex((other) => (rankOf(other) ?? -1) > rank);
 
   if (same >= 0) result[same] = step;
   else result.splice(later < 0 ? steps.length : later, 0, step);

@@ -1,12 +1,10 @@
-// Looks of several steps: a few that are built in, and those that the album's members have used last. Both are plain recipes.
+// The edits that the album's members have used last, without what fits only their own photos.
 
 import { h } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { isAlgorithm, recipeName, stepsOf } from "./names.js";
-import { withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
 import { fitsAnyPhoto } from "./placing.js";
-import { translateLabel, words } from "./words.js";
 
 /** @import { Session } from "./workbench.js" */
 
@@ -16,27 +14,6 @@ const RECENT_LOOKS_MAX = 6;
 
 /** @type {(steps: string[], look: string[]) => boolean} */
 const hasLook = (steps, look) => look.every((step) => steps.includes(step));
-
-/**
- * The steps without a built-in look, which the next look replaces.
- * @param {string[]} steps
- */
-export function withoutBuiltInLook(steps) {
-  const look = words.looks.map(({ recipe }) => stepsOf(recipe)).find((look) => hasLook(steps, look));
-  return steps.filter((step) => !look?.includes(step));
-}
-
-/**
- * @param {Session} session
- * @param {(step: string) => boolean} isOtherLook Such steps are replaced too.
- */
-export function builtInLooks(session, isOtherLook) {
-  const keptSteps = () => withoutBuiltInLook(session.draft.steps).filter((step) => !isOtherLook(step));
-  return words.looks.map(({ label, recipe }) => {
-    const look = stepsOf(recipe);
-    return presetButton(session, translateLabel(label), look, () => look.reduce(withStep, keptSteps()));
-  });
-}
 
 /**
  * A recent look replaces everything but the photo's own geometry and boxes.

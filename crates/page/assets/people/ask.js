@@ -1,7 +1,6 @@
 // Asks for the name of a person, and offers those that the album has.
 
 import { fill, h } from "../core/dom.js";
-import { change } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 
@@ -20,13 +19,7 @@ export const seenByAll = () => h("p", { class: "muted" }, t("All members of this
 
 /**
  * Resolves to null if the user cancels.
- * @param {Api} api @param {string} title @param {string} [value]
+ * @param {Api} api @param {string} title @param {string} [value] @param {import("../core/dom.js").Child} [note] Says who will see the name.
  */
-export const askPerson = (api, title, value) =>
-  formDialog({ title, fields: [personField(api, value), seenByAll()], yes: t("Save"), submit: async ({ person }) => person.trim() });
-
-/** Names somebody in all of these photos. @param {{api: Api, images: import("../core/types.js").ImageId[]}} targets */
-export async function nameInAll({ api, images }) {
-  const name = await askPerson(api, t("Name a person"));
-  return name && change(api, api.run("name-person", { person: name }, images), t("Named {name}", { name }));
-}
+export const askPerson = (api, title, value, note) =>
+  formDialog({ title, fields: [personField(api, value), note || seenByAll()], yes: t("Save"), submit: async ({ person }) => person.trim() });

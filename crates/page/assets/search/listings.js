@@ -1,6 +1,7 @@
 // Lists of photos besides the timeline's own: files that are named one by one, as the hits of a search, and the album in another order.
 
 import { tileOf } from "../viewer/image.js";
+import { tilesOf } from "../timeline/tiles.js";
 
 /**
  * @typedef {import("../core/types.js").Api} Api
@@ -33,7 +34,7 @@ const ORDERS = { added: { reverse: "true" }, name: { sort: "name" }, rating: { s
 export const listOfFiles = (api, { files, months }) => ({
   total: files.length,
   months,
-  load: async (offset, limit) => (await api.run("tiles", { files: files.slice(offset, offset + limit) })).tiles,
+  load: async (offset, limit) => tilesOf(await api.run("tiles", { files: files.slice(offset, offset + limit) })),
   positionOf: async (hash) => (files.includes(hash) ? files.indexOf(hash) : null),
 });
 

@@ -1,8 +1,11 @@
-// What can be done with one photo or many. The bar of the timeline and the viewer offer the same.
+// What can be done with one photo or many. Every list and the viewer offer the same, because each action is sent to the albums of its
+// photos, and not to the list.
 
-import { byAlbum, inEach, mayRemoveFromAlbums, namesOfOthers, standingIn } from "../all/albums.js";
+import { byAlbum, holdersOf, inEach, mayEditIn } from "../all/albums.js";
+import { h } from "../core/dom.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
+import { recall, remember } from "../core/memory.js";
 import { isAtLeast } from "../core/rights.js";
 import { listed } from "../core/text.js";
 import { guestActions } from "../guest/save.js";
@@ -16,49 +19,61 @@ import { guestActions } from "../guest/save.js";
  *   resolves to the node's answer, or to nothing if the user cancelled or it failed.
  */
 
+/** The stars that a heart stands for. */
+export const FAVOURITE = 5;
+/** The browser remembers under this key that the user was told who sees a heart. */
+const HEART_KEY = "knows-hearts";
+
 const idsOf = (/** @type {Image[]} */ images) => images.map(({ hash, name }) => ({ hash, name }));
 /** @type {(image: Image) => Image} */
 const asShown = (image) => image.shows ?? image;
-const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0].name : tn(images.length, "{n} photo", "{n} photos"));
+const isStill = (/** @type {Image} */ image) => image.kind !== "film";
+export const named = (/** @type {Image[]} */ images) => (images.length === 1 ? images[0].name : tn(images.length, "{n} photo", "{n} photos"));
 
-/** The actions that the user's role allows. @param {Targets} targets @returns {Action[]} */
+/** The photos by the album whose picture and caption the list shows. @param {Targets} targets */
+export const byOwnAlbum = (targets) => byAlbum(targets.images, (image) => holdersOf(targets, image).slice(0, 1));
+
+/** The photos by all albums of the list in which the user may rate them. @param {Targets} targets */
+const byRatingAlbum = (targets) => byAlbum(targets.images, (image) => holdersOf(targets, image).filter((holder) => isAtLeast(holder, "viewer")));
+
+/** @param {Targets} targets */
+export const mayRate = (targets) => !targets.me.guest && byRatingAlbum(targets).length > 0;
+
+/** The actions that the user's roles allow. @param {Targets} targets @returns {Action[]} */
 export function actionsFor(targets) {
-  const { api, me, images } = targets;
+  const { me, images } = targets;
   if (!images.length) return [];
   if (me.guest) return guestActions(targets);
-  const [n, [{ name }]] = [images.length, images];
-  const isOne = n === 1;
-  const mayChange = isAtLeast(me, "contributor");
+
+  const isOne = images.length === 1;
+  const ownAlbums = byOwnAlbum(targets);
+  const albums = byAlbum(images, (image) => holdersOf(targets, image));
+  const mayChange = ownAlbums.some(mayEditIn);
+  const mayCorrect = albums.some(mayEditIn);
+
   // A tile does not tell who has restored its photo, so the node has the last word on those of others.
   const mayBeOwn = (/** @type {Image} */ image) => !("restored_by" in image) || (image.restored_by ?? image.author) === me.user;
-  // Among all photos, one that other albums have too would seem to stay.
-  const mayRemove = !me.holders?.[1] && (isAtLeast(me, "curator") || (mayChange && images.some(mayBeOwn)));
-  // In the viewer the album of the photo is known. If it is the only one, its rule holds.
-  const mayTrash = me.cards && me.holders?.length !== 1 ? mayRemoveFromAlbums(targets) : mayRemove;
-  const hasStills = images.some((image) => image.kind !== "film");
-  const turn = (/** @type {number} */ quarters) => change(api, api.run("turn", { quarters }, images), tn(n, "Turned {name}", "Turned {n} photos", { name }));
-  const cover = () => change(api, api.run("set-cover", {}, images), t("{name} is the album's cover", { name }));
-  const remove = () =>
-    change(api, api.run("remove", { stacks: true }, images), ({ failed }) =>
-      tn(n - failed.length, "Moved {name} to the trash", "Moved {n} photos to the trash", {
-        name: images.find((image) => failed.every((other) => other.name !== image.name))?.name ?? name,
-      }));
+  const isInOneAlbum = images.every((image) => holdersOf(targets, image).length === 1);
+  const mayRemove = albums.some((album) => isAtLeast(album, "curator") || (mayEditIn(album) && (!isInOneAlbum || album.images.some(mayBeOwn))));
+
   /** @type {[unknown, string, string, string, () => Promise<unknown>][]} */
   const all = [
-    [true, "download", t("Download"), "download", () => download(targets, false)],
-    [images.some((image) => image.beneath), "download-stack", isOne ? t("Download all its files") : t("Download all their files"), "stack", () => download(targets, true)],
-    [mayChange || me.cards, "link", t("Share…"), "link", () => share(targets)],
-    [mayChange, "person", t("Name a person"), "person", async () => (await import("../people/ask.js")).nameInAll(targets)],
+    [true, "download", t("Download"), "download", () => download(targets, { finished: true })],
+    [images.some(isStill), "download-jpeg", t("Download as JPEG…"), "download", () => downloadJpegs(targets)],
+    [images.some((image) => image.beneath), "download-stack", isOne ? t("Download all its files") : t("Download all their files"), "stack", () => download(targets, { stacks: true })],
+    [mayCorrect, "link", t("Share…"), "link", () => share(targets)],
+    [mayChange, "person", t("Name a person"), "person", () => namePerson(targets)],
     [mayChange, "tag", t("Tag"), "tag", () => tag(targets)],
-    [mayChange, "date", t("Change the date"), "calendar", () => setDate(targets)],
+    [mayCorrect, "date", t("Change the date"), "calendar", () => setDate(targets)],
     [mayChange, "place", t("Set the place"), "place", () => setPlace(targets)],
-    [mayChange, "turn", t("Turn right"), "turn", () => turn(1)],
-    [mayChange, "turn-left", t("Turn left"), "turn-left", () => turn(3)],
-    [mayChange && hasStills, "filter", t("Apply a filter"), "filter", () => filter(targets)],
-    [isAtLeast(me, "viewer"), "copy", me.cards ? t("Add to an album") : t("Copy to another album"), me.cards ? "albums" : "copy", () => copy(targets)],
-    [mayRemove, "move", t("Move to another album"), "move", () => move(targets)],
-    [isOne && isAtLeast(me, "owner"), "cover", t("Use as the album's cover"), "cover", cover],
-    [mayTrash, "remove", t("Move to the trash"), "trash", me.cards ? async () => (await import("../all/remove.js")).removeFromAlbums(targets) : remove],
+    [mayCorrect, "turn", t("Turn right"), "turn", () => turn(targets, 1)],
+    [mayCorrect, "turn-left", t("Turn left"), "turn-left", () => turn(targets, 3)],
+    [mayChange && images.some(isStill), "filter", t("Apply a filter"), "filter", () => filter(targets)],
+    [mayRate(targets), "copy", t("Add to an album"), "albums", () => copy(targets)],
+    // A photo that other albums have too would seem to stay.
+    [mayRemove && isInOneAlbum, "move", t("Move to another album"), "move", async () => (await import("./copying.js")).move(targets)],
+    [isOne && isInOneAlbum && isAtLeast(albums[0], "owner"), "cover", t("Use as the album's cover"), "cover", () => setCover(albums[0])],
+    [mayRemove, "remove", t("Move to the trash"), "trash", async () => (await import("../all/remove.js")).removeFromAlbums(targets)],
   ];
   const usual = all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
   return [...(targets.moreActions?.(images) ?? []), ...usual];
@@ -67,130 +82,177 @@ export function actionsFor(targets) {
 /**
  * Among all photos the stars go to each album of a photo, or it would stay a favourite for another one's sake. These albums are
  * named, since one of them may be published by its stars.
- * @param {Targets} targets @param {number | null} stars `null` takes the user's stars back.
+ * @param {Targets} targets @param {"rate" | "take-heart-back"} command @param {object} fields @param {string} text
+ * @param {string} [remark]
  */
-export function rate({ api, me, images }, stars) {
-  const what = named(images);
+function changeStars(targets, command, fields, text, remark) {
+  const groups = byRatingAlbum(targets);
+  const where = groups.length > 1 && t("This counts in {albums}", { albums: listed(groups.map(({ album }) => album)) });
+
+  const rated = inEach(groups, (group) => group.api.run(command, fields, group.images));
+  return change(groups[0].api, rated, where ? `${text} · ${where}` : text, remark ? { text: remark, action: null } : null);
+}
+
+/** @param {Targets} targets @param {number | null} stars `null` takes the user's stars back. */
+export function rate(targets, stars) {
+  const what = named(targets.images);
   const text = stars === null ? t("Took your stars back from {what}", { what }) : tn(stars, "{n} star for {what}", "{n} stars for {what}", { what });
-  const groups = byAlbum(images, ({ album_ids: albums = me.holders }) => albums?.filter((id, at) => !at || isAtLeast(standingIn(me, id), "viewer")) ?? [api.id]);
-  const others = namesOfOthers({ api, me }, groups.map((group) => group.api.id));
-  const where = groups.length > 1 && t("This counts in {albums}", { albums: listed(api.isAll ? others : [me.album, ...others]) });
-  const rated = inEach(groups, (group) => group.api.run("rate", { stars }, group.images));
-  return change(groups[0].api, rated, where ? `${text} · ${where}` : text);
+  return changeStars(targets, "rate", { stars }, text);
 }
 
-/** The photos by the album that each is of. @param {Targets} targets */
-const byOwnAlbum = ({ api, images }) => byAlbum(images, (image) => [api.of(image).id]);
+/**
+ * A heart is a rating of five stars. Taking it back restores the stars that the user had given before.
+ * @param {Targets} targets One photo. @param {boolean} isOn
+ */
+export function setHeart(targets, isOn) {
+  const what = named(targets.images);
+  if (!isOn) return changeStars(targets, "take-heart-back", {}, t("{what} is no longer a favourite", { what }));
 
-/** @param {string} address */
-function save(address) {
-  Object.assign(document.createElement("a"), { href: address, download: "" }).click();
+  const remark = recall(HEART_KEY) ? undefined : t("The album's members see a heart as five stars.");
+  remember(HEART_KEY, "yes");
+  return changeStars(targets, "rate", { stars: FAVOURITE }, t("{what} is a favourite", { what }), remark);
 }
 
-/** Each album gives a download of its own. @param {Targets} targets @param {boolean} stacks All their files as stored, in place of one finished file for each. */
-async function download(targets, stacks) {
-  const missing = [];
-  for (const { api, images } of byOwnAlbum(targets)) {
-    const wish = { images: idsOf(stacks ? images : images.map(asShown)), stacks, finished: !stacks };
-    const answer = await withProgress(t("Working…"), ({ signal }) => api.post("api/download", wish, { signal })).catch(showError);
-    if (!answer) return;
-    save(api.url(answer.path));
-    missing.push(...answer.missing);
-  }
+/**
+ * Gives one file or one archive, also for the photos of several albums.
+ * @param {Targets} targets
+ * @param {{finished?: boolean, stacks?: boolean, jpegs?: object}} form One finished file for each photo, or all its files as stored.
+ */
+async function download(targets, form) {
+  const filesOf = (/** @type {{images: Image[]}} */ { images }) => idsOf(form.stacks ? images : images.map(asShown));
+  const [first, ...rest] = byOwnAlbum(targets);
+  const others = rest.length > 0 ? Object.fromEntries(rest.map((group) => [group.api.id, filesOf(group)])) : undefined;
+
+  const wish = { ...form, images: filesOf(first), others };
+  const answer = await withProgress(t("Working…"), ({ signal }) => first.api.post("api/download", wish, { signal })).catch(showError);
+  if (!answer) return;
+  Object.assign(document.createElement("a"), { href: first.api.url(answer.path), download: "" }).click();
+
+  const { missing } = answer;
   if (missing.length) toast(t("Not here yet, so left out: {names}", { names: missing.length > 3 ? tn(missing.length, "{n} file", "{n} files") : listed(missing) }));
   return { missing };
 }
 
 /** @param {Targets} targets */
-async function tag({ api, images }) {
-  const { askTag } = await import("./questions.js");
-  const wish = await askTag(api, named(images));
-  if (!wish) return;
-  const { word, removes } = wish;
-  return change(api, api.run(removes ? "untag" : "tag", { word }, images), ({ changed }) => {
-    if (removes) return changed.length ? t("Took the tag “{word}” off", { word }) : t("None of these has the tag “{word}”", { word });
-    return tn(images.length, "Tagged {name} with “{word}”", "Tagged {n} photos with “{word}”", { name: images[0].name, word });
-  });
+async function downloadJpegs(targets) {
+  const { askJpegSize } = await import("./questions.js");
+  const jpegs = await askJpegSize(named(targets.images));
+  return jpegs && download(targets, { finished: true, jpegs });
 }
 
-/** @param {Targets} targets */
-async function setDate({ api, images }) {
-  const { askDate } = await import("./questions.js");
-  const fields = await askDate(named(images), images[0].taken ?? null);
-  if (!fields) return;
-  return change(api, api.run("set-date", fields, images), ({ changed, undated }) => {
-    if (undated?.length) return tn(undated.length, "Changed the dates, but not of {n} photo without one", "Changed the dates, but not of {n} photos without one");
-    return changed.length ? tn(images.length, "Changed the date of {name}", "Changed the date of {n} photos", { name: images[0].name }) : t("The date was so already");
-  });
-}
-
-/** @param {Targets} targets */
-async function setPlace({ api, images }) {
-  const { askPlace } = await import("./questions.js");
-  // A name that is not known is asked for again.
-  for (let fields = await askPlace(named(images), ""); fields; fields = await askPlace(named(images), fields.to ?? "")) {
-    const { to } = fields;
-    const answer = await change(api, api.run("set-place", fields, images), ({ changed, places }) => {
-      if (!changed.length) return t("The place was so already");
-      if (!to) return t("The place is as in the file again");
-      return tn(images.length, "Set the place of {name}: {place}", "Set the place of {n} photos: {place}", { name: images[0].name, place: places?.[0] ?? to });
-    });
-    if (answer) return answer;
-  }
-}
-
-/** @param {Targets} targets */
-async function filter({ api, images }) {
-  const stills = images.filter((image) => image.kind !== "film").map(asShown);
-  const { chooseRecipe } = await import("../editor/choose.js");
-  const yes = tn(stills.length, "Add the version", "Add {n} versions");
-  const image = { width: null, height: null, turn: 0, ...stills[0] };
-  const recipe = await chooseRecipe({ api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
-  if (!recipe) return;
-  const work = withProgress(t("Working…"), (options) => api.run("filter", { recipe, on_shown: true }, stills, options));
-  return change(api, work, ({ done, already: { length }, unchanged = [] }) =>
-    [
-      done && tn(done, "Made {n} version", "Made {n} versions"),
-      length && tn(length, "{n} version was there already", "{n} versions were there already"),
-      unchanged.length && tn(unchanged.length, "{n} photo needs no change", "{n} photos need no change"),
-    ]
-      .filter(Boolean)
-      .join(" · "));
-}
-
-/** @param {Targets} targets */
-async function copy(targets) {
+/** @param {Targets} targets @param {number} quarters */
+function turn(targets, quarters) {
   const { api, images } = targets;
-  const { chooseAlbum } = await import("../albums/choose.js");
-  const album = await chooseAlbum(api.id, `${t("Add to an album")} · ${named(images)}`);
-  if (!album) return;
-  const lacking = images.filter((image) => !image.album_ids?.includes(album.id));
-  const groups = byOwnAlbum({ ...targets, images: lacking });
+  const text = tn(images.length, "Turned {name}", "Turned {n} photos", { name: images[0].name });
+  const turned = import("../all/corrections.js").then(({ turnEverywhere }) => turnEverywhere(targets, quarters));
+  return change(api.of(images[0]), turned, ({ remarks }) => [text, ...remarks].join(" · "));
+}
 
-  // A photo that is there already may get a new entry, so a command alone does not mean that anything was copied.
-  const work = withProgress(t("Working…"), (options) =>
-    inEach(groups, async (group) => {
-      const answer = await group.api.run("copy-image", { to: album.id }, group.images, options);
-      return { ...answer, done: answer.copied.length ? group.images.length : 0 };
-    }),
-  );
-  return change(groups[0]?.api ?? api, work, ({ done }) => {
-    if (!done) return t("{album} has them already", { album: album.name });
-    return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
+/** @param {{api: Api, images: Image[]}} album */
+const setCover = ({ api, images }) => change(api, api.run("set-cover", {}, images), t("{name} is the album's cover", { name: images[0].name }));
+
+/**
+ * Words about a photo stay in its own album. Among all photos a form says which that is, since its members will read them.
+ * @param {Targets} targets
+ */
+function whereWordsGo(targets) {
+  const albums = listed(byOwnAlbum(targets).map(({ album }) => album));
+  return Boolean(targets.images[0].album_ids) && h("p", { class: "muted" }, t("This goes into {albums}.", { albums }));
+}
+
+/** @param {Targets} targets */
+async function namePerson(targets) {
+  const { askPerson } = await import("../people/ask.js");
+  const groups = byOwnAlbum(targets);
+  const name = await askPerson(groups[0].api, t("Name a person"), "", whereWordsGo(targets));
+  if (!name) return;
+
+  const work = inEach(groups, ({ api, images }) => api.run("name-person", { person: name }, images));
+  return change(groups[0].api, work, t("Named {name}", { name }));
+}
+
+/** @param {Targets} targets */
+async function tag(targets) {
+  const { askTag } = await import("./questions.js");
+  const { images } = targets;
+  const groups = byOwnAlbum(targets);
+
+  const answer = await askTag(groups[0].api, named(images), whereWordsGo(targets), async (word, removes) => {
+    const whole = await inEach(groups, (group) => group.api.run(removes ? "untag" : "tag", { word }, group.images));
+    return { ...whole, word, removes };
+  });
+  return answer && change(groups[0].api, answer, ({ answers, word, removes }) => {
+    if (!removes) return tn(images.length, "Tagged {name} with “{word}”", "Tagged {n} photos with “{word}”", { name: images[0].name, word });
+    return answers.some(({ changed }) => changed.length) ? t("Took the tag “{word}” off", { word }) : t("None of these has the tag “{word}”", { word });
   });
 }
+
+/** @param {Targets} targets */
+async function setDate(targets) {
+  const { askDate } = await import("./questions.js");
+  const { api, images } = targets;
+
+  const { setDateEverywhere } = await import("../all/corrections.js");
+  const answer = await askDate(named(images), images[0].taken ?? null, (fields) => setDateEverywhere(targets, fields));
+  return answer && change(api.of(images[0]), answer, ({ answers, remarks }) => {
+    const undated = new Set(answers.flatMap((part) => part.undated ?? []));
+    if (undated.size) return [tn(undated.size, "Changed the dates, but not of {n} photo without one", "Changed the dates, but not of {n} photos without one"), ...remarks].join(" · ");
+    if (answers.every(({ changed }) => !changed.length)) return t("The date was so already");
+
+    return [tn(images.length, "Changed the date of {name}", "Changed the date of {n} photos", { name: images[0].name }), ...remarks].join(" · ");
+  });
+}
+
+/** @param {Targets} targets */
+async function setPlace(targets) {
+  const { askPlace } = await import("./questions.js");
+  const { images } = targets;
+  const groups = byOwnAlbum(targets);
+
+  const answer = await askPlace(named(images), whereWordsGo(targets), async (fields) => {
+    const whole = await inEach(groups, (group) => group.api.run("set-place", fields, group.images));
+    return { ...whole, to: fields.to };
+  });
+  return answer && change(groups[0].api, answer, ({ answers, to }) => {
+    if (answers.every((/** @type {{changed: string[]}} */ { changed }) => !changed.length)) return t("The place was so already");
+    if (!to) return t("The place is as in the file again");
+    return tn(images.length, "Set the place of {name}: {place}", "Set the place of {n} photos: {place}", { name: images[0].name, place: answers[0].places?.[0] ?? to });
+  });
+}
+
+/** @param {Targets} targets */
+async function filter(targets) {
+  const [{ chooseRecipe }, { offerRecipe }] = await Promise.all([import("../editor/choose.js"), import("../all/edits.js")]);
+  const stills = targets.images.filter(isStill);
+  const groups = byOwnAlbum({ ...targets, images: stills });
+
+  // A new look replaces the one that a photo has, so it is tried on the original.
+  const image = { width: null, height: null, turn: 0, ...groups[0].images[0], shows: null };
+  const yes = tn(stills.length, "Add the version", "Add {n} versions");
+  const recipe = await chooseRecipe({ api: groups[0].api, image, title: `${t("Apply a filter")} · ${named(stills)}`, yes });
+  if (!recipe) return;
+
+  const work = (/** @type {import("../core/api.js").PostOptions} */ options) =>
+    inEach(groups, ({ api, images }) => api.run("filter", { recipe, on_shown: true }, images.map(asShown), options));
+  const answer = await withProgress(t("Working…"), work).catch(showError);
+  if (!answer) return;
+
+  const { done, answers, succeeded } = answer;
+  const knownCount = answers.flatMap(({ already }) => already).length;
+  const unchangedCount = answers.flatMap(({ unchanged = [] }) => unchanged).length;
+  const parts = [
+    done && tn(done, "Made {n} version", "Made {n} versions"),
+    knownCount && tn(knownCount, "{n} version was there already", "{n} versions were there already"),
+    unchangedCount && tn(unchangedCount, "{n} photo needs no change", "{n} photos need no change"),
+  ];
+  return change(groups[0].api, answer, parts.filter(Boolean).join(" · "), await offerRecipe(succeeded, recipe).catch(() => null));
+}
+
+/** @param {Targets} targets */
+const copy = async (targets) => (await import("./copying.js")).copy(targets);
 
 /** @param {Targets} targets */
 async function share(targets) {
   const { shareChosen } = await import("../sharing/share.js");
   return shareChosen({ ...targets, addToAlbum: () => copy(targets) });
-}
-
-/** @param {Targets} targets */
-async function move({ api, images }) {
-  const { chooseAlbum } = await import("../albums/choose.js");
-  const album = await chooseAlbum(api.id, `${t("Move to another album")} · ${named(images)}`);
-  if (!album) return;
-  const work = withProgress(t("Working…"), (options) => api.run("move-image", { to: album.id }, images, options));
-  return change(api, work, tn(images.length, "Moved {n} photo to {album}", "Moved {n} photos to {album}", { album: album.name }));
 }

@@ -3,15 +3,14 @@
 import { menu } from "../core/dialogs.js";
 import { button, fill, h } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
-import { t, tn } from "../core/language.js";
-import { isAtLeast } from "../core/rights.js";
-import { actionsFor, rate } from "./actions.js";
+import { number, t, tn, tParts } from "../core/language.js";
+import { actionsFor, mayRate, rate } from "./actions.js";
 
 /** The actions that have a button of their own on a phone, and on a wider screen. The others are in a menu. */
-const ON_PHONE = ["download", "remove"];
+const ON_PHONE = ["download", "copy", "remove"];
 const ON_DESKTOP = ["download", "link", "tag", "date", "turn", "filter", "copy", "remove"];
-/** Those for photos that wait to be let out, on any screen. */
-const WHILE_WAITING = ["let-out", "remove"];
+/** A list that was opened for one purpose has only these buttons, on any screen. Each row begins with that purpose. */
+const FOR_ONE_PURPOSE = [["let-out", "remove"], ["add-here"]];
 /** After these the chosen photos are gone, or lie beneath new versions. */
 const ENDS_CHOICE = ["remove", "move", "filter", "let-out", "not-person", "other-person"];
 /** In a longer menu than this, those that change the photos are one tap further. */
@@ -42,18 +41,21 @@ export class ChoiceBar {
 
   /** @param {number | null} stars @param {import("./actions.js").Image[]} images */
   rate(stars, images) {
-    if (images.length && isAtLeast(this.#album.me, "viewer")) rate({ ...this.#album, images }, stars);
+    if (mayRate({ ...this.#album, images })) rate({ ...this.#album, images }, stars);
   }
 
   update() {
     const { images, isActive } = this.#choice;
     this.element.hidden = !isActive;
-    fill(this.#text, images.length ? tn(images.length, "{n} chosen", "{n} chosen") : t("Choose photos"));
+
+    // A phone shows only the number.
+    const count = tParts("{count} chosen", { count: h("b", null, number(images.length)) }).map((part) => (part instanceof Node ? part : h("span", null, part)));
+    fill(this.#text, images.length ? count : t("Choose photos"));
+
     const isPhone = matchMedia("(max-width: 699.98px)").matches;
     const actions = actionsFor({ ...this.#album, images }).map((action) => ({ ...action, onClick: () => this.run([action.id], images) }));
-    const areWaiting = actions.some(({ id }) => id === "let-out");
-    const usual = isPhone && !this.#album.api.isAll ? ON_PHONE : ON_DESKTOP;
-    const own = areWaiting ? WHILE_WAITING : usual;
+    const purpose = FOR_ONE_PURPOSE.find(([first]) => actions.some(({ id }) => id === first));
+    const own = purpose ?? (isPhone ? ON_PHONE : ON_DESKTOP);
     const others = actions.filter(({ id }) => !own.includes(id));
     const changes = others.length > UNFOLDED_MAX ? others.filter(({ id }) => CHANGES.includes(id)) : [];
     const folded = changes.length > 0 && { label: t("Change…"), icon: "pencil", onClick: () => menu(this.#actions, changes) };
@@ -67,18 +69,15 @@ export class ChoiceBar {
       const element = button({ label, icon, iconOnly: true, kind: "plain", onClick: () => menu(element, items) });
       return element;
     };
-    /** Sharing is what photos of all albums are chosen for. @type {(id: string) => {iconOnly: boolean, kind: "primary" | "plain"}} */
-    const lookOf = (id) => {
-      if (id === "let-out") return { iconOnly: false, kind: "primary" };
-      return id === "copy" && this.#album.api.isAll ? { iconOnly: isPhone, kind: "primary" } : { iconOnly: true, kind: "plain" };
-    };
+    /** @type {(id: string) => {iconOnly: boolean, kind: "primary" | "plain"}} */
+    const lookOf = (id) => (id === (purpose?.[0] ?? "copy") ? { iconOnly: isPhone && !purpose, kind: "primary" } : { iconOnly: true, kind: "plain" });
     const focused = this.#actions.contains(document.activeElement) ? document.activeElement?.textContent : null;
     fill(
       this.#actions,
       button({ label: t("All"), kind: "plain", onClick: () => this.#choice.all().catch(showError) }),
-      images.length > 0 && !areWaiting && isAtLeast(this.#album.me, "viewer") && opener(t("Give stars"), "star", stars),
+      !purpose && mayRate({ ...this.#album, images }) && opener(t("Give stars"), "star", stars),
       actions.filter(({ id }) => own.includes(id)).map((action) => button({ ...action, ...lookOf(action.id) })),
-      others.length > 0 && !(areWaiting && isPhone) && opener(t("More for the chosen photos"), "more", [folded, ...others.filter((action) => !changes.includes(action))]),
+      others.length > 0 && !(purpose && isPhone) && opener(t("More for the chosen photos"), "more", [folded, ...others.filter((action) => !changes.includes(action))]),
     );
     if (focused) this.#actions.querySelector("button")?.focus();
   }

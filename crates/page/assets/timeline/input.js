@@ -15,6 +15,8 @@ import { showError } from "../core/feedback.js";
  */
 
 const HOLD_TIME = 450; // ms that a finger rests on a photo to choose it
+const EDGE_REACH = 64; // pixels from the top or the bottom in which a choosing finger scrolls the list
+const EDGE_STEP = 16; // pixels by which it scrolls each time that the finger moves there
 const CIRCLE_REACH = 44; // pixels from a tile's corner in which a click hits its circle
 /** For each key the actions, of which the first that is offered is done. @type {Record<string, string[]>} */
 const ACTION_KEYS = { d: ["download"], f: ["filter"], Delete: ["remove"], Backspace: ["remove"] };
@@ -24,7 +26,26 @@ export function listenToPointer({ grid, choice, open }) {
   let holdTimer = 0;
   let pointerType = "";
   let wasHeld = false;
+  let lastReached = -1;
   const listen = grid.element.addEventListener.bind(grid.element);
+
+  /** After a long press the finger chooses all photos up to the one that it is on. @param {Event} event */
+  function followFinger(event) {
+    if (!wasHeld || !event.cancelable) return;
+    event.preventDefault();
+    event.stopPropagation();
+
+    const { clientX, clientY } = /** @type {TouchEvent} */ (event).touches[0];
+    const reached = grid.tileAt(document.elementFromPoint(clientX, clientY));
+    if (reached && reached.offset !== lastReached) choice?.extend((lastReached = reached.offset)).catch(showError);
+
+    const { top, bottom } = grid.element.getBoundingClientRect();
+    if (clientY > bottom - EDGE_REACH) grid.element.scrollBy(0, EDGE_STEP);
+    if (clientY < top + EDGE_REACH) grid.element.scrollBy(0, -EDGE_STEP);
+  }
+
+  // A browser lets a page stop the scrolling only if it has listened since the touch began.
+  if (choice) listen("touchmove", followFinger, { passive: false });
   listen("pointerdown", (event) => {
     [pointerType, wasHeld] = [event.pointerType, false];
     clearTimeout(holdTimer);
@@ -33,6 +54,10 @@ export function listenToPointer({ grid, choice, open }) {
     holdTimer = setTimeout(() => {
       if (!shown?.tile) return;
       wasHeld = true;
+      lastReached = shown.offset;
+      // The touch stays with the element on which it began, also when that has scrolled out of the page.
+      event.target?.addEventListener("touchmove", followFinger, { passive: false });
+
       if (choice.isActive) choice.extend(shown.offset).catch(showError);
       else choice.toggle(shown.tile, shown.offset);
     }, HOLD_TIME);

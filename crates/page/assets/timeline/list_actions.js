@@ -1,5 +1,7 @@
-// What an album's menu offers for all the photos that are listed: their order, a slideshow, and a download.
+// The menu of a list, which is the same for an album and for all photos: choosing, the order, a slideshow, and a download.
 
+import { menu } from "../core/dialogs.js";
+import { button } from "../core/dom.js";
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { actionsFor } from "./actions.js";
@@ -7,8 +9,8 @@ import { CHOSEN_MAX } from "./choice.js";
 
 /** @typedef {Awaited<ReturnType<typeof import("./timeline.js").showTimeline>>} Timeline */
 
-/** @type {(album: {api: import("../core/types.js").Api, me: import("../core/types.js").Me}, tiles: Timeline["tiles"]) => Promise<unknown>} */
-async function downloadAll({ api, me }, tiles) {
+/** @type {(album: {api: import("../core/types.js").Api, me: import("../core/types.js").Me}, tiles: Timeline["tiles"], actionId: string) => Promise<unknown>} */
+async function downloadAll({ api, me }, tiles, actionId) {
   if (tiles.total > CHOSEN_MAX) return toast(t("At most {most} photos can be downloaded at once. Choose some, or search for a year.", { most: CHOSEN_MAX }));
 
   const list = async (/** @type {{signal?: AbortSignal}} */ { signal }) => {
@@ -16,7 +18,7 @@ async function downloadAll({ api, me }, tiles) {
     return signal?.aborted ? [] : all;
   };
   const images = await withProgress(t("Working…"), list);
-  return actionsFor({ api, me, images }).find(({ id }) => id === "download")?.onClick();
+  return actionsFor({ api, me, images }).find(({ id }) => id === actionId)?.onClick();
 }
 
 /**
@@ -37,6 +39,22 @@ export function listActions(album, { tiles, turnOrder, startSlideshow }) {
     { label: tiles.isOldestFirst ? t("Newest first") : t("Oldest first"), icon: "sort", onClick: onTurn },
     slideshow,
     ...(tiles.isOldestFirst ? [] : [{ label: t("Play from the beginning"), icon: "slideshow", onClick: playFromOldest }]),
-    { label: t("Download"), icon: "download", onClick: () => downloadAll(album, tiles).catch(showError) },
+    { label: t("Download"), icon: "download", onClick: () => downloadAll(album, tiles, "download").catch(showError) },
+    ...(album.me.guest ? [] : [{ label: t("Download as JPEG…"), icon: "download", onClick: () => downloadAll(album, tiles, "download-jpeg").catch(showError) }]),
   ];
+}
+
+/**
+ * The button that opens the menu.
+ * @param {Parameters<typeof downloadAll>[0]} album
+ * @param {Timeline} timeline
+ * @param {() => Promise<Parameters<typeof menu>[1]>} [loadMore] The entries that only this list has.
+ */
+export function listMenu(album, timeline, loadMore = async () => []) {
+  const choose = { label: t("Choose photos"), icon: "select", onClick: () => timeline.choice?.begin() };
+  const open = async () => menu(more, [choose, ...listActions(album, timeline), ...(await loadMore())]);
+
+  /** @type {HTMLElement} */
+  const more = button({ label: t("More"), icon: "more", iconOnly: true, kind: "plain", onClick: () => open().catch(showError) });
+  return more;
 }

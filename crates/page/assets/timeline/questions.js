@@ -1,90 +1,101 @@
-// The dialogs that ask for a tag, a date and a place.
+// The forms that ask for a tag, a date, a place and the size of JPEGs. Each stays open with its text if the node refuses it.
 
-import { closed, dialog } from "../core/dialogs.js";
-import { button, fill, h } from "../core/dom.js";
+import { fill, h } from "../core/dom.js";
+import { formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 
 const TAGS_OFFERED_MAX = 16;
+/** The long side of a JPEG for a message, in pixels. */
+const SMALL_SIDE = 2048;
+
+/** @type {(label: string, input: HTMLElement, hint?: string) => HTMLElement} */
+const field = (label, input, hint) => h("label", { class: "field" }, label, input, hint && h("small", { class: "muted" }, hint));
+
+/** @type {(name: string) => HTMLInputElement} */
+const wordsInput = (name) => h("input", { name, required: true, pattern: ".*\\S.*", maxlength: 200, autocomplete: "off", dir: "auto", "data-trimmed": "yes" });
 
 /**
- * Shows a form until a button takes its answer. Enter presses the last button.
  * @template Answer
- * @param {string} title @param {HTMLFormElement} form
- * @param {{label: string, answer: () => Answer, needsForm?: boolean}[]} choices
- * @returns {Promise<Answer | null>}
+ * @param {import("../core/api.js").Api} api Its tags are offered.
+ * @param {string} what @param {import("../core/dom.js").Child} note
+ * @param {(word: string, removes: boolean) => Promise<Answer>} submit
  */
-async function askWith(title, form, choices) {
-  let result = null;
-  const buttons = choices.map(({ label, answer, needsForm = true }, index) => {
-    const onClick = () => {
-      if (needsForm && !form.reportValidity()) return;
-      result = answer();
-      element.close();
-    };
-    return button({ label, kind: index === choices.length - 1 ? "primary" : undefined, onClick });
-  });
-  form.append(h("button", { type: "submit", hidden: true }));
-  form.addEventListener("submit", (event) => {
-    event.preventDefault();
-    buttons[buttons.length - 1].click();
-  });
-  const element = dialog({ title, body: form, buttons });
-  await closed(element);
-  return result;
-}
+export function askTag(api, what, note, submit) {
+  const input = wordsInput("word");
+  input.autocapitalize = "off";
 
-/** @param {import("../core/api.js").Api} api @param {string} what */
-export function askTag(api, what) {
-  const input = h("input", { required: true, pattern: ".*\\S.*", maxlength: 200, autocomplete: "off", autocapitalize: "off", dir: "auto" });
   const known = h("div", { class: "row" });
   const offer = (/** @type {{tags: {tag: string, images: number}[]}} */ { tags }) => {
     const usual = tags.sort((a, b) => b.images - a.images).slice(0, TAGS_OFFERED_MAX);
     fill(known, usual.map(({ tag }) => h("button", { type: "button", class: "chip", on: { click: () => (input.value = tag) } }, tag)));
   };
   api.run("tags").then(offer, () => {});
-  const form = h("form", { class: "column" }, h("label", { class: "field" }, t("Tag"), input), known);
-  return askWith(`${t("Tag")} · ${what}`, form, [
-    { label: t("Take the tag off"), answer: () => ({ word: input.value.trim(), removes: true }) },
-    { label: t("Add the tag"), answer: () => ({ word: input.value.trim(), removes: false }) },
-  ]);
+
+  return formDialog({
+    title: `${t("Tag")} · ${what}`,
+    fields: [field(t("Tag"), input), known, note],
+    yes: t("Add the tag"),
+    other: { label: t("Take the tag off"), needsFields: true },
+    submit: ({ word, other }) => submit(word, Boolean(other)),
+  });
 }
 
-/** Resolves to the fields of `set-date`. @param {string} what @param {string | null} taken */
-export function askDate(what, taken) {
+/**
+ * @template Answer
+ * @param {string} what @param {string | null} taken
+ * @param {(fields: object) => Promise<Answer>} submit Gets the fields of `set-date`.
+ */
+export function askDate(what, taken, submit) {
   const date = h("input", { type: "date", required: true, min: "1000-01-01", max: "9999-12-31", value: taken?.slice(0, 10) ?? "" });
   const time = h("input", { type: "time" });
   const shift = h("input", { placeholder: "-7h", autocomplete: "off", autocapitalize: "off" });
   shift.addEventListener("input", () => (date.disabled = time.disabled = shift.value.trim() !== ""));
-  /** @type {(label: string, input: HTMLElement, hint?: string) => HTMLElement} */
-  const field = (label, input, hint) => h("label", { class: "field" }, label, input, hint && h("small", { class: "muted" }, hint));
-  const form = h(
-    "form",
-    { class: "column" },
-    field(t("Day"), date),
-    field(t("Time"), time, t("Left empty, each photo keeps its time of day.")),
-    field(t("Or shift by"), shift, t("For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y.")),
-  );
-  /** @type {() => object} */
-  const answer = () => (date.disabled ? { shift: shift.value.trim() } : { to: `${date.value} ${time.value}`.trim() });
-  /** @type {() => object} */
-  const clear = () => ({ clear: true });
-  return askWith(`${t("Change the date")} · ${what}`, form, [
-    { label: t("As in the file"), answer: clear, needsForm: false },
-    { label: t("Change"), answer },
-  ]);
+
+  const typed = () => (date.disabled ? { shift: shift.value.trim() } : { to: `${date.value} ${time.value}`.trim() });
+  return formDialog({
+    title: `${t("Change the date")} · ${what}`,
+    fields: [
+      field(t("Day"), date),
+      field(t("Time"), time, t("Left empty, each photo keeps its time of day.")),
+      field(t("Or shift by"), shift, t("For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y.")),
+    ],
+    yes: t("Change"),
+    other: { label: t("As in the file"), needsFields: false },
+    submit: ({ other }) => submit(other ? { clear: true } : typed()),
+  });
 }
 
-/** Resolves to the fields of `set-place`. @param {string} what @param {string} value */
-export function askPlace(what, value) {
-  const input = h("input", { required: true, pattern: ".*\\S.*", maxlength: 200, autocomplete: "off", dir: "auto", value });
-  const hint = h("small", { class: "muted" }, t("A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not."));
-  const form = h("form", { class: "column" }, h("label", { class: "field" }, t("Place"), input, hint));
-  /** @type {() => {to?: string, clear?: boolean}} */
-  const answer = () => ({ to: input.value.trim() });
-  /** @type {typeof answer} */
-  const clear = () => ({ clear: true });
-  return askWith(`${t("Set the place")} · ${what}`, form, [
-    { label: t("As in the file"), answer: clear, needsForm: false },
-    { label: t("Set"), answer },
-  ]);
+/**
+ * @template Answer
+ * @param {string} what @param {import("../core/dom.js").Child} note
+ * @param {(fields: {to?: string, clear?: boolean}) => Promise<Answer>} submit Gets the fields of `set-place`.
+ */
+export function askPlace(what, note, submit) {
+  const hint = t("A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not.");
+
+  return formDialog({
+    title: `${t("Set the place")} · ${what}`,
+    fields: [field(t("Place"), wordsInput("to"), hint), note],
+    yes: t("Set"),
+    other: { label: t("As in the file"), needsFields: false },
+    submit: ({ to, other }) => submit(other ? { clear: true } : { to }),
+  });
+}
+
+/** Resolves to the field `jpegs` of `api/download`, or to null. @param {string} what */
+export function askJpegSize(what) {
+  /** @type {(value: string, label: string, hint: string) => HTMLElement} */
+  const choice = (value, label, hint) =>
+    h("label", { class: "choice" }, h("input", { type: "radio", name: "side", value, checked: !value }), h("span", null, label, h("small", { class: "muted" }, hint)));
+
+  const sizes = [
+    choice("", t("Full size"), t("For prints")),
+    choice(String(SMALL_SIDE), t("Small"), t("For a message: at most {n} pixels on the long side", { n: SMALL_SIDE })),
+  ];
+  return formDialog({
+    title: `${t("Download")} · ${what}`,
+    fields: [h("div", null, sizes), h("p", { class: "muted" }, t("The JPEGs keep their date and place. Videos stay as they are."))],
+    yes: t("Download"),
+    submit: async ({ side }) => ({ long_side: Number(side) || null }),
+  });
 }

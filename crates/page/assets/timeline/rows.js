@@ -35,7 +35,7 @@ export function shapeFor(width) {
   }
   // A very wide window gets higher rows, which bounds the number of tiles.
   const rowHeight = Math.max(180, Math.min(width / 4.4, 265), width / 8);
-  return { width, rowHeight, gap: 2, headingHeight: 28, countMin: 1, ratios: [0.5, 2.6] };
+  return { width, rowHeight, gap: 2, headingHeight: 40, countMin: 1, ratios: [0.5, 2.6] };
 }
 
 /** @param {{width: number | null, height: number | null}} tile @param {Shape} shape */

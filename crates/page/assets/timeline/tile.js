@@ -16,15 +16,17 @@ export const isOnlyHere = ({ local, copies }) => local && copies === 1;
 
 /** What each mark on a tile shows, and says to a screen reader. @param {Tile} tile */
 function marksOf(tile) {
-  const { kind, duration_ms, live, beneath, stars, comments, copies, lost, is_new } = tile;
+  const { kind, duration_ms, live, beneath, stars, comments, copies, lost, is_new, is_favourite } = tile;
   const length = duration_ms ? duration(duration_ms) : "";
   const hidden = (beneath ?? 0) - (live ? 1 : 0);
-  const mean = typeof stars === "number" && grouped(Number(stars.toFixed(1)));
+  // The heart stands for five stars, so they are not shown beside it.
+  const mean = typeof stars === "number" && !(is_favourite && stars === 5) && grouped(Number(stars.toFixed(1)));
   return [
     is_new && { place: "new", text: t("New"), says: t("new") },
     (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${t("video")} ${length}`.trim() },
     live && { place: "kind", icon: "live", says: t("Live Photo") },
     hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} version", "{n} versions") },
+    is_favourite && { place: "talk", icon: "heart", says: t("Favourite") },
     mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },
     lost && !copies && { place: "lost", icon: "warning", text: t("Lost"), says: t("lost: no member has the original") },

@@ -25,6 +25,9 @@ const TILES_MAX = 500; // in one answer of `api/tiles`
 /** The date in the browser's time zone, as `2024-07-14`. */
 export const today = () => new Date(Date.now() - new Date().getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
 
+/** @type {(page: {tiles: Tile[], favourites?: string[]}) => Tile[]} The tiles of an answer, each with the user's heart if it has that. */
+export const tilesOf = ({ tiles, favourites = [] }) => tiles.map((tile) => (favourites.includes(tile.hash) ? { ...tile, is_favourite: true } : tile));
+
 export class TileList {
   total = 0;
   /** @type {Month[]} */
@@ -183,6 +186,6 @@ export class TileList {
 
   /** @param {number} offset @param {number} limit @returns {Promise<Tile[]>} */
   async #loadNewestFirst(offset, limit) {
-    return (await this.#api.get("api/tiles", { ...this.#query(), offset, limit })).tiles;
+    return tilesOf(await this.#api.get("api/tiles", { ...this.#query(), offset, limit }));
   }
 }

@@ -40,10 +40,11 @@ function summary({ months, total }, isFound) {
  * @param {HTMLElement} root
  * @param {import("../core/types.js").ViewContext} context
  * @param {string} base The timeline's address.
- * @param {{favourites?: boolean, person?: string, tag?: string, moreActions?: import("./actions.js").MoreActions}} [options] Whether it has only
- *   favourites, photos of some people, or those with a tag. With a tag, the caller says what an empty list means.
+ * @param {{favourites?: boolean, person?: string, tag?: string, moreActions?: import("./actions.js").MoreActions,
+ *   otherWayToAdd?: import("../core/dom.js").ButtonOptions}} [options] Whether it has only favourites, photos of some people, or those with
+ *   a tag. With a tag, the caller says what an empty list means. An empty list offers `otherWayToAdd` beside the upload.
  */
-export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, tag, moreActions } = {}) {
+export async function showTimeline(root, { api, me, parts, signal }, base, { favourites = false, person, tag, moreActions, otherWayToAdd } = {}) {
   const tiles = new TileList(api, api.id ?? me.album);
   // Among all photos the upload asks for the album, which may be a new one.
   const hasRightToAdd = api.isAll ? Boolean(me.user) && !favourites : isAtLeast(me, "contributor");
@@ -73,7 +74,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     title: h("h1", { dir: "auto" }, me.album),
     people: h("div", { class: "album-people" }),
     tools: h("div", { class: "album-tools" }),
-    about: h("p", { class: "album-about", dir: "auto" }),
+    about: h("button", { type: "button", class: "album-about", dir: "auto", "aria-expanded": "false" }),
     notes: h("div", { class: "album-notes" }),
   };
   const facts = h("p", { class: "album-facts" });
@@ -81,8 +82,17 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   const line = h("div", { class: "album-line" });
   const wide = matchMedia("(min-width: 1200px)");
   // What has no room in the bar scrolls away above the photos.
-  const placeExtras = () => (wide.matches ? facts.after(head.about, filter.chips) : line.append(head.about, filter.chips));
+  const placeExtras = () => {
+    const fitsBar = wide.matches && head.about.ariaExpanded === "false";
+    if (fitsBar) facts.after(head.about, filter.chips);
+    else line.append(head.about, filter.chips);
+  };
   placeExtras();
+  head.about.addEventListener("click", () => {
+    head.about.ariaExpanded = String(head.about.ariaExpanded === "false");
+    placeExtras();
+    head.about.focus();
+  });
   wide.addEventListener("change", placeExtras, { signal });
   const empty = h("div");
   const intro = h("div", { class: "album-intro" }, line, head.notes, empty);
@@ -123,11 +133,13 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     if (favourites) return fill(empty, emptyState({ icon: "heart", title: t("No favourites yet"), text: t("Open a photo and tap its heart.") }));
     const text = mayAdd || me.may_send ? t("Drop photos and videos here, or choose them.") : t("What the members add will appear here.");
     const first = mayAdd && button({ label: t("Add photos"), icon: "plus", kind: "primary", onClick: add });
-    fill(empty, emptyState({ icon: "photo", title: t("No photos yet"), text }, first));
+    fill(empty, emptyState({ icon: "photo", title: t("No photos yet"), text }, first, mayAdd && otherWayToAdd && button(otherWayToAdd)));
   }
 
   const openFilter = () => filter.open();
-  head.tools.append(button({ label: t("Search"), icon: "search", iconOnly: true, kind: "plain", onClick: openFilter }));
+  const search = button({ label: t("Search"), icon: "search", kind: "plain", onClick: openFilter });
+  search.classList.add("album-search");
+  head.tools.append(search);
   if (mayAdd) head.tools.append(button({ label: t("Add"), icon: "plus", kind: "primary", onClick: add }));
   root.classList.add("timeline");
   fill(root, titleBar, bar?.element, filter.form, h("div", { class: "timeline-body" }, grid.element, scrubber.element));

@@ -1,7 +1,7 @@
 // An album as its members see it: the timeline, and in its head the description, the members and the stage.
 
+import { chooseFromPhotos } from "../all/adding.js";
 import { home } from "../core/api.js";
-import { menu } from "../core/dialogs.js";
 import { button, fill, h, icon } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { isEnglish, t, tn } from "../core/language.js";
@@ -11,6 +11,7 @@ import { isAtLeast } from "../core/rights.js";
 import { nodeText } from "../core/wording.js";
 import { makersOf } from "../sharing/audience.js";
 import { waitingMark } from "../waiting/mark.js";
+import { listMenu } from "./list_actions.js";
 import { showTimeline } from "./timeline.js";
 
 const PEOPLE_MAX = 4; // members who are shown by their discs
@@ -27,8 +28,8 @@ export async function show(root, context) {
     const { albums } = await home.get("api/home", {}, signal);
     return albums.find((album) => album.id === api.id);
   };
-  const [timeline, album] = await Promise.all([showTimeline(root, context, base), findAlbum()]);
-  const { head, tiles, choice, settled, navigate } = timeline;
+  const [timeline, album] = await Promise.all([showTimeline(root, context, base, { otherWayToAdd: chooseFromPhotos(context) }), findAlbum()]);
+  const { head, tiles, settled, navigate } = timeline;
 
   const standing = h("p", { class: "album-standing" });
   const showLinks = () => import("../sharing/link_rows.js").then(({ openLinks }) => openLinks({ api, me })).catch(showError);
@@ -44,7 +45,6 @@ export async function show(root, context) {
     target = album.deleted ? { api, me: { album: album.name, role: album.role }, deleted: true } : { api, me };
     fill(head.title, album.name);
     fill(head.about, album.description);
-    head.about.title = album.description ?? "";
     const members = [...album.members].sort((a, b) => Number(b.online) - Number(a.online));
     const label = tn(members.length, "{n} member, {here} here now", "{n} members, {here} here now", { here: members.filter((member) => member.online).length });
     const discs = members.slice(0, PEOPLE_MAX).map(({ name, online }) => avatar(name, { online }));
@@ -63,14 +63,12 @@ export async function show(root, context) {
   const share = () => import("../sharing/share.js").then(({ openShare }) => openShare({ api, me })).catch(showError);
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
-  const openMenu = async () => {
-    const [{ albumActions }, { listActions }] = await Promise.all([import("../albums/actions.js"), import("./list_actions.js")]);
-    const choose = { label: t("Choose photos"), icon: "select", onClick: () => choice?.begin() };
-    menu(more, [choose, ...listActions({ api, me }, timeline), ...(wide.offsetWidth ? [] : sharing), ...albumActions(target)]);
+  const loadAlbumEntries = async () => {
+    const { albumActions } = await import("../albums/actions.js");
+    return [isAtLeast(me, "contributor") && chooseFromPhotos(context), ...(wide.offsetWidth ? [] : sharing), ...albumActions(target)];
   };
-  const more = button({ label: t("More"), icon: "more", iconOnly: true, kind: "plain", onClick: () => openMenu().catch(showError) });
   head.tools.firstElementChild?.after(wide);
-  head.tools.append(more);
+  head.tools.append(listMenu(context, timeline, loadAlbumEntries));
 
   head.notes.append(publicMark, standing);
   if (isAtLeast(me, "contributor")) settled.then(() => publicMark.before(waitingMark(context, tiles)));

@@ -1,6 +1,7 @@
 // The bar that restores the chosen photos of the trash, or deletes them for good.
 
 import { byAlbum, inEach } from "../all/albums.js";
+import { albumApi } from "../core/api.js";
 import { button, fill, h, isTyping } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { number, t, tn, tParts } from "../core/language.js";
@@ -10,7 +11,10 @@ import { deleteForGood, withoutCopyText } from "./purges.js";
 /** @typedef {import("./photos.js").Photo} Photo */
 
 /** @param {Photo[]} photos */
-const groupsOf = (photos) => byAlbum(photos, (photo) => [photo.album_id]);
+const groupsOf = (photos) => byAlbum(photos, (photo) => [{ api: albumApi(photo.album_id) }]);
+
+/** A photo counts once, in however many trashes it is. @param {Photo[]} photos */
+const countOf = (photos) => new Set(photos.map(({ hash }) => hash)).size;
 
 /**
  * Puts each photo back into the album that it came from. One Undo takes all back.
@@ -27,7 +31,10 @@ function restore(photos) {
     restored.push(...held.images);
     return report;
   });
-  return change(groups[0].api, work, ({ done }) => withoutCopyText(restored) || tn(done, "Restored {n} photo", "Restored {n} photos"));
+  return change(groups[0].api, work, ({ failed, done }) => {
+    const count = failed.length > 0 ? done : countOf(photos);
+    return withoutCopyText(restored) || tn(count, "Restored {n} photo", "Restored {n} photos");
+  });
 }
 
 /**
@@ -53,7 +60,7 @@ export function choiceBar(grids, reload, signal) {
   );
 
   function update() {
-    const { length } = chosen();
+    const length = countOf(chosen());
     element.hidden = !length;
     setChoosing(length > 0 && !signal.aborted);
     fill(count, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));

@@ -1,10 +1,11 @@
 // A grid of photos in the trash. It loads only as many as the user has asked to see.
 
 import { albumApi, home } from "../core/api.js";
+import { dialog } from "../core/dialogs.js";
 import { button, fillList, h } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
-import { ago } from "../core/text.js";
+import { ago, listed } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { byText } from "./purges.js";
 
@@ -14,6 +15,34 @@ import { byText } from "./purges.js";
 const PHOTOS_AT_ONCE = 120;
 /** As `LISTED_MAX` of the node. */
 const LISTED_MAX = 10_000;
+/** A photo that somebody has removed from several albums within this time was removed from them together. */
+const TOGETHER_MS = 60_000;
+
+/**
+ * Each photo with its entries in the trashes from which it is restored together. Whoever removes it from a shared album one day, and
+ * from a private one later, does not want it back in both.
+ * @param {Photo[]} photos
+ * @returns {Photo[][]}
+ */
+function removedTogether(photos) {
+  /** @type {Photo[][]} */
+  const groups = [];
+  /** @type {Map<string, Photo[]>} */
+  const latest = new Map();
+
+  for (const photo of photos) {
+    const key = `${photo.hash} ${photo.removed_by} ${photo.may_restore}`;
+    const group = latest.get(key);
+
+    if (group && Math.abs(Date.parse(group[0].removed ?? "") - Date.parse(photo.removed ?? "")) <= TOGETHER_MS) {
+      group.push(photo);
+    } else {
+      groups.push([photo]);
+      latest.set(key, groups[groups.length - 1]);
+    }
+  }
+  return groups;
+}
 
 /**
  * The file name of an edit is made of its recipe, which means nothing to most people.
@@ -25,6 +54,19 @@ function labelOf({ name, is_edit: isEdit, edit_of: original }) {
 }
 
 /**
+ * Shows a photo large, so that nobody has to delete it permanently unseen.
+ * @param {Photo} photo
+ */
+function enlarge(photo) {
+  const api = albumApi(photo.album_id);
+  const picture = h("img", { class: "trash-large", src: api.picture("large", photo), alt: labelOf(photo) });
+
+  // Without its original on this computer, a photo still has its preview.
+  picture.addEventListener("error", () => (picture.src = api.picture("small", photo)), { once: true });
+  dialog({ title: labelOf(photo), body: picture });
+}
+
+/**
  * @param {{only: string | null, moved: boolean, label: string, me: import("../core/types.js").Me, signal: AbortSignal}} options
  *   `only` is the id of an album. With `moved` it has the moved photos instead of the deleted ones.
  * @param {() => unknown} reload
@@ -33,7 +75,7 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
   let wantedCount = PHOTOS_AT_ONCE;
   /** @type {Photo[]} */
   let loaded = [];
-  /** @type {Photo[]} */
+  /** @type {Photo[][]} */
   let drawn = [];
 
   const showMore = () => {
@@ -56,7 +98,8 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
       where && h("small", { class: "muted" }, where),
       workBy && h("small", { class: "trash-work" }, t("Meanwhile {who} worked on it", { who: nameOf(workBy) })),
     ];
-    return h("li", null, h("label", { title: labelOf(photo) }, content));
+    const look = button({ label: t("Look at {name}", { name: labelOf(photo) }), icon: "eye", iconOnly: true, onClick: () => enlarge(photo) });
+    return h("li", null, h("label", { title: labelOf(photo) }, content), look);
   }
 
   /** Resolves to the state of all albums' trashes, which comes with each list. */
@@ -78,9 +121,11 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
   /** @type {(total: number, albums: {id: string, name: string}[]) => void} */
   function draw(total, albums) {
     const names = new Map(only ? [] : albums.map(({ id, name }) => [id, name]));
-    drawn = loaded;
-    fillList(grid, drawn.map((photo) => ({ ...photo, album: names.get(photo.album_id) })), tile);
-    more.hidden = drawn.length >= total;
+    const albumsOf = (/** @type {Photo[]} */ group) => listed(group.flatMap((photo) => names.get(photo.album_id) ?? []));
+
+    drawn = removedTogether(loaded);
+    fillList(grid, drawn.map((group) => ({ ...group[0], album: albumsOf(group) })), tile);
+    more.hidden = loaded.length >= total;
   }
 
   /** The checkbox of each photo, in the order of `drawn`. One that the user may not restore has none. */
@@ -90,10 +135,12 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
     element: h("div", { class: "column trash-photos" }, grid, more),
     load,
     draw,
+    /** How many of the loaded entries are shown by the tile of another one. */
+    foldedCount: () => loaded.length - removedTogether(loaded).length,
     clear: () => void (loaded = []),
-    chosen: () => boxes().flatMap((box, index) => (box?.checked ? [drawn[index]] : [])),
+    chosen: () => boxes().flatMap((box, index) => (box?.checked ? drawn[index] : [])),
     chooseAll: (/** @type {boolean} */ checked) => boxes().forEach((box) => box && (box.checked = checked)),
     /** What the page calls each photo, by its hash. */
-    labels: () => new Map(drawn.map((photo) => [photo.hash, labelOf(photo)])),
+    labels: () => new Map(drawn.map(([photo]) => [photo.hash, labelOf(photo)])),
   };
 }

@@ -82,7 +82,7 @@ export async function show(root, { api, me, parts, signal }) {
     const total = filled.reduce((sum, album) => sum + album.removed, 0);
     const isChangeable = filled.some(mayChange);
     const rights = isChangeable ? "" : t("Only members who can add and edit can restore them.");
-    fill(summary, total > 0 && `${tn(total, "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
+    fill(summary, total > 0 && `${tn(total - photos.foldedCount(), "{n} photo", "{n} photos")} · ${howLongText(filled)} ${rights}`);
     photosSection.hidden = !total;
     forAll.hidden = !isChangeable;
     photos.draw(total, shown);

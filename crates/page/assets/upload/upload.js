@@ -9,6 +9,7 @@ import { audienceText } from "../sharing/audience.js";
 import { chooseFiles } from "./choose.js";
 import { listenForDrops } from "./drops.js";
 import { withSidecars } from "./files.js";
+import { droppedFolderOf, inAlbumsOfFolders } from "./folder_albums.js";
 import { showAudience, showBrokenOff, showProgress, showSummary } from "./panel.js";
 import { Sending } from "./sending.js";
 
@@ -80,7 +81,15 @@ async function sendTo(api, chosen, unread) {
 
   const { chooseAlbum } = await import("../albums/choose.js");
   const title = `${t("Add to an album")} · ${tn(chosen.length, "{n} file", "{n} files")}`;
-  const album = await chooseAlbum(null, title, t("The members of the album will see what you add."));
+  const folders = [...new Set(chosen.map(droppedFolderOf))];
+  const areAllInFolders = folders.every(Boolean);
+
+  let wantsFolders = false;
+  const label = tn(folders.length, "A private album for this folder", "A private album for each of the {n} folders");
+  const perFolder = areAllInFolders ? { label, icon: "albums", onClick: () => (wantsFolders = true) } : undefined;
+  const album = await chooseAlbum(null, title, t("The members of the album will see what you add."), folders.length === 1 ? folders[0] : "", perFolder);
+
+  if (wantsFolders) return inAlbumsOfFolders(chosen).then((wishes) => send(wishes, unread), showError);
   if (!album) return;
 
   return send(chosen.map((file) => ({ ...file, api: albumApi(album.id), albumName: album.name })), unread);

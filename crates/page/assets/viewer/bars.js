@@ -29,6 +29,8 @@ const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
  * @property {() => unknown} showComments
  * @property {(anchor: Element) => unknown} showMenu
  * @property {(stars: number | null) => unknown} rate
+ * @property {(isOn: boolean) => unknown} setHeart
+ * @property {(anchor: Element) => unknown} chooseSpeed
  * @property {(plays: boolean, isMuted?: boolean) => unknown} playLive
  */
 
@@ -62,6 +64,7 @@ export function makeBars(actions) {
   const share = control(t("Share"), "share", actions.share);
   const edit = control(t("Edit"), "edit", actions.edit);
   const slideshow = control(t("Slideshow"), "slideshow", actions.toggleSlideshow, "viewer-wide");
+  const speed = control(t("Speed of the slideshow"), "clock", () => actions.chooseSpeed(speed));
   const fullScreen = control(t("Full screen"), "fullscreen", actions.toggleFullScreen, "viewer-wide");
   const info = control(t("Details"), "info", actions.toggleDetails);
   const more = control(t("More"), "more", () => actions.showMenu(more));
@@ -74,7 +77,7 @@ export function makeBars(actions) {
   const [stack, comments] = [pill(actions.toggleDetails), pill(actions.showComments)];
   const mark = h("span", { class: "viewer-pill" });
   const caption = h("p", { class: "viewer-caption", dir: "auto" });
-  const stars = starButtons(actions.rate);
+  const stars = starButtons(actions.rate, actions.setHeart);
   const player = h("div");
 
   live.addEventListener("pointerenter", ({ pointerType }) => pointerType === "mouse" && actions.playLive(true, true));
@@ -86,7 +89,7 @@ export function makeBars(actions) {
   const element = h(
     "div",
     { class: "viewer-bars" },
-    h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, share, edit, slideshow, fullScreen, info, more),
+    h("div", { class: "viewer-top" }, control(t("Close"), "back", actions.close), heading, share, edit, speed, slideshow, fullScreen, info, more),
     previous,
     next,
     h("div", { class: "viewer-foot" }, versions, caption, player, h("div", { class: "viewer-marks" }, stars.element, live, stack, comments)),
@@ -106,6 +109,7 @@ export function makeBars(actions) {
     info.ariaPressed = String(showsDetails);
     relabel(slideshow, runsSlideshow ? t("Stop the slideshow") : t("Slideshow"), runsSlideshow ? "pause" : "slideshow");
     slideshow.classList.toggle("viewer-wide", !runsSlideshow);
+    speed.hidden = !runsSlideshow;
     compare.hidden = !details?.source;
     compare.ariaPressed = String(compares);
     original.hidden = Boolean(me.guest) || !(tile?.shows || (peeks && image?.stack?.shows));
@@ -116,7 +120,8 @@ export function makeBars(actions) {
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);
     stack.hidden = beneath < (tile?.shows ? 2 : 1) || showsDetails;
     fill(stack, icon("stack"), beneath === tile?.versions ? tn(beneath, "{n} version", "{n} versions") : tn(beneath + 1, "{n} file", "{n} files"));
-    const said = image?.comments?.length ?? tile?.comments ?? 0;
+    // The details are those of one album, whereas a tile counts the comments of all that have the photo.
+    const said = (tile?.album_ids?.[1] ? tile.comments : (image?.comments?.length ?? tile?.comments)) ?? 0;
     stars.element.hidden = !tile || !isMember(me, "viewer");
     comments.hidden = stars.element.hidden && !(tile && me.may_comment);
     comments.ariaLabel = comments.title = said ? tn(said, "{n} comment", "{n} comments") : t("Comment");

@@ -39,7 +39,7 @@ export function imageActions(subject, tile, details) {
   if (me.guest) return shared;
   const stage = () => import("../stage/open.js").then(({ putOnStage }) => putOnStage({ api, me, image: tile.shows ?? image })).catch(showError);
   const mayStage = tile.kind !== "other" && isMember(me, tile.kind === "film" ? "contributor" : "viewer");
-  const showSimilar = () => go(listAddress(me.holders ? "#/all" : `#/album/${api.id}`, { similar: tile.hash }));
+  const showSimilar = () => go(listAddress(tile.album_ids ? "#/all" : `#/album/${api.id}`, { similar: tile.hash }));
   const own = [
     tile.shows && mayEdit(me, tile) && { id: "original", label: t("Back to the original"), icon: "undo", onClick: () => showInAlbum(subject) },
     tile.kind !== "other" && { id: "similar", label: t("Similar photos"), icon: "search", onClick: showSimilar },

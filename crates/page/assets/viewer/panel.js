@@ -1,6 +1,6 @@
 // The details of the image in sight: beside it, or below it on a phone.
 
-import { albumSection } from "../all/section.js";
+import { albumSection, conversations } from "../all/section.js";
 import { button, fill, h } from "../core/dom.js";
 import { locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
@@ -12,7 +12,7 @@ import { factSection } from "./facts.js";
 import { overruledSection } from "./overruled.js";
 import { stackSection } from "./stack.js";
 import { starRow } from "./stars.js";
-import { captionSection, commentSection, redrawer, tagSection } from "./talk.js";
+import { captionSection, redrawer, tagSection } from "./talk.js";
 
 /** Pixels that the head of the sheet must be dragged down to close it. */
 const CLOSE_DISTANCE = 40;
@@ -72,13 +72,13 @@ export class Panel {
     this.#visit = new AbortController();
     this.#sections = [];
     if (subject) {
-      const [caption, comments] = [captionSection(subject), (subject.me.may_comment ? guestTalkSection : commentSection)(subject)];
+      const [caption, comments] = [captionSection(subject), (subject.me.may_comment ? guestTalkSection : conversations)(subject)];
       const { signal } = this.#visit;
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
       const overruled = overruledSection(subject);
       const facts = factSection(subject, signal, overruled.showWork);
-      this.#sections = [caption, overruled, albumSection(subject), peopleSection(subject), tagSection(subject), facts, stackSection(subject, this.#onOpen), ratingSection(), comments];
+      this.#sections = [caption, overruled, peopleSection(subject), tagSection(subject), facts, albumSection(subject), stackSection(subject, this.#onOpen), ratingSection(), comments];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;

@@ -1,7 +1,29 @@
 // Goes from one image to the next by itself, and keeps the screen awake meanwhile.
 
-/** For how long a photo is shown, once it is sharp. A film is shown to its end. */
-const PHOTO_MS = 4000;
+import { menu } from "../core/dialogs.js";
+import { tn } from "../core/language.js";
+import { recall, remember } from "../core/memory.js";
+
+/** For how many seconds a photo can be shown, once it is sharp. A video is shown to its end. */
+const SECONDS = [2, 4, 8, 15];
+const USUAL_SECONDS = 4;
+const MEMORY_KEY = "slideshow-seconds";
+
+let chosenSeconds = SECONDS.find((seconds) => String(seconds) === recall(MEMORY_KEY)) ?? USUAL_SECONDS;
+
+/** @param {Element} anchor @param {() => unknown} onChosen */
+export function chooseSpeed(anchor, onChosen) {
+  const entries = SECONDS.map((seconds) => ({
+    label: tn(seconds, "{n} second for each photo", "{n} seconds for each photo"),
+    icon: seconds === chosenSeconds ? "check" : "clock",
+    onClick: () => {
+      chosenSeconds = seconds;
+      remember(MEMORY_KEY, String(seconds));
+      onChosen();
+    },
+  }));
+  menu(anchor, entries);
+}
 
 export class Slideshow {
   #advance;
@@ -36,7 +58,7 @@ export class Slideshow {
     this.#turn.abort();
     if (!this.isRunning) return;
     const { signal } = (this.#turn = new AbortController());
-    const pause = () => new Promise((resolve) => setTimeout(resolve, PHOTO_MS));
+    const pause = () => new Promise((resolve) => setTimeout(resolve, chosenSeconds * 1000));
     // What is slow to come must not hold up the show.
     await Promise.race([isReady, pause()]);
     const film = slide?.film;

@@ -16,7 +16,7 @@ import { redrawer, write } from "./talk.js";
 const PART_NAMES = { top: t("The photo"), raw: "RAW", film: t("Video of the Live Photo"), version: t("Version") };
 
 /** @param {Entry} version */
-const isVerifiable = (version) => !isAlgorithm(version.recipe ?? "");
+const isVerifiable = (version) => !isAlgorithm(version.recipe ?? "") && !version.media?.startsWith("video/");
 
 /**
  * Whether this machine has found that the recipe gives the version.

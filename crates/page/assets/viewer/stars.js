@@ -2,18 +2,20 @@
 
 import { h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
+import { FAVOURITE } from "../timeline/actions.js";
 
-const FAVOURITE = 5;
-
-/** @param {(stars: number | null) => unknown} onRate gets null for a click on the rating that is given already */
-export function starButtons(onRate) {
+/**
+ * @param {(stars: number | null) => unknown} onRate gets null for a click on the rating that is given already
+ * @param {(isOn: boolean) => unknown} onHeart
+ */
+export function starButtons(onRate, onHeart) {
   /** @type {number | null} */
   let given = null;
   const buttons = [1, 2, 3, 4, 5].map((stars) => {
     const click = () => onRate(stars === given ? null : stars);
     return h("button", { type: "button", "aria-label": tn(stars, "{n} star", "{n} stars"), on: { click } }, icon("star"));
   });
-  const toggleHeart = () => onRate(given === FAVOURITE ? null : FAVOURITE);
+  const toggleHeart = () => onHeart(given !== FAVOURITE);
   const label = t("Favourite");
   const heart = h("button", { type: "button", class: "viewer-heart", "aria-label": label, title: label, on: { click: toggleHeart } }, icon("heart"));
   return {

@@ -14,6 +14,7 @@ import { isMember } from "./image.js";
  * @property {import("./image.js").Api} api
  * @property {import("./image.js").Me} me
  * @property {() => import("../core/types.js").ImageId} image
+ * @property {string[]} [album_ids] Among all photos: the albums that have it. `api` is that of the first.
  * @property {() => Promise<unknown>} reload
  */
 /** @typedef {{element: HTMLElement, show(details: import("./image.js").Details): void}} Section */
@@ -149,11 +150,13 @@ export function tagSection(subject) {
 
 /**
  * @param {Subject} subject
+ * @param {{album: string, members: string, hasOwnCaption: boolean}} [audience] Names the conversation, where a photo has several.
  * @returns {Section & {field: HTMLElement}}
  */
-export function commentSection(subject) {
+export function commentSection(subject, audience) {
   const { me } = subject;
-  const field = textField(t("Write a comment"), t("Write a comment"), send);
+  const invitation = audience ? t("Write a comment in {album}", { album: audience.album }) : t("Write a comment");
+  const field = textField(invitation, invitation, send);
   const list = h("ol", { class: "viewer-comments" });
   const redraw = redrawer(list);
   const keep = keepDraftAbout(field, "comment", subject);
@@ -200,11 +203,17 @@ export function commentSection(subject) {
 
   const sendButton = button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, onClick: send });
   const form = h("div", { class: "viewer-reply", hidden: !isMember(me, "viewer") }, field, sendButton);
-  const element = h("section", { hidden: form.hidden }, h("h3", null, t("Comments")), list, form);
+  const caption = h("p", { class: "viewer-text", dir: "auto", hidden: true });
+  const heading = audience
+    ? [h("h3", null, t("Comments in {album}", { album: audience.album })), h("p", { class: "muted viewer-audience" }, icon("members"), audience.members), caption]
+    : h("h3", null, t("Comments"));
+  const element = h("section", { hidden: form.hidden, "aria-label": audience && t("Comments in {album}", { album: audience.album }) }, heading, list, form);
   return {
     element,
     field,
-    show({ image: { comments = [] } }) {
+    show({ image: { comments = [], caption: text } }) {
+      caption.hidden = !(audience?.hasOwnCaption && text);
+      caption.textContent = t("Caption there: {text}", { text: clean(text ?? "") });
       form.hidden = !isMember(me, "viewer");
       element.hidden = form.hidden && !comments.length;
       redraw([comments, me.role], () => {

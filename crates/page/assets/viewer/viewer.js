@@ -7,7 +7,7 @@ import { errorText, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { isAbout, keepCurrent, onNews, onReconnect } from "../core/news.js";
-import { rate } from "../timeline/actions.js";
+import { rate, setHeart } from "../timeline/actions.js";
 import { fading, makeBars } from "./bars.js";
 import { compareSlider, useCompareStyle } from "./compare.js";
 import { followGestures } from "./gestures.js";
@@ -17,7 +17,7 @@ import { imageActions, mayEdit, shortMenu } from "./menu.js";
 import { Panel } from "./panel.js";
 import { togglePlay } from "./player.js";
 import { share } from "./share.js";
-import { Slideshow } from "./slideshow.js";
+import { Slideshow, chooseSpeed } from "./slideshow.js";
 import { showInAlbum } from "./stack.js";
 import { Strip } from "./strip.js";
 import { Zoom } from "./zoom.js";
@@ -101,6 +101,8 @@ class Viewer {
     showComments: () => this.#showComments(),
     showMenu: (anchor) => this.#showMenu(anchor),
     rate: (stars) => this.#rate(stars),
+    setHeart: (isOn) => this.#setHeart(isOn),
+    chooseSpeed: (anchor) => chooseSpeed(anchor, () => this.#slideshow.follow(this.#strip.current, this.#isReady)),
     playLive: (plays, isMuted) => this.#strip.current?.playLive(plays, isMuted),
   });
 
@@ -256,7 +258,7 @@ class Viewer {
       this.#offset = offset ?? Math.ceil(this.#offset) - 0.5;
       this.#options = { ...this.#options, api, me };
       this.#top = top?.hash ?? hash;
-      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), album_ids: me.holders };
+      const tile = isListed ? top : beneath && { ...(peeks ? tileOf : shownTileOf)(beneath.image), album_ids: (top ?? this.#tile)?.album_ids };
       if (tile) this.#update(tile);
       else this.#showGone();
     } catch (error) {
@@ -353,11 +355,11 @@ class Viewer {
    * @param {Tile} tile
    * @returns {import("./talk.js").Subject}
    */
-  #subject({ hash, name }) {
+  #subject({ hash, name, album_ids }) {
     const { api, me } = this.#options;
     // It may be renamed while it is in sight.
     const image = () => ({ hash, name: (name = this.#details?.image.hash === hash ? this.#details.image.name : name) });
-    return { api, me, image, reload: () => this.#loadDetails().catch(() => {}) };
+    return { api, me, image, album_ids, reload: () => this.#loadDetails().catch(() => {}) };
   }
 
   #drawBars() {
@@ -442,7 +444,17 @@ class Viewer {
     const { image, reload } = this.#subject(tile);
     if (this.#details?.image.rating) this.#details.image.rating.mine = stars;
     this.#drawBars();
-    await rate({ api, me, images: [image()] }, stars);
+    await rate({ api, me, images: [{ ...tile, ...image() }] }, stars);
+    await reload();
+  }
+
+  /** @param {boolean} isOn */
+  async #setHeart(isOn) {
+    const [{ api, me }, tile] = [this.#options, this.#tile];
+    if (!tile) return;
+
+    const { image, reload } = this.#subject(tile);
+    await setHeart({ api, me, images: [{ ...tile, ...image() }] }, isOn);
     await reload();
   }
 

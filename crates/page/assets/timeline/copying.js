@@ -1,0 +1,80 @@
+// Adds photos to another album, or moves them there, and decides whose comments go along.
+
+import { chooseAlbum } from "../albums/choose.js";
+import { inEach } from "../all/albums.js";
+import { home } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { change, toast, withProgress } from "../core/feedback.js";
+import { tickBox } from "../core/forms.js";
+import { t, tn } from "../core/language.js";
+import { byOwnAlbum, named } from "./actions.js";
+
+/** @typedef {import("./actions.js").Targets} Targets */
+
+/**
+ * Asks for the other album, and whether other people's comments go along. Resolves to null if the user cancels.
+ * @param {Targets} targets @param {string} title
+ */
+async function askDestination({ api, images }, title) {
+  const tick = tickBox(t("Take all comments along, also private ones and those of other people"));
+  const note = [
+    h("p", { class: "muted" }, whatGoesAlong()),
+    images.some(({ shows }) => shows) && h("p", null, t("The original of an edited photo goes along too, and members can open it. To share only the edit, use “Save as a new photo” in the editor.")),
+    images.some(({ comments, beneath }) => comments || beneath) && tick.element,
+  ];
+  const album = await chooseAlbum(api.id, `${title} · ${named(images)}`, note);
+  return album && { album, withAllComments: tick.input.checked };
+}
+
+export const whatGoesAlong = () => t("Captions, tags, names and places go along. So do your own comments, except those in a private album.");
+
+/**
+ * The field `comments` of a copy or a move. What the user has written in a private album was meant for nobody else.
+ * @type {(source: import("../core/api.js").Api, withAllComments: boolean) => Promise<string>}
+ */
+async function whoseComments(source, withAllComments) {
+  if (withAllComments) return "all";
+
+  const { albums } = await home.get("api/home");
+  return albums.some(({ id, members }) => id === source.id && members.length > 1) ? "own" : "none";
+}
+
+/** @param {Targets} targets */
+export async function copy(targets) {
+  const wish = await askDestination(targets, t("Add to an album"));
+  return wish && addToAlbum(targets, wish.album, wish.withAllComments);
+}
+
+/** @param {Targets} targets @param {{id: string, name: string}} album */
+export function addToAlbum(targets, album, withAllComments = false) {
+  const lacking = targets.images.filter((image) => !image.album_ids?.includes(album.id));
+  const groups = byOwnAlbum({ ...targets, images: lacking });
+
+  // A photo that is there already may get a new entry, so a command alone does not mean that anything was copied.
+  const work = withProgress(t("Working…"), (options) =>
+    inEach(groups, async (group) => {
+      const comments = await whoseComments(group.api, withAllComments);
+      const answer = await group.api.run("copy-image", { to: album.id, comments }, group.images, options);
+      return { ...answer, done: answer.copied.length ? group.images.length : 0 };
+    }),
+  );
+  return change(groups[0]?.api ?? targets.api, work, ({ done }) => {
+    if (!done) return t("{album} has them already", { album: album.name });
+    return tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album: album.name });
+  });
+}
+
+/** @param {Targets} targets */
+export async function move(targets) {
+  const wish = await askDestination(targets, t("Move to another album"));
+  if (!wish) return;
+
+  const { album, withAllComments } = wish;
+  const groups = byOwnAlbum(targets).filter(({ api }) => api.id !== album.id);
+  if (groups.length === 0) return toast(t("{album} has them already", { album: album.name }));
+
+  const work = withProgress(t("Working…"), (options) =>
+    inEach(groups, async ({ api, images }) => api.run("move-image", { to: album.id, comments: await whoseComments(api, withAllComments) }, images, options)),
+  );
+  return change(groups[0].api, work, ({ done }) => tn(done, "Moved {n} photo to {album}", "Moved {n} photos to {album}", { album: album.name }));
+}
