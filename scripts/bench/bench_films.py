@@ -1,6 +1,6 @@
-"""Measures a long film between two peers on loopback, and an import of camera JPEGs, beside plain tools. Prints Markdown tables.
+"""Measures a long film between two peers on loopback, and an import and an export of camera JPEGs, beside plain tools.
 
-It needs ffmpeg, b3sum and vipsthumbnail, and room for three times the film.
+It prints Markdown tables. It needs ffmpeg, b3sum and vipsthumbnail, and room for three times the film.
 """
 
 import argparse
@@ -100,16 +100,20 @@ def write_photos(folder: Path, count: int) -> list[Path]:
     return paths
 
 
-def measure_import(peers: Peers, count: int, rounds: int) -> None:
-    folder, copies = peers.at / "photos", peers.at / "copies"
-    photos = write_photos(folder, count)
+def write_thumbnails(photos: list[Path], side: int, output: str) -> None:
+    """By two processes at once."""
+    commands = [["vipsthumbnail", "-s", str(side), "-o", output, *map(str, photos[half::2])] for half in (0, 1)]
+    for process in [subprocess.Popen(command, **QUIET) for command in commands]:
+        assert process.wait() == 0
+
+
+def measure_import(peers: Peers, photos: list[Path], rounds: int) -> None:
+    folder, copies, count = photos[0].parent, peers.at / "copies", len(photos)
 
     def by_plain_tools() -> None:
         run("cp", "-r", "--reflink=never", folder, copies)
         run("sync")
-        commands = [["vipsthumbnail", "-s", "512", "-o", f"{copies}/small_%s.jpg[Q=80]", *map(str, photos[half::2])] for half in (0, 1)]
-        for process in [subprocess.Popen(command, **QUIET) for command in commands]:
-            assert process.wait() == 0
+        write_thumbnails(photos, 512, f"{copies}/small_%s.jpg[Q=80]")
 
     ours, theirs = [], []
     for number in range(rounds):
@@ -126,12 +130,26 @@ def measure_import(peers: Peers, count: int, rounds: int) -> None:
     print(f"| `add-image` | {min(ours):.1f} s | {min(theirs):.1f} s | {min(ours) / min(theirs):.2f} × | ≤ 0.8 × |")
 
 
+def measure_export(peers: Peers, photos: list[Path], rounds: int) -> None:
+    small = peers.at / "small"
+    peers.run("a", "create-album", "photos")
+    peers.run("a", "add-image", photos[0].parent)
+
+    ours, theirs = [], []
+    for _ in range(rounds):
+        ours.append(seconds(partial(peers.run, "a", "export", small, "--size", "2048")))
+        assert len(list(small.glob("*.jpg"))) == len(photos)
+        theirs.append(seconds(partial(write_thumbnails, photos, 2048, f"{small}/other_%s.jpg[Q=92]")))
+        shutil.rmtree(small)
+    print(f"| `export --size 2048`, beside only `vipsthumbnail` | {min(ours):.1f} s | {min(theirs):.1f} s | {min(ours) / min(theirs):.2f} × | ≤ 1.0 × |")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path)
     parser.add_argument("--gib", type=float, default=4, help="size of the film; 0 leaves it out")
     parser.add_argument("--photos", type=int, default=200, help="number of JPEGs; 0 leaves them out")
-    parser.add_argument("--rounds", type=int, default=3, help="of the import")
+    parser.add_argument("--rounds", type=int, default=3, help="of the import and the export")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         peers = Peers(arguments.program.resolve(), Path(folder) / "peers")
@@ -140,7 +158,9 @@ def main() -> None:
             if arguments.gib:
                 measure_film(peers, int(arguments.gib * 2**30))
             if arguments.photos:
-                measure_import(peers, arguments.photos, arguments.rounds)
+                photos = write_photos(peers.at / "photos", arguments.photos)
+                measure_import(peers, photos, arguments.rounds)
+                measure_export(peers, photos, arguments.rounds)
         finally:
             for user in list(peers.running):
                 peers.down(user)

@@ -8,6 +8,7 @@
 #   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/page/assets
 #   SHOTS=DIR       leaves screenshots there, light and dark
 #   PHOTOS=DIR      shows these JPEGs instead of painted ones
+#   STEP_SECONDS=N  lets a step fail after N seconds in place of 120, while a spec is being written
 #   KEEP=yes        leaves the homes and their logs
 #
 # Needs chromium (or CHROMIUM=…), ffmpeg, exiftool, and `npm ci --prefix crates/web/tests`. What a failed test saw is in target-browser/.

@@ -69,7 +69,7 @@ everyday_edits() {
   boxes="$(seq -f 'hide:%g,10,4,9' -s + 0 5 195)"
   new does "$1" filter picture-00000.jpg resize:240 --separate --as print.jpg
 
-  for recipe in sepia enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
+  for recipe in sepia look:golden,50 curve:20 lightness:-10 enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
     unskew:2,2,210,4,208,150,4,148 hide:20,30,40,40 "$boxes"; do
     name="edit-$((++count)).jpg"
     new does "$1" filter print.jpg "$recipe" --show --as "$name"
@@ -129,9 +129,16 @@ late_preview() {
   new does "$1" add-image crates/codec/tests/media/h264-rotated.mp4
   meet new "$1" old "$2"
   new as "$1" show h264-rotated.mp4 | grep -q '"preview":true' || fail "the film has no preview"
+
+  new does "$1" filter h264-rotated.mp4 grayscale --as gray.mp4
+  meet new "$1" old "$2"
+  old as "$2" verify gray.mp4 >"$WORLD/answer.json" || true
+  grep -q '"verified":null' "$WORLD/answer.json" || fail "a filtered video is judged: $(cat "$WORLD/answer.json")"
+  new does "$1" remove-image gray.mp4 --no-stacks
+
   old does "$2" remove-image h264-rotated.mp4
   meet new "$1" old "$2"
-  held "with a preview that was made later the digests are equal, and no sync waits for it"
+  held "with a later preview and a filtered video the digests are equal, and no sync waits"
 }
 
 # added_flags PROGRAM USER: gives the flags that travel in an envelope to that user's node, which runs the other program.

@@ -6,6 +6,8 @@ Each picture has a colour in its corner that tells which scene it shows, and a m
 the marker of a cropped photo, a removed photo, one that the link never chose, or a withheld name. Each must get all the rest.
 `unskew` and `hide` cut it too, and each file has a preview of the whole photo inside. Many photos are edited at once, and a second member
 edits while offline. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
+Photos are also copied to a second album, and corrected in both as the gallery's Photos does it. That album may get no other photo, no
+marker that was cut there, and no word that was not meant for it.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
 --released leaves out `--change`, `--view`, `--show`, the stage and the newer filters, so that the leaks of a release without these can be seen.
 """
@@ -22,7 +24,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
@@ -36,6 +38,7 @@ if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not shutil
     sys.exit()
 
 from PIL import Image
+from page_client import Page, open_page
 from reader import DIRECT, Visit
 
 SCENES = {"red": (255, 0, 0), "green": (0, 255, 0), "blue": (0, 0, 255), "yellow": (255, 255, 0)}
@@ -66,6 +69,11 @@ class Photo:
     is_tagged: bool = False
     was_ever_tagged: bool = False
     has_person: bool = False
+    # Whether it was copied to the second album, and whether its marker is cut there.
+    is_in_family: bool = False
+    is_cut_in_family: bool = False
+    # The captions and comments that Alice has written under it in the first album.
+    own_words: set[str] = field(default_factory=set)
 
     def is_chosen(self, selection: str) -> bool:
         return {"all": True, "tag": self.is_tagged, "person": self.has_person}[selection]
@@ -151,8 +159,9 @@ def wait_until(what: str, is_so: Callable[[], object]) -> None:
 
 
 class Play:
-    def __init__(self, alice: Machine, bob: Machine, seed: int, is_released: bool) -> None:
+    def __init__(self, alice: Machine, bob: Machine, page: Page, seed: int, is_released: bool) -> None:
         self.is_released = is_released
+        self.page = page
         self.alice = alice
         self.bob = bob
         self.edit_count = 0
@@ -167,7 +176,12 @@ class Play:
         # Each way in which an outsider got too much or too little, with the number of the command after which it first did.
         self.errors: dict[str, int] = {}
 
-        self.do("create-album", "trip")
+        # For each word that was written, the ids of the albums that may have it.
+        self.audiences: dict[str, set[str]] = {}
+
+        self.family: str = self.do("create-album", "family")["album_id"]
+        self.family_link: str = alice("guest-link")["url"]
+        self.trip: str = self.do("create-album", "trip")["album_id"]
         self.do("add-user", "bob")
         bob("enter-album", "trip")
         self.photos = [
@@ -354,6 +368,69 @@ class Play:
         self.do("rename-person", old_name, self.person)
         self.do("name-person", old_name, self.names[photo.still])
 
+    def is_settled(self, photo: Photo) -> bool:
+        return not self.is_released and not photo.is_disputed and (not photo.edit or photo.edit in self.names)
+
+    def new_word(self, album: str) -> str:
+        word = f"word{len(self.audiences)}x"
+        self.audiences[word] = {album}
+        return word
+
+    def write_words(self, photo: Photo) -> None:
+        """Alice writes under the photo in each album that has it, and Bob in the one that he is in."""
+        if self.is_released:
+            return
+
+        self.story.append(f"words under {self.names[photo.still]}")
+        for album, images in self.page.albums_with(photo.still).items():
+            for command in "caption", "comment":
+                word = self.new_word(album)
+                self.page.run(album, command, {"words": [word]}, images)
+                if album == self.trip:
+                    photo.own_words.add(word)
+
+        self.bob.sync()
+        self.bob("comment", self.names[photo.still], self.new_word(self.trip))
+        self.bob.sync()
+
+    def copy_to_family(self, photo: Photo) -> None:
+        if photo.is_in_family or not self.is_settled(photo):
+            return
+
+        self.story.append(f"{self.names[photo.still]} is added to family")
+        images = self.page.albums_with(photo.still)[self.trip]
+        self.page.run(self.trip, "copy-image", {"to": self.family, "comments": "own"}, images)
+
+        photo.is_in_family = True
+        photo.is_cut_in_family = bool(photo.cut)
+        for word in photo.own_words:
+            self.audiences[word].add(self.family)
+
+    def correct_everywhere(self, photo: Photo) -> None:
+        """The two turns leave the corner of the scene where it was."""
+        if self.is_released:
+            return
+
+        self.story.append(f"{self.names[photo.still]} is dated and turned in all its albums")
+        for album, images in self.page.albums_with(photo.still).items():
+            self.page.run(album, "set-date", {"to": "1974-08-17 10:00"}, images)
+            for quarters in 1, 3:
+                self.page.run(album, "turn", {"quarters": quarters}, images)
+
+    def show_cut_in_family(self, photo: Photo) -> None:
+        """What "Show it there too" does."""
+        if not (photo.is_in_family and photo.cut and photo.edit and self.is_settled(photo)):
+            return
+
+        edit = self.alice.images()[self.names[photo.edit]]
+        if edit["version_of"] != photo.still:
+            return
+
+        self.story.append(f"{edit['name']} is shown in family too")
+        images = self.page.albums_with(photo.still)[self.family]
+        self.page.run(self.family, "filter", {"recipe": edit["recipe"], "show": True}, images)
+        photo.is_cut_in_family = True
+
     def restore(self) -> None:
         if removed := sorted(self.known - set(self.names)):
             self.do("restore", self.random.choice(removed), self.random.choice(["--stacks", "--no-stacks"]))
@@ -373,6 +450,7 @@ class Play:
                 heir.is_tagged |= copy.is_tagged
                 heir.was_ever_tagged |= copy.is_tagged
                 heir.has_person |= copy.has_person
+                heir.own_words |= copy.own_words
 
     def flags_of(self, selection: str) -> list[str]:
         return SELECTIONS[selection] + ([self.person] if selection == "person" else [])
@@ -456,6 +534,8 @@ class Play:
             self.add_keywords,
             self.name_person,
             self.pass_name_on,
+            *[self.write_words, self.copy_to_family, self.show_cut_in_family] * 2,
+            self.correct_everywhere,
         ]
         of_album: list[Callable[[], None]] = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
         of_album += [functools.partial(self.edit_many, by_show) for by_show in (True, False)]
@@ -470,12 +550,14 @@ class Play:
         """What few random steps seldom reach."""
         red, green, blue, small_blue, yellow = self.photos
         steps_of_photos: list[tuple[Callable[[Photo], None], Photo]] = [
+            *((step, green) for step in (self.write_words, self.copy_to_family, self.write_words, self.correct_everywhere)),
             (functools.partial(self.crop, cut="unskew"), small_blue),
             (self.crop, red),
             (self.remove_still_alone, red),
             (self.crop, yellow),
             (self.remove_edit, yellow),
             (functools.partial(self.crop, cut="hide"), green),
+            (self.show_cut_in_family, green),
             (self.keep_vote, green),
             (self.part_from_film, green),
         ]
@@ -493,12 +575,12 @@ class Play:
 
     # What outsiders can reach.
 
-    def as_guest(self) -> Iterator[bytes]:
+    def as_guest(self, link: str) -> Iterator[bytes]:
         """A guest may have noted any hash that the album ever had."""
-        yield fetch(f"{self.guest_link}api/tiles")
+        yield fetch(f"{link}api/tiles")
         for file in sorted(self.known):
             for route in "api/image", "small", "large", "film", "original":
-                yield fetch(f"{self.guest_link}{route}/{file}")
+                yield fetch(f"{link}{route}/{file}")
 
     def pieces_of(self, address: str) -> list[str]:
         folder = self.alice.folder / "space" / address.split("/")[-2]
@@ -578,9 +660,32 @@ class Play:
                     if sight and sight.has_marker and sight.scene in hidden_scenes:
                         self.note_error(f"a guest with originals gets {sight}")
 
+    def check_family(self) -> None:
+        """Its members could see every file and word of it. Its guests see only what it shows."""
+        copied = [photo for photo in self.photos if photo.is_in_family]
+        for image in self.alice.images("--album", self.family).values():
+            top = (image.get("stack") or {}).get("top", image["hash"])
+            if all(top not in (photo.still, photo.film) for photo in copied):
+                self.note_error(f"family has {image['name']}")
+
+        for album in self.trip, self.family:
+            everything = json.dumps(self.alice("--no-sync", "get-metadata", "--album", album))
+            for word, audience in self.audiences.items():
+                if word in everything and album not in audience:
+                    self.note_error(f"{word} has left its album")
+
+        seen = {look_at(content) for content in self.as_guest(self.family_link)}
+        for sight in filter(None, seen):
+            if not any(photo.scene == sight.scene and not (sight.has_marker and photo.is_cut_in_family) for photo in copied):
+                self.note_error(f"a guest of family gets {sight}")
+        for photo in copied:
+            if not photo.is_cut_in_family and Sight(photo.scene, has_marker=True, is_film=False) not in seen:
+                self.note_error(f"a guest of family lacks {photo.scene}")
+
     def check_all(self) -> None:
         self.alice(*SYNC)
-        self.check("a guest", self.as_guest(), {"all"})
+        self.check("a guest", self.as_guest(self.guest_link), {"all"})
+        self.check_family()
         self.check_hidden()
         self.check("an exported page", self.as_exported(), {"all"})
         for link in self.links:
@@ -594,8 +699,8 @@ def play(seed: int, steps: int, is_released: bool) -> bool:
             member.variables["CALOTYPE_CENTRAL_DIR"] = f"{world}/central"
             member.register()
 
-        with alice.up(**alice.variables), bob.up(**bob.variables):
-            game = Play(alice, bob, seed, is_released)
+        with alice.up(**alice.variables), bob.up(**bob.variables), open_page(alice) as page:
+            game = Play(alice, bob, page, seed, is_released)
             opening = game.rare_steps() if seed == 0 else []
             for step in (opening + [game.take_step] * steps)[:steps]:
                 step()

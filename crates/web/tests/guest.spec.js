@@ -19,7 +19,7 @@ test("a guest looks at one album, until the link is ended", async ({ page, alice
   await page.reload();
   await expect(page.getByRole("dialog")).toBeVisible();
   await page.getByRole("button", { name: "More", exact: true }).click();
-  await expect(page.getByRole("menuitem", { name: "Download" })).toHaveCount(0);
+  await expect(page.getByRole("menuitem", { name: "Download", exact: true })).toHaveCount(0);
   const [picture] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Save the picture" }).click()]);
   expect(picture.suggestedFilename()).toBe("tower.jpg");
   await page.keyboard.press("Escape");

@@ -166,7 +166,7 @@ test("the albums to which a photo can be added are in the order of their list @d
   await page.goto(`${address}#/album/${album.id}`);
   await fromAlbumMenu(page, "Choose photos");
   await page.locator(".tile").click();
-  await page.getByRole("button", { name: /^Copy/ }).click();
+  await page.getByRole("button", { name: "Add to an album" }).click();
   await expect(page.getByRole("dialog").locator(".choice bdi")).toHaveText(["Äpfel", "beach", "Year 9", "Year 10", "Zoo"]);
 });
 

@@ -30,7 +30,7 @@ test("a holiday is played in order with five clicks, and the album remembers its
   await page.getByRole("button", { name: "More", exact: true }).click();
   await checkAccessible(page);
   await shot(page, "album-menu");
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download" }).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download", exact: true }).click()]);
   expect(download.suggestedFilename()).toMatch(/\.zip$/);
 
   // The search shows the same order, and keeps the headings too.

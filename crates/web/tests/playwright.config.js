@@ -18,7 +18,7 @@ const PHONE =
 // These only end a test that hangs, so they are far longer than anything takes on a busy computer. A step's deadline is the shorter
 // one, so that a failure names the step.
 const TEST_DEADLINE_MS = 600_000;
-const STEP_DEADLINE_MS = 120_000;
+const STEP_DEADLINE_MS = 1000 * Number(process.env.STEP_SECONDS ?? 120);
 
 export default defineConfig({
   testDir: ".",

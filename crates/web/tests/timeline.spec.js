@@ -28,7 +28,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
   expect((await names(page)).slice(0, 4)).toEqual([expect.stringMatching(/^lake/), "live.jpg", "tower.jpg", "waves.mp4"]);
   await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, 2 versions/);
   await expect(tile(page, "live.jpg")).toHaveAccessibleName(/Live Photo/);
-  await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/5 stars/);
+  await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/Favourite/);
   await expect(tile(page, "waves.mp4").locator(".tile-kind span")).toHaveAttribute("data-text", "0:04");
   await expect(page.locator(".timeline-canvas")).not.toContainText(".jpg");
 
@@ -158,7 +158,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
   expect([download.suggestedFilename(), await download.failure()]).toEqual([`${album.name}.zip`, null]);
 
-  await press(page, "Copy to another album");
+  await press(page, "Add to an album");
   await page.getByRole("button", { name: other.name }).click();
   await expect(page.getByText(`Copied 2 photos to ${other.name}`)).toBeVisible();
   expect(Object.keys(await images(other)).sort()).toEqual(["d.jpg", "e.jpg"]);

@@ -16,7 +16,10 @@ test("photos are restored, deleted for good and called back; a viewer only looks
   const carols = await newPage();
   await open(carol, `#/album/${album.id}/trash`, carols);
   await expect(carols.getByText("a.jpg")).toBeVisible();
-  await expect(carols.locator(".page.trash").locator("button:visible, input")).toHaveCount(0);
+  await expect(carols.locator(".page.trash").locator("button:visible:not([aria-label^='Look at']), input")).toHaveCount(0);
+  await carols.getByRole("button", { name: "Look at a.jpg" }).click();
+  await expect.poll(() => carols.getByRole("dialog").getByRole("img", { name: "a.jpg" }).evaluate((picture) => picture.naturalWidth)).toBeGreaterThan(0);
+  await shot(carols, "trash-large");
   await carols.close();
 
   await page.getByRole("checkbox", { name: /^a\.jpg/ }).press("Space");

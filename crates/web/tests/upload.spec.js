@@ -1,6 +1,6 @@
 // Adding photos and films from the page: many at once, over a line that breaks, and by dropping them.
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 import { MARKUP, checkAccessible, expect, makeFilm, makePhotos, newFolder, shot, test } from "./harness/index.js";
 
@@ -160,6 +160,20 @@ test("a dropped folder is added, also without the browser's SHA-256; Undo and St
   await says("Added 1 file");
   await expect(panel).toContainText("1 file was not sent");
   expect(await names()).toContain("quick.jpg");
+});
+
+test("a folder that is dropped onto Photos becomes a private album of its name @desktop @devtools", async ({ page, open, alice, newAlbum }) => {
+  await newAlbum({ photos: 1 });
+  const folder = dirname((await makePhotos(2))[0]);
+  await open(alice, "#/all");
+  await drop(page, folder);
+  await page.getByRole("button", { name: "A private album for this folder" }).click();
+
+  const made = async () => (await alice.run("list")).albums.find(({ name }) => name === basename(folder));
+  await expect.poll(async () => (await made())?.images).toBe(2);
+  await page.close();
+  await alice.run("--yes", "delete-album", basename(folder));
+  await alice.run("--yes", "quit-album", basename(folder));
 });
 
 test("of a dropped folder, Apple's libraries, thumbnails, deleted files and exports are never sent @desktop @devtools", async ({ page, open, alice, newAlbum }) => {

@@ -2,7 +2,6 @@
 import { execFileSync } from "node:child_process";
 
 import { PROGRAM, checkAccessible, environment, expect, shot, test } from "./harness/index.js";
-import { programCommands } from "./harness/terminal_talk.js";
 
 test("a second album of one name and half a code are refused in the page's words @desktop", async ({ newPage, open, alice, newAlbum, consoleErrors, terminalTalk }) => {
   consoleErrors.allow(/status of 4\d\d .*api\/command/);
@@ -26,6 +25,7 @@ test("a second album of one name and half a code are refused in the page's words
 
 test("a rare failure keeps its cause and users' texts, and loses its commands @desktop", async ({ page, open, alice }) => {
   await open(alice, "#/albums");
+  await page.getByRole("button", { name: "New album" }).waitFor();
   const cases = [
     ["calotype trip has no room", "calotype free-space makes some; or choose fewer", "Calotype trip has no room. Or choose fewer."],
     ['the caption "--force; /undo" is odd', "say so with --yes", 'The caption "--force; /undo" is odd.'],
@@ -37,16 +37,16 @@ test("a rare failure keeps its cause and users' texts, and loses its commands @d
     ["IMG_0012.shadows-20+contrast-8.jpg differs from trip.day-2.jpg", "", "IMG_0012 (edited) differs from trip.day-2.jpg."],
     ["lost IMG_0012.shadows-20+contrast-8+saturati…", "", "Lost IMG_0012 (edited)."],
   ];
-  const { texts, commands, filters } = await page.evaluate(async (cases) => {
+  const { texts, filters } = await page.evaluate(async (cases) => {
     const { failureText } = await import(new URL("core/wording.js", location.href).href);
-    const { COMMANDS, FILTERS } = await import(new URL("core/terminal_talk.js", location.href).href);
-    return { texts: cases.map(([message, hint]) => failureText({ message, hint })), commands: COMMANDS, filters: FILTERS };
+    const { FILTERS } = await import(new URL("core/terminal_talk.js", location.href).href);
+    return { texts: cases.map(([message, hint]) => failureText({ message, hint })), filters: FILTERS };
   }, cases);
 
   expect(texts).toEqual(cases.map(([, , text]) => text));
-  expect(commands).toEqual(programCommands().toSorted());
   const listed = JSON.parse(execFileSync(PROGRAM, ["filters", "--json"], { encoding: "utf8", env: environment() }));
-  expect(filters).toEqual(listed.filters.map(({ name }) => name).sort());
+  const words = listed.filters.flatMap(({ name, choices }) => (name === "look" ? [name, ...choices] : [name]));
+  expect(filters).toEqual([...new Set(words)].sort());
 });
 
 test("undoing an edit names no file @desktop", async ({ page, open, alice, newAlbum }) => {

@@ -12,9 +12,9 @@ use crate::world::terminal::Person;
 use crate::world::{Home, World};
 
 /// With one of these words, a sentence goes on after a command.
-const PROSE: &str = "adds again allows alone and asks brings calls checks closes deletes does draws ends fetches follows frees goes if it keeps \
-    lets lists makes names numbers of on or out passes puts removes replaces saves sets show shows shuts stops takes tells the those tries \
-    turns waits what with within";
+const PROSE: &str = "adds again allows alone and asks brings calls cancels checks closes deletes does draws ends fetches follows frees goes if it keeps \
+    lets lists makes names numbers of on or out passes puts removes replaces saves sets show shows shuts stops takes tells tests the those \
+    tries turns waits what with within";
 
 /// These open a port or a window, download a model, or need a password, a prompt or another computer. They are only parsed.
 const NOT_RUN: &str = "approve-device change-password connect escrow gallery guest-link index invite join link login more open publish \
@@ -175,6 +175,9 @@ fn what_the_shell_offers_for_another_album_works_there() {
     let _peer = world.up("alice", &["--register"]);
     let alice = world.home("alice");
     alice.ok(&["create-album", "spare"]);
+
+    // Otherwise only the first album would have photos that are in no other, and so a further offer when it is deleted.
+    fill_album(&alice, "library");
 
     for (line_number, line) in LINES.iter().enumerate() {
         for index in 0.. {

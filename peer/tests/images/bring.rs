@@ -103,9 +103,6 @@ fn a_folder_of_a_phone_comes_whole() {
     home.ok(&["filter", "IMG_1.HEIC", "grayscale"]);
     home.ok(&["filter", "4.NEF", "resize:100"]);
     assert!(home.json(&["verify", "4.resize-100.jpg"])["verified"].as_bool().unwrap_or(true));
-    let film = home.run(&["filter", "IMG_2.MOV", "sepia"], "");
-    assert_eq!(film.code, 1, "{film:?}");
-    assert!(film.err.contains("video (MOV) files are kept as they are"), "{film:?}");
 
     put(&world, "phone/old.psd", b"8BPS\0\x01\0\0");
     put(&world, "phone/list.txt", b"no picture");

@@ -70,8 +70,6 @@ fn a_film_is_added_resumed_saved_and_exported_in_little_memory() {
     bob.ok(&["export", "--zip", "all.zip"]);
     let mut archive = zip::ZipArchive::new(File::open(world.path("all.zip")).unwrap()).unwrap();
     assert_eq!(hash_of(archive.by_name("long.mov").unwrap()), hash);
-    let filtered = bob.run(&["filter", "long.mov", "sepia"], "");
-    assert!(filtered.code != 0 && filtered.err.contains("up to 256 MiB"), "{filtered:?}");
     for peer in [&alice_up, &bob_up] {
         assert!(peer.memory().1 < MEMORY_BYTES_MAX, "{:?}", peer.memory());
     }

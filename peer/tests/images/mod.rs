@@ -32,5 +32,6 @@ mod stage;
 mod styles;
 mod twins;
 mod verify;
+mod video_versions;
 mod watched_files;
 mod watched_folder;

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::world::set_ups::{files_in, refused};
+use crate::world::terminal::Person;
 use crate::world::{Home, World, bitmap, wait_for};
 
 fn names_in(home: &Home<'_>, album: &str) -> Vec<String> {
@@ -228,4 +229,33 @@ fn a_moved_photo_keeps_its_author_and_the_stars_of_members_of_both_albums() {
     bob.ok(&["purge", "a.bmp", "--yes"]);
     world.sync(&["alice", "bob"]);
     assert_eq!(names_in(&alice, "best"), ["b.bmp", "c.bmp"]);
+}
+
+#[test]
+fn the_comments_of_others_stay_behind_at_the_prompt_and_with_the_flag() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    alice.ok(&["comment", "a.bmp", "mine"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["comment", "a.bmp", "between us"]);
+    world.sync(&["alice", "bob"]);
+    for album in ["flag", "prompt", "ticked", "script"] {
+        alice.ok(&["create-album", album]);
+    }
+    alice.ok(&["enter-album", "trip"]);
+
+    let copied = alice.json(&["copy-image", "a.bmp", "--comments", "own", "--to", "flag"]);
+    assert_eq!(copied["comments_left"], 1);
+    assert_eq!(alice.json(&["copy-image", "a.bmp", "--to", "script"])["comments_quoted"], 1);
+
+    let mut person = Person::sit(&world, "alice");
+    person.does("/copyImage a.bmp --to prompt", "--comments all");
+    person.does("/copyImage a.bmp --comments all --to ticked", "to ticked");
+
+    assert_eq!(words(&alice, "prompt").1, ["alice: mine"]);
+    let count = |album: &str| words(&alice, album).1.len();
+    assert_eq!(["flag", "ticked", "script"].map(count), [1, 2, 2]);
 }

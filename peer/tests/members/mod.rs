@@ -23,6 +23,7 @@ mod meet;
 mod merging;
 mod merging_pairs;
 mod newer;
+mod next_album;
 mod own_albums;
 mod published;
 mod published_changes;

@@ -55,22 +55,20 @@ fn the_hints_have_the_words_that_the_gallery_looks_for() {
     }
 }
 
-/// The gallery recognises common failures by their messages, to word them in the user's language.
+/// The gallery words a failure by its reason, and the manual lists the reasons for scripts.
 #[test]
-fn the_program_writes_the_messages_that_the_gallery_translates() {
-    let script = std::fs::read_to_string(root().join("crates/page/assets/core/known_failures.js")).unwrap();
-    let lines = script.lines().filter_map(|line| line.trim_start().strip_prefix("[/^"));
-    let patterns: Vec<&str> = lines.map(|line| line.split_once("$/").unwrap().0).collect();
-    assert!(patterns.len() > 20, "the patterns are no longer found");
+fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
+    let read = |path: &str| std::fs::read_to_string(root().join(path)).unwrap();
+    let (script, manual) = (read("crates/page/assets/core/known_failures.js"), read("docs/errors.md"));
 
-    let code = shipped_code();
-    for pattern in patterns {
-        // The quotes around a value may come from `{:?}`.
-        let parts: Vec<&str> = pattern.split("(.+)").map(|part| part.trim_matches('"')).collect();
-        let has_all_parts = |line: &str| parts.iter().all(|part| line.contains(part));
+    // serde's refusal of an unknown name lists the known ones, each between backticks.
+    let refusal = serde_json::from_str::<messages::Reason>(r#"{"kind":"?"}"#).unwrap_err().to_string();
+    let kinds: Vec<&str> = refusal.split('`').skip(3).step_by(2).collect();
+    assert!(kinds.len() > 20, "{refusal}");
 
-        let is_written = code.iter().any(|(_, code)| code.lines().any(has_all_parts));
-        assert!(is_written, "no message fits {pattern:?} of known_failures.js any more");
+    for kind in kinds {
+        assert!(script.contains(&format!("\n  {kind}: ")), "known_failures.js lacks {kind}");
+        assert!(manual.contains(&format!("`{kind}`")), "errors.md lacks {kind}");
     }
 }
 

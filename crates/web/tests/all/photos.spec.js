@@ -1,6 +1,6 @@
 // All photos: one timeline, search and map of all albums, sharing from there, and the favourites.
 import { Album } from "../harness/albums.js";
-import { MARKUP, checkAccessible, expect, makePhotos, shot, test as base } from "../harness/index.js";
+import { MARKUP, checkAccessible, expect, fromAlbumMenu, makePhotos, shot, test as base } from "../harness/index.js";
 import { Member } from "../harness/members.js";
 import { GONE } from "../harness/viewer.js";
 import { nextNumber } from "../harness/world.js";
@@ -34,7 +34,7 @@ test("the page opens with all photos, which are shared into a new album in one s
   await expect(page.locator(".tile.loaded")).toHaveCount(4);
   await shot(page, "all");
 
-  await press(page, "Choose photos");
+  await fromAlbumMenu(page, "Choose photos");
   for (const name of "abc") await tile(page, name).click();
   await checkAccessible(page);
   await shot(page, "all-choice");
@@ -53,10 +53,8 @@ test("the page opens with all photos, which are shared into a new album in one s
   await press(page, "Add to an album");
   await page.getByRole("button", { name: /^Lake/ }).click();
   await expect(page.getByText("Copied 1 photo to Lake")).toBeVisible();
-  const downloads = [];
-  page.on("download", (download) => downloads.push(download));
-  await press(page, "Download");
-  await expect.poll(() => downloads.length).toBe(2);
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+  expect([download.suggestedFilename(), await download.failure()]).toEqual(["Photos.zip", null]);
   await town.run(user, "remove-image", "c.jpg", "d.jpg");
   await shown(page).toBe("abc");
 
@@ -79,7 +77,7 @@ test("all photos adds to the album that is chosen, and removes from those that a
   await shown(page).toBe("abcd");
 
   const remove = async (names) => {
-    await press(page, "Choose photos");
+    await fromAlbumMenu(page, "Choose photos");
     for (const name of names) await tile(page, name).click();
     await shot(page, "all-chosen");
     await press(page, "Move to the trash");
@@ -115,7 +113,7 @@ test("the viewer goes from album to album, and a heart makes a favourite @deskto
   await page.keyboard.press("ArrowRight");
   await expect(albums).toHaveText(["Lake", MARKUP]);
   await press(page, "Favourite");
-  await expect(page.getByText("5 stars for c.jpg · This counts in Lake and")).toBeVisible();
+  await expect(page.getByText("c.jpg is a favourite · This counts in Lake and")).toBeVisible();
   for (const album of [lake, town]) expect((await album.run(user, "info", "c.jpg")).image.rating.mine).toBe(5);
   await shot(page, "all-viewer");
   await albums.last().click();
@@ -130,16 +128,6 @@ test("the viewer goes from album to album, and a heart makes a favourite @deskto
   await shown(page).toBe("");
   await page.keyboard.press("Escape");
   await expect(page.getByRole("heading", { name: "No favourites yet" })).toBeVisible();
-});
-
-test("an edit among all photos names the albums in which the photo is unchanged @desktop", async ({ family: { user }, page, open }) => {
-  await open(user, "#/all");
-  await tile(page, "c").click();
-  await press(page, "Edit");
-  await page.getByRole("tab", { name: "Adjust" }).click();
-  await page.getByRole("slider", { name: "Warmth" }).fill("130");
-  await press(page, "Save");
-  await expect(page.getByText(`Saved only in Lake. The photo is unchanged in ${MARKUP}.`)).toBeVisible();
 });
 
 test("search and map reach into all albums @desktop", async ({ family: { user, lake, town }, page, open }) => {
@@ -167,7 +155,7 @@ test("somebody else's photo can be passed on, but is changed only as its album a
   await expect(edit).toBeVisible();
   await page.keyboard.press("ArrowLeft");
   await expect(edit).toBeHidden();
-  await press(page, "More");
+  await page.locator("dialog.viewer").getByRole("button", { name: "More", exact: true }).click();
   await page.getByRole("menuitem", { name: "Add to an album" }).click();
   await page.getByRole("button", { name: /^Lake/ }).click();
   await expect.poll(async () => Object.keys(await lake.hashes())).toContain("e.jpg");

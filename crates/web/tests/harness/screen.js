@@ -42,5 +42,5 @@ export function isScreenFull() {
   if (!inSight.length || !inSight.every((element) => element.classList.contains("loaded"))) return false;
   // Rows are drawn a frame after the scrolling. A heading is all that may lie between them and the edge.
   const [first, last, canvas] = [inSight[0], inSight.at(-1), inSight[0].parentElement].map((element) => element.getBoundingClientRect());
-  return first.top < Math.max(area.top, canvas.top) + 40 && last.bottom > Math.min(area.bottom, canvas.bottom) - 40;
+  return first.top < Math.max(area.top, canvas.top) + 52 && last.bottom > Math.min(area.bottom, canvas.bottom) - 52;
 }

@@ -11,7 +11,7 @@ const MARK = "the page says: ";
 let commands;
 
 /** The commands that the program's help lists. */
-export function programCommands() {
+function programCommands() {
   commands ??= execFileSync(PROGRAM, ["help", "all"], { encoding: "utf8", env: environment() }).match(/(?<=^ {2})[a-z][a-z-]+(?= {2})/gm) ?? [];
   return commands;
 }

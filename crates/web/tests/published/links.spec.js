@@ -107,7 +107,7 @@ test("changing an edit says that the album is public, and the first edit does no
 
   await saveEdit("crop:0,0,40,40");
   await expect(editor).toHaveCount(0);
-  await expect(page.getByText("Saved for everybody. The original is kept.", { exact: true })).toBeVisible();
+  await expect(page.getByText(/^Saved in .*\. The original is kept\.$/)).toBeVisible();
   await expect(frame).toHaveCSS("--ratio", "1");
 
   await saveEdit("crop:0,0,80,40");

@@ -146,7 +146,7 @@ test("a viewer and a guest are offered only what they may do @desktop", async ({
   await expect(details.getByRole("textbox")).toHaveAccessibleName("Write a comment");
   for (const name of ["Edit", "Rename", "Remove the tag holiday"]) await expect(control(name)).toHaveCount(0);
   await control("More").click();
-  await expect(page.getByRole("menuitem")).toHaveText(["Download", "Download all its files", "Similar photos", "Edit together", "Copy to another album"]);
+  await expect(page.getByRole("menuitem")).toHaveText(["Download", "Download as JPEG…", "Download all its files", "Similar photos", "Edit together", "Add to an album"]);
 
   const { id, url } = await sample.run(alice, "guest-link");
   await page.goto(url);

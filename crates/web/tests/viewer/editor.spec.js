@@ -5,6 +5,10 @@ import { join } from "node:path";
 import { checkAccessible, expect, newFolder, shot, swipe, test } from "../harness/index.js";
 import { viewerOf } from "../harness/viewer.js";
 
+const WITH_TOOLS = ["crop", "straighten", "unskew", "hide"];
+/** The editor offers gentler filters in place of these. */
+const CLIPPING = ["sepia", "contrast", "brightness"];
+
 /**
  * Opens the editor from the viewer.
  * @param {{page: import("@playwright/test").Page, open: Function}} fixtures
@@ -76,7 +80,7 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
   page.on("response", (response) => pending.delete(response.request()));
   const { editor, tab, filtered } = await edit({ page, open }, await newAlbum({ photos: 1 }), "photo-1.jpg");
 
-  const [offered, recipes] = [new Set(["crop", "straighten", "unskew", "hide"]), []]; // these four have tools
+  const [offered, recipes] = [new Set([...WITH_TOOLS, ...CLIPPING]), []];
   for (const group of ["Filters", "Styles", "Adjust", "Background", "More"]) {
     expect(asked.filter((recipe) => recipe.includes("+style")).length > 0, "styles are loaded once they are in sight").toBe(offered.has("style"));
     await tab(group);
@@ -111,9 +115,9 @@ test("each filter and style of the catalog is a picture, and no slider leads to 
   expect(asked).toEqual(expect.arrayContaining(words));
   expect(mostAtOnce).toBeLessThanOrEqual(2);
 
-  const withRanges = filters.filter(({ name, parameters }) => /\(-?\d/.test(parameters) && !["rotate", "straighten", "balance"].includes(name));
+  const withRanges = filters.filter(({ name, parameters }) => /\(-?\d/.test(parameters) && !["rotate", "straighten", "balance", ...CLIPPING].includes(name));
   expect(recipes.map((recipe) => recipe.split(":")[0])).toEqual(expect.arrayContaining(withRanges.map(({ name }) => name)));
-  expect(recipes).toEqual(expect.arrayContaining(["brightness:-255", "levels:254,255,1", "oil:1,64", "sharpen:3", "exposure:-3", "clahe:0.1,16"]));
+  expect(recipes).toEqual(expect.arrayContaining(["lightness:-100", "levels:254,255,1", "oil:1,64", "sharpen:3", "exposure:-3", "clahe:0.1,16"]));
   for (let first = 0; first < recipes.length; first += 10) {
     const answer = await filtered(["resize:24", ...recipes.slice(first, first + 10)].join("+"));
     expect(answer.status(), await answer.text()).toBe(200);
@@ -130,24 +134,22 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await press("Tab", "Enter");
   await expect(recipe).toHaveValue("enhance");
   await press("Control+z", "Tab", "Tab", "Tab", "Enter");
-  await expect(recipe).toHaveValue("shadows:20+contrast:8+saturation:30");
+  await expect(recipe).toHaveValue("look:vivid");
   await press("Tab", "Tab", "Tab", "Enter");
-  await expect(recipe).toHaveValue("contrast:15+grayscale+vignette:35");
+  await expect(recipe).toHaveValue("look:classic");
   await press("Tab", "Enter");
-  await expect(recipe).toHaveValue("grayscale");
-  await press("Tab", "Enter");
-  await expect(recipe, "a look replaces the one before").toHaveValue("sepia");
+  await expect(recipe, "a look replaces the one before").toHaveValue("look:sepia");
   await editor.getByRole("tab", { name: "Filters" }).press("End");
-  await press("Tab", "Tab", "Enter");
-  await expect(recipe, "an adjustment is added").toHaveValue("sepia+brightness:20");
+  await editor.locator("[data-filter=lightness]").press("Enter");
+  await expect(recipe, "an adjustment is added").toHaveValue("look:sepia+lightness:20");
   await editor.getByRole("slider", { name: "Amount" }).press("ArrowRight");
   await press("ArrowRight");
-  await expect(recipe).toHaveValue("sepia+brightness:22");
+  await expect(recipe).toHaveValue("look:sepia+lightness:22");
   await press("Control+z");
-  await expect(recipe).toHaveValue("sepia+brightness:20");
+  await expect(recipe).toHaveValue("look:sepia+lightness:20");
   await button("Add a step").press("Enter");
   await button("Oil paint").press("Enter");
-  await expect(recipe).toHaveValue(/^sepia\+brightness:20\+oil:\d/);
+  await expect(recipe).toHaveValue(/^look:sepia\+lightness:20\+oil:\d/);
   await settled();
   await expect(editor.getByRole("img", { name: "photo-1.jpg with Sepia + Brightness + Oil paint" })).toBeVisible();
   await checkAccessible(page);
@@ -165,7 +167,7 @@ test("several steps are tried by keys, compared, saved as a version and undone",
   await press("Control+s");
   await expect(editor).toHaveCount(0);
   const [version] = await versionsOf(album);
-  expect([version.source, version.recipe]).toEqual(["photo-1.jpg", "sepia+brightness:20"]);
+  expect([version.source, version.recipe]).toEqual(["photo-1.jpg", "look:sepia+lightness:20"]);
   const picture = viewerOf(page).frame.locator("img");
   await expect(picture).toHaveAttribute("src", new RegExp(`large/${version.hash}`));
   await page.getByRole("button", { name: "Undo", exact: true }).click();
@@ -211,7 +213,7 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await expect(frame).toHaveCSS("--ratio", "1");
   await control("More").press("Enter");
   await shot(page, "viewer-menu");
-  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download" }).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("menuitem", { name: "Download", exact: true }).click()]);
   expect(download.suggestedFilename()).toBe("photo-1.jpg");
 
   await control("See the original").press("Enter");
@@ -224,16 +226,17 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await page.getByRole("button", { name: "Show it anyway" }).click();
   await expectShown(original);
   await control("Details").press("Enter");
-  await details.getByRole("button", { name: first.name }).press("Enter");
+  await expect(details.getByRole("button", { name: first.name }), "the replaced edit is in the trash").toHaveCount(0);
+  await details.getByRole("button", { name: second.name }).press("Enter");
   await control("Show this one in the album").press("Enter");
-  await expectShown(first.hash);
-  await expect(details.getByRole("button", { name: first.name })).toContainText("Shown in the album");
+  await expectShown(second.hash);
+  await expect(details.getByRole("button", { name: second.name })).toContainText("Shown in the album");
 
   const link = await album.run(alice, "--no-lan", "guest-link");
   await others.goto(link.url);
-  await expectShown(first.hash);
+  await expectShown(second.hash);
   await others.locator(".tile").click();
-  await expectPicture(viewerOf(others).frame, `large/${first.hash}`);
+  await expectPicture(viewerOf(others).frame, `large/${second.hash}`);
   expect(await others.evaluate(() => document.elementFromPoint(innerWidth / 2, innerHeight / 2).tagName), "for a long press").toBe("IMG");
   await others.close();
   await alice.run("guest-links", "--end", link.id);
@@ -428,11 +431,11 @@ test("a recipe can be typed, and a filter can take another photo of the album @d
     await page.getByRole("button", { name: other }).click();
     await expect(button(look).locator("img")).toHaveAttribute("data-state", "ready");
   }
-  await expect(recipe).toHaveValue(/^vignette:30\+transfer:[0-9a-f]+\+background:beach\.jpg$/);
+  await expect(recipe).toHaveValue(/^transfer:[0-9a-f]+\+background:beach\.jpg\+vignette:30$/);
   await settled();
   await button("Save").click();
   await expect(editor).toHaveCount(0);
-  expect((await versionsOf(album))[0].recipe).toMatch(/^vignette:30\+transfer:[\d.,-]+\+background:[0-9a-f]{64}/);
+  expect((await versionsOf(album))[0].recipe).toMatch(/^transfer:[\d.,-]+\+background:[0-9a-f]{64}.*\+vignette:30$/);
 });
 
 test("the preview of a large photo skips what it cannot follow, and saving can be stopped @desktop", async ({ page, open, newAlbum }) => {

@@ -79,6 +79,7 @@ phone   api/person/words-kept {}
 away    info*
 visitor verify*
 away    rate* {"stars":3}
+away    take-heart-back*
 visitor remove*
 visitor restore*
 visitor filter* {"recipe":"none-such"}
@@ -108,6 +109,7 @@ visitor undo {"commands":[]}
 away    tags
 away    find
 away    tiles
+away    only-here
 away    map-places
 away    map-window
 away    duplicates

@@ -21,6 +21,7 @@ mod guest_names;
 mod guests;
 mod household;
 mod large_pictures;
+mod library;
 mod moving;
 mod older_programs;
 mod page_commands;

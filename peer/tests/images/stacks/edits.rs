@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{add_stacks, album, files, names_in};
 use crate::world::{Home, World};
 
-fn run(home: &Home<'_>, line: &str) -> Value {
+pub(super) fn run(home: &Home<'_>, line: &str) -> Value {
     home.json(&Vec::from_iter(line.split(' ')))
 }
 
@@ -16,7 +16,7 @@ fn refuses(home: &Home<'_>, line: &str, why: &str) {
 }
 
 /// The recipe of the edit that a photo shows, which has to be made of the photo itself.
-fn recipe_of(home: &Home<'_>, photo: &str) -> String {
+pub(super) fn recipe_of(home: &Home<'_>, photo: &str) -> String {
     let list = run(home, "get-images");
     let images = list["images"].as_array().unwrap();
     let photo = images.iter().find(|image| image["name"] == photo).unwrap();
@@ -28,7 +28,7 @@ fn recipe_of(home: &Home<'_>, photo: &str) -> String {
     edit["recipe"].as_str().unwrap().to_owned()
 }
 
-fn add_two(world: &World, home: &Home<'_>) {
+pub(super) fn add_two(world: &World, home: &Home<'_>) {
     world.image("a.bmp", 1);
     world.image("b.bmp", 2);
     run(home, "add-image a.bmp b.bmp");
@@ -56,6 +56,7 @@ fn an_edit_of_many_keeps_each_crop_in_one_recipe() {
     }
 
     refuses(&home, "filter a.bmp like:b.bmp", "shows no edit");
+    run(&home, "filter a.bmp crop:1,0,3,2");
     refuses(&home, "filter b.bmp like:a.crop-1-0-3-2.webp", "only crops");
     refuses(&home, "filter a.bmp like", "takes the name of a photo");
     refuses(&home, "filter a.grayscale.webp invert --show", "leaves out of a.bmp");

@@ -3,6 +3,7 @@
 mod edits;
 mod finding;
 mod parted;
+mod replaced;
 mod shown;
 mod turned;
 mod upright;

@@ -1,0 +1,217 @@
+// A photo that is in a private album and in the family's: its conversations, its corrections and its edits. And the next album.
+import { execFileSync } from "node:child_process";
+
+import { Album } from "../harness/albums.js";
+import { checkAccessible, expect, fromAlbumMenu, shot, test as base } from "../harness/index.js";
+import { Member } from "../harness/members.js";
+import { nextNumber } from "../harness/world.js";
+
+/** @typedef {import("@playwright/test").Page} Page */
+
+/** @param {Page} page @param {string} name */
+const tile = (page, name) => page.locator(`.tile[aria-label^="${name}.jpg,"]`);
+/** @param {Page} page @param {string} name */
+const press = (page, name) => page.getByRole("button", { name, exact: true }).click();
+
+/** @param {Page} page @param {...string} entries That of each menu on the way. */
+async function fromViewerMenu(page, ...entries) {
+  await page.locator("dialog.viewer").getByRole("button", { name: "More", exact: true }).click();
+  for (const name of entries) await page.getByRole("menuitem", { name, exact: true }).click();
+}
+
+/** A user with the private album `camera` (a, b, c), and the album `family`, which has bob and a copy of a. */
+const test = base.extend({
+  library: async ({ bob }, use) => {
+    const user = await Member.named(`erin${nextNumber()}`);
+    const photos = [..."abc"].map((name, index) => ({ name: `${name}.jpg`, taken: `2024-07-14T${19 - index}:00:00` }));
+    const camera = await Album.make(user, { name: "Camera", photos });
+    const family = await Album.make(user, { name: "Family", photos: 0, members: { bob: "contributor" } });
+    await camera.run(user, "copy-image", "a.jpg", "--to", family.id);
+    await family.sync();
+
+    const info = async (album, name = "a.jpg") => (await album.run(user, "info", name)).image;
+    const commentsIn = async (album) => (await info(album)).comments?.map(({ text }) => text) ?? [];
+    await use({ user, camera, family, info, commentsIn });
+
+    await user.stop("SIGKILL");
+    await bob.run("--yes", "quit-album", family.id);
+  },
+});
+
+test("each album has its own conversation under the photo, and only a tick takes other people's comments along", async ({ library, bob, page, open }) => {
+  const { user, camera, family, commentsIn } = library;
+  await family.run(bob, "comment", "a.jpg", "Who is that?");
+  await family.sync();
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  await press(page, "Details");
+
+  await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Who is that?");
+  await page.getByRole("textbox", { name: "Write a comment in Family" }).fill("Grandma");
+  await page.keyboard.press("Enter");
+  await expect.poll(() => commentsIn(family)).toEqual(["Who is that?", "Grandma"]);
+  await page.getByRole("textbox", { name: "Write a comment in Camera" }).fill("Print this");
+  await page.keyboard.press("Enter");
+  await expect.poll(() => commentsIn(camera)).toEqual(["Print this"]);
+  expect(await commentsIn(family)).toHaveLength(2);
+  await checkAccessible(page);
+  await shot(page, "audiences-conversations");
+
+  const club = await Album.make(user, { name: "Club", photos: 0 });
+  for (const [isTicked, count] of [[false, 1], [true, 2]]) {
+    await open(user, `#/album/${family.id}`);
+    await tile(page, "a").click();
+    await fromViewerMenu(page, "Add to an album");
+    await page.getByRole("checkbox", { name: /those of other people/ }).setChecked(isTicked);
+    await shot(page, "audiences-add");
+    await page.getByRole("button", { name: /^Club/ }).click();
+    await expect.poll(() => commentsIn(club).catch(() => [])).toHaveLength(count);
+    await club.run(user, "undo");
+  }
+
+  await open(user, `#/album/${camera.id}`);
+  await tile(page, "a").click();
+  await fromViewerMenu(page, "Add to an album");
+  await page.getByRole("button", { name: /^Club/ }).click();
+  await expect.poll(() => commentsIn(club).catch(() => null), "what was written in a private album stays there").toEqual([]);
+});
+
+test("a turn and a date go to every album with one Undo, and a caption stays in one", async ({ library: { user, camera, family, info }, page, open }) => {
+  const inBoth = (key) => expect.poll(async () => [(await info(camera))[key], (await info(family))[key]]);
+  await open(user, "#/all");
+  await tile(page, "a").click();
+
+  await fromViewerMenu(page, "Change…", "Turn right");
+  await expect(page.getByText("This counts in Camera and Family")).toBeVisible();
+  await inBoth("turn").toEqual([90, 90]);
+  await press(page, "Undo");
+  await expect.poll(async () => Boolean((await info(camera)).turn || (await info(family)).turn)).toBe(false);
+
+  await fromViewerMenu(page, "Change…", "Change the date");
+  await page.getByLabel("Day", { exact: true }).fill("1974-08-17");
+  await press(page, "Change");
+  await inBoth("taken").toEqual(Array(2).fill(expect.stringMatching(/^1974-08-17/)));
+
+  await press(page, "Details");
+  await page.getByRole("textbox", { name: "Caption" }).fill("For me alone");
+  await page.keyboard.press("Enter");
+  await expect.poll(async () => (await info(camera)).caption).toBe("For me alone");
+  expect((await info(family)).caption).toBeFalsy();
+
+  await family.run(user, "caption", "a.jpg", "For all of us");
+  await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Caption there: For all of us");
+});
+
+test("a photo that was removed from two albums together is one photo in the trash", async ({ library: { user, camera, family }, page, open }) => {
+  for (const album of [camera, family]) await album.run(user, "remove-image", "a.jpg");
+  await open(user, "#/trash");
+  await page.getByRole("checkbox", { name: /^a\.jpg/ }).check();
+  await expect(page.getByText(/From (Camera and Family|Family and Camera)/)).toBeVisible();
+  await press(page, "Restore");
+
+  await expect(page.getByText("Restored 1 photo")).toBeVisible();
+  for (const album of [camera, family]) expect(await album.hashes()).toHaveProperty(["a.jpg"]);
+});
+
+test("after a crop the page names the album that still shows the rest, and one tap crops it there", async ({ library, bob, page, open }) => {
+  const { user, camera, family } = library;
+  const shownIn = async (album, member) => (await album.run(member, "get-images", "--name", "a.jpg")).images[0].stack?.shows?.hash;
+  await open(user, "#/all");
+  await tile(page, "a").click();
+  await press(page, "Edit");
+  await page.getByRole("tab", { name: "Crop" }).click();
+  await press(page, "Square");
+  await press(page, "Save");
+
+  await expect(page.locator(".toast")).toContainText("What was cropped or hidden can still be seen in Family.");
+  expect(await shownIn(family, user)).toBeUndefined();
+  await shot(page, "audiences-edit");
+  await page.locator(".toast").getByRole("button", { name: "Show it there too" }).click();
+
+  await expect(page.getByText("The edit is now shown in Family too")).toBeVisible();
+  await family.sync();
+  expect(await shownIn(family, bob)).toBe(await shownIn(camera, user));
+});
+
+test("deleting an album counts the photos that are in no other, and keeps them", async ({ library: { user, camera }, page, open }) => {
+  await open(user, `#/album/${camera.id}`);
+  await fromAlbumMenu(page, "Delete the album");
+  await expect(page.getByRole("dialog")).toContainText("2 photos are in no other album");
+  await page.getByRole("checkbox", { name: "Keep them in a private album" }).check();
+  await checkAccessible(page);
+  await shot(page, "audiences-delete");
+  await page.getByRole("dialog").getByRole("button", { name: /^Delete/ }).click();
+
+  await expect(page.getByText("Copied 2 photos to Camera (kept)")).toBeVisible();
+  const { images } = await user.run("get-images", "--album", "Camera (kept)", "--sort", "name");
+  expect(images.map(({ name }) => name)).toEqual(["b.jpg", "c.jpg"]);
+});
+
+test("the next album starts with earlier members, and takes photos from Photos", async ({ library: { user }, page, open }) => {
+  await open(user, "#/albums");
+  await press(page, "New album");
+  await page.getByLabel("Name of the album").fill("Rome");
+  await page.getByRole("checkbox", { name: "Start with the members of an earlier album" }).check();
+  await expect(page.getByRole("dialog")).toContainText("All that is added will be seen by bob.");
+  await checkAccessible(page);
+  await shot(page, "audiences-new-album");
+  await press(page, "Make it");
+
+  await press(page, "Choose from Photos");
+  await tile(page, "b").click();
+  await shot(page, "audiences-choose");
+  await press(page, "Add to Rome");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Rome");
+  await expect(page.locator(".tile")).toHaveCount(1);
+
+  const { members } = await user.run("members", "--album", "Rome");
+  expect(members.map((member) => member.user).sort()).toEqual(["bob", user.name]);
+  await user.run("--yes", "remove-user", "bob", "--album", "Rome");
+});
+
+test("a description reaches an open page, and a photo is downloaded as a JPEG", async ({ library: { user, family }, page, open }) => {
+  await open(user, `#/album/${family.id}`);
+  await tile(page, "a").waitFor();
+
+  // The page may not listen for news yet when its first photo is there.
+  let attempt = 0;
+  await expect(async () => {
+    await family.run(user, "describe-album", `${"Two weeks in July, by train. ".repeat(8)}The end. ${++attempt}`);
+    await expect(page.getByText("The end.")).toBeVisible({ timeout: 3000 });
+  }).toPass({ timeout: 60_000 });
+  await shot(page, "audiences-description");
+
+  await fromAlbumMenu(page, "Download as JPEG…");
+  await page.getByRole("radio", { name: /^Small/ }).check();
+  await checkAccessible(page);
+  await shot(page, "audiences-jpeg");
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("dialog").getByRole("button", { name: "Download" }).click()]);
+  expect(execFileSync("exiftool", ["-s3", "-FileType", await download.path()], { encoding: "utf8" })).toBe("JPEG\n");
+});
+
+test("a finger that was held chooses the photos over which it is dragged @phone @devtools", async ({ library: { user }, page, open }) => {
+  await open(user, "#/all");
+  const middleOf = async (name) => {
+    const { x, y, width, height } = await tile(page, name).boundingBox();
+    return { x: x + width / 2, y: y + height / 2 };
+  };
+  const session = await page.context().newCDPSession(page);
+  const touch = (type, ...touchPoints) => session.send("Input.dispatchTouchEvent", { type, touchPoints });
+
+  await touch("touchStart", await middleOf("a"));
+  await expect(page.getByText("1 chosen")).toBeVisible();
+  for (const name of "bc") await touch("touchMove", await middleOf(name));
+  await touch("touchEnd");
+  await expect(page.getByText("3 chosen")).toBeVisible();
+});
+
+test("the slideshow's speed is chosen while it runs, and is remembered @desktop", async ({ library: { user }, page, open }) => {
+  await open(user, "#/all");
+  await fromAlbumMenu(page, "Slideshow");
+  await page.mouse.move(300, 300);
+  await press(page, "Speed of the slideshow");
+  await shot(page, "audiences-speed");
+  await page.getByRole("menuitem", { name: "15 seconds for each photo" }).click();
+
+  expect(await page.evaluate(() => Object.entries(localStorage).find(([key]) => key.includes("slideshow-seconds"))?.[1])).toContain("15");
+});

@@ -1,0 +1,82 @@
+//! What the page asks of several albums together, and of an album's history.
+
+use std::io::{Cursor, Read as _};
+
+use serde_json::{Value, json};
+
+use super::Gallery;
+use super::acts::{JSON, alone, these};
+use crate::world::{self, World};
+
+#[test]
+fn one_download_has_small_jpegs_of_several_albums_under_free_names() {
+    let world = World::new();
+    let home = alone(&world);
+    std::fs::write(world.path("a.bmp"), world::bitmap(400, 200)).unwrap();
+    home.ok(&["add-image", "a.bmp"]);
+    home.ok(&["filter", "a.bmp", "crop:0,0,100,200", "--show", "--as", "crop.webp"]);
+
+    let other_album = home.json(&["create-album", "other"])["album_id"].as_str().unwrap().to_owned();
+    std::fs::write(world.path("a.bmp"), world::bitmap(40, 20)).unwrap();
+    let other_file = home.json(&["add-image", "a.bmp"])["added"][0]["hash"].clone();
+    home.ok(&["enter-album", "trip"]);
+
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    let request = json!({
+        "images": these(&home, &["crop.webp"]),
+        "others": {other_album: [{"name": "a.bmp", "hash": other_file}]},
+        "finished": true,
+        "jpegs": {"long_side": 50},
+    });
+    let ready = browser.post("api/download", JSON, request.to_string().as_bytes()).json();
+    let archive = browser.get(ready["path"].as_str().unwrap()).body;
+    let mut archive = zip::ZipArchive::new(Cursor::new(archive)).unwrap();
+
+    assert_eq!(archive.len(), 2);
+    for (name, size) in [("a.jpg", (25, 50)), ("a (2).jpg", (40, 20))] {
+        let mut bytes = Vec::new();
+        archive.by_name(name).unwrap().read_to_end(&mut bytes).unwrap();
+
+        let probe = codec::probe(&bytes, &codec::Limits::default()).unwrap();
+        assert_eq!((probe.media, (probe.width, probe.height)), (codec::Media::Jpeg, size), "{name}");
+    }
+}
+
+#[test]
+fn a_heart_that_is_taken_back_gives_the_earlier_stars_back() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    home.ok(&["rate-image", "a.bmp", "3"]);
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    for (name, stars) in [("a.bmp", json!(3)), ("b.bmp", Value::Null)] {
+        let photo = these(&home, &[name]);
+        browser.run("rate", json!({"stars": 5}), &photo);
+        browser.run("take-heart-back", json!({}), &photo);
+
+        assert_eq!(home.json(&["get-images", "--name", name])["images"][0]["rating"]["mine"], stars);
+    }
+}
+
+#[test]
+fn the_photos_that_are_in_no_other_album_are_counted_and_kept() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    home.ok(&["filter", "b.bmp", "invert", "--show"]);
+    for album in ["best", "kept"] {
+        home.ok(&["create-album", album]);
+    }
+    home.ok(&["enter-album", "trip"]);
+    home.ok(&["copy-image", "a.bmp", "--to", "best"]);
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    assert_eq!(browser.run("only-here", json!({}), &[])["total"], 2);
+    browser.run("copy-image", json!({"to": "kept", "only_here": true}), &[]);
+    assert_eq!(browser.run("only-here", json!({}), &[])["total"], 0);
+
+    home.ok(&["enter-album", "kept"]);
+    assert_eq!(home.names(), ["b.bmp", "c.bmp", "b.invert.webp"]);
+}

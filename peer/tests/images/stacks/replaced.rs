@@ -1,0 +1,145 @@
+//! A new look replaces the earlier one, and an edit that was replaced goes to the trash.
+
+use serde_json::json;
+
+use super::album;
+use super::edits::{add_two, recipe_of, run};
+use crate::world::terminal::Person;
+use crate::world::{Home, World, bitmap, wait_for};
+
+/// The recipes of the album's versions, sorted.
+fn recipes(home: &Home<'_>) -> Vec<String> {
+    let list = run(home, "get-images");
+    let images = list["images"].as_array().unwrap().iter();
+
+    let mut recipes: Vec<String> =
+        images.filter_map(|image| image["recipe"].as_str().map(str::to_owned)).collect();
+    recipes.sort();
+    recipes
+}
+
+#[test]
+fn a_look_replaces_the_earlier_one_and_keeps_what_is_cut() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    run(&home, "filter a.bmp hide:1,0,1,1+crop:1,0,3,2 --show");
+
+    for (line, look_of_a, of_b) in [
+        ("filter --all classic --show", "look:classic", "look:classic"),
+        ("filter --all vivid 50% --show", "look:vivid,50", "look:vivid,50"),
+        ("filter b.bmp golden+vignette:40 --show", "look:vivid,50", "look:golden+vignette:40"),
+        ("filter a.bmp like:b.bmp --show", "look:golden+vignette:40", "look:golden+vignette:40"),
+    ] {
+        run(&home, line);
+
+        let of_a = format!("hide:1,0,1,1+crop:1,0,3,2+{look_of_a}");
+        assert_eq!([recipe_of(&home, "a.bmp"), recipe_of(&home, "b.bmp")], [&of_a, of_b], "{line}");
+        assert_eq!(recipes(&home), [&of_a, of_b], "{line}");
+    }
+}
+
+#[test]
+fn sepia_is_the_gentle_look_at_the_prompt_and_the_stored_step_in_a_script() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+
+    Person::sit(&world, "alice").does("/filter a.bmp sepia", "a.sepia.webp");
+    run(&home, "filter b.bmp sepia");
+
+    assert_eq!(recipes(&home), ["look:sepia", "sepia"]);
+    assert_eq!(run(&home, "get-images --filter sepia")["total"], 2);
+    assert_eq!(run(&home, "verify a.sepia.webp")["error"], json!(null));
+}
+
+#[test]
+fn at_the_prompt_a_value_replaces_the_earlier_one_and_a_comparison_adds_to_it() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+    let mut person = Person::sit(&world, "alice");
+
+    for (words, name, recipe) in [
+        ("exposure 1", "a.exposure-1.webp", "exposure:1"),
+        ("exposure 0.5", "a.exposure-0.5.webp", "exposure:0.5"),
+        ("a bit brighter", "exposure-0.3", "exposure:0.5+exposure:0.3"),
+    ] {
+        person.does(&format!("/filter a.bmp {words} --show"), name);
+        assert_eq!(recipe_of(&home, "a.bmp"), recipe);
+    }
+}
+
+#[test]
+fn a_new_member_downloads_the_original_and_the_shown_edit_and_undo_brings_the_earlier_one_back() {
+    let world = World::new();
+    let (_peer, alice) = (world.trip(&["alice"]), world.home("alice"));
+    std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
+    run(&alice, "add-image a.bmp");
+
+    let mut edits = Vec::new();
+    let mut last_command = String::new();
+    for look in ["vivid", "golden", "soft", "classic"] {
+        let made = run(&alice, &format!("filter a.bmp {look} --show"));
+        assert_eq!(made["replaced"].as_array().map_or(0, Vec::len), edits.len().min(1), "{made}");
+        edits.push(made["image"]["hash"].as_str().unwrap().to_owned());
+        last_command = run(&alice, "log")["entries"][0]["id"].as_str().unwrap().to_owned();
+    }
+
+    let (_bob_up, bob) = (world.up("bob", &["--register"]), world.home("bob"));
+    run(&alice, "add-user bob");
+    run(&bob, "enter-album trip");
+    let is_on_bobs_disk = |hash: &String| world.path("bob/blobs").join(&hash[..2]).join(hash).exists();
+    wait_for("the shown edit", || is_on_bobs_disk(&edits[3]).then_some(()));
+    world.sync(&["alice", "bob"]);
+
+    assert_eq!(bob.names(), ["a.bmp", "a.classic.webp"]);
+    assert!(!edits[..3].iter().any(is_on_bobs_disk));
+
+    run(&alice, &format!("undo {last_command}"));
+    world.sync(&["alice", "bob"]);
+    assert_eq!(recipe_of(&bob, "a.bmp"), "look:soft");
+    assert_eq!(recipes(&bob), ["look:soft"]);
+    wait_for("the earlier edit", || is_on_bobs_disk(&edits[2]).then_some(()));
+}
+
+#[test]
+fn a_version_that_somebody_wanted_stays_when_another_is_shown() {
+    let edit = "filter a.bmp vivid --show";
+    let stories: [&[&str]; 7] = [
+        &["filter a.bmp vivid", "set-top a.vivid.webp"],
+        &["filter a.bmp vivid", edit],
+        &["filter a.bmp vivid --show --as mine.webp"],
+        &[edit, "rate-image a.vivid.webp 4"],
+        &[edit, "comment a.vivid.webp lovely"],
+        &[edit, "rename-image a.vivid.webp mine.webp"],
+        &[edit, "filter a.vivid.webp invert"],
+    ];
+
+    for story in stories {
+        let world = World::new();
+        let home = album(&world);
+        add_two(&world, &home);
+        for line in story {
+            run(&home, line);
+        }
+
+        let made = run(&home, "filter a.bmp soft --show");
+        assert_eq!(made["replaced"], json!(null), "{story:?}");
+        assert_eq!(recipe_of(&home, "a.bmp"), "look:soft", "{story:?}");
+        assert!(recipes(&home).contains(&"look:vivid".to_owned()), "{story:?}");
+    }
+}
+
+#[test]
+fn a_contributor_leaves_the_edit_of_another_member_in_the_album() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add_two(&world, &alice);
+    run(&alice, "filter a.bmp vivid --show");
+    world.sync(&["alice", "bob"]);
+
+    run(&bob, "filter a.bmp soft --show");
+    assert_eq!(recipes(&bob), ["look:soft", "look:vivid"]);
+}
