@@ -42,7 +42,9 @@ pub(super) fn news_of_notes(
     let news = |((came, cause, guest, field), (note, count)): (Group, (Note, u64))| {
         let (name, hash) = match note.image {
             Some(file) => (album.images_of_blob(&file).into_iter().next()?.name, file.hex()),
-            None if field.is_of_person() || matches!(field, Field::Faces | Field::Published | Field::Description) => {
+            None if field.is_of_person()
+                || matches!(field, Field::Faces | Field::Published | Field::Description) =>
+            {
                 Default::default()
             }
             None => return None,
