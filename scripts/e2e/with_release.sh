@@ -69,8 +69,8 @@ everyday_edits() {
   boxes="$(seq -f 'hide:%g,10,4,9' -s + 0 5 195)"
   new does "$1" filter picture-00000.jpg resize:240 --separate --as print.jpg
 
-  for recipe in sepia look:golden,50 curve:20 lightness:-10 enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
-    unskew:2,2,210,4,208,150,4,148 hide:20,30,40,40 "$boxes"; do
+  for recipe in sepia enhance balance balance:200,180,150 exposure:1 unfade straighten:2 \
+    unskew:2,2,210,4,208,150,4,148 look:golden,50 curve:20 lightness:-10 hide:20,30,40,40 "$boxes"; do
     name="edit-$((++count)).jpg"
     new does "$1" filter print.jpg "$recipe" --show --as "$name"
     meet new "$1" old "$2"

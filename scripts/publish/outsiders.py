@@ -37,8 +37,8 @@ if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not shutil
     skip("no ffmpeg here, or no cryptography or Pillow for Python")
     sys.exit()
 
-from PIL import Image
 from page_client import Page, open_page
+from PIL import Image
 from reader import DIRECT, Visit
 
 SCENES = {"red": (255, 0, 0), "green": (0, 255, 0), "blue": (0, 0, 255), "yellow": (255, 255, 0)}
