@@ -29,6 +29,15 @@ pub(crate) fn mark_as_made_to_show(album: &Album, pictures: &mut [(String, Image
     }
 }
 
+/// Makes sure that no new picture has the time of the note that shows it, as one may that took less than a millisecond to store.
+pub(crate) fn mark_as_made_to_keep(pictures: &mut [(String, Image)], notes: &[Fact]) {
+    for (_, picture) in pictures {
+        if choices_in(notes).any(|choice| choice.picture == picture.hash && choice.at == picture.at) {
+            picture.at = picture.at.saturating_sub(1);
+        }
+    }
+}
+
 /// The entries of the edits that these notes replace, and that nobody will miss. `pictures` are about to be added.
 pub(crate) fn find_replaced(
     node: &Snapshot,

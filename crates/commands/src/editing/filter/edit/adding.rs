@@ -40,7 +40,9 @@ pub(super) async fn add(
         }
 
         let Addition { mut images, notes, mut keys, .. } = addition;
-        if !has_own_name {
+        if has_own_name {
+            replaced_edits::mark_as_made_to_keep(&mut images, &notes);
+        } else {
             replaced_edits::mark_as_made_to_show(album, &mut images, &notes);
         }
         let replaced = replaced_edits::find_replaced(node, album, &stacks, &images, &notes);
