@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::imported::Imports;
+use super::replaced::Replacements;
 use super::{Cause, Overruled};
 use crate::album::Album;
 use crate::fact::Fact;
@@ -22,6 +23,7 @@ const RATINGS_MAX: usize = 1024;
 pub(super) struct Finder<'a> {
     album: &'a Album,
     imports: Imports<'a>,
+    replacements: Replacements<'a>,
     /// For each file, the valid ops that removed an entry of it, with that entry.
     removals: OnceCell<BTreeMap<BlobHash, Vec<(OpNumber, FactPosition)>>>,
     /// The files that have an entry on hold.
@@ -30,7 +32,13 @@ pub(super) struct Finder<'a> {
 
 impl<'a> Finder<'a> {
     pub(super) fn new(album: &'a Album) -> Self {
-        Finder { album, imports: Imports::new(album), removals: OnceCell::new(), held_files: OnceCell::new() }
+        Finder {
+            album,
+            imports: Imports::new(album),
+            replacements: Replacements::new(album),
+            removals: OnceCell::new(),
+            held_files: OnceCell::new(),
+        }
     }
 
     pub(super) fn examine(&mut self, fact: FactPosition) -> Option<Overruled> {
@@ -64,7 +72,10 @@ impl<'a> Finder<'a> {
             return None;
         }
         let removal = removals.into_iter().find(|removal| album.graph.are_apart(*removal, fact.op))?;
-        Some(self.describe(fact, Some(file), Cause::Removed, Some(removal)))
+
+        let entries = self.removed_entries(&file);
+        let replacement = self.replacements.among(&entries[entries.len().saturating_sub(RIVALS_MAX)..]);
+        Some(Overruled { replacement, ..self.describe(fact, Some(file), Cause::Removed, Some(removal)) })
     }
 
     /// A held op that has no facts, and would remove something.
@@ -225,6 +236,7 @@ impl<'a> Finder<'a> {
             file,
             cause,
             by: by.map(|op| album.graph.author(op)),
+            replacement: None,
         }
     }
 }

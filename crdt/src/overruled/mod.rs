@@ -8,11 +8,13 @@
 //! | `finder` | Is this fact overruled? |
 //! | `imported` | Did a person type it? |
 //! | `later_work` | Whose work has an undo touched? |
+//! | `replaced` | Which edits were replaced while somebody worked on them? |
 //! | `upright` | Which versions have missed a turn of their photo? |
 
 mod finder;
 mod imported;
 mod later_work;
+mod replaced;
 mod upright;
 
 use crate::album::{Album, FactId};
@@ -24,6 +26,7 @@ use crate::note::{Field, NoteStanding, RIVALS_MAX};
 use finder::Finder;
 pub use imported::{mark_as_imported, mark_as_typed};
 pub use later_work::{LaterFate, LaterWork, UndoOutcome};
+use replaced::Replacement;
 
 /// One piece of overruled work.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +44,14 @@ pub struct Overruled {
     pub cause: Cause,
     /// Who wrote the value that counts, or removed the photo.
     pub by: Option<UserId>,
+    replacement: Option<Replacement>,
+}
+
+impl Overruled {
+    /// Whether its file is an edit that another one has replaced. It returns when the device that did so receives this work.
+    pub fn is_on_replaced_edit(&self) -> bool {
+        self.replacement.is_some()
+    }
 }
 
 /// Why work does not show.

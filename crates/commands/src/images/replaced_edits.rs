@@ -1,6 +1,7 @@
 //! Moves an edit to the trash when a new edit of its photo is shown, so that members do not download every try.
 //!
 //! The removal is a part of the command that adds the new edit, so one `undo` brings the earlier edit back. No file is deleted.
+//! If a member's rating or comment arrives only afterwards, `node::overruled` restores the edit.
 //!
 //! Only a version that was made to be shown goes this way. It is known by its time: its entry carries the same millisecond as the note
 //! that shows it. A version that somebody made first and chose later has two different times.

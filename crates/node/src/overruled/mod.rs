@@ -1,5 +1,5 @@
-//! Tells the user once that changes of theirs do not show, and sets versions upright that have missed a turn.
-//! [`crdt::overruled`] finds both.
+//! Tells the user once that changes of theirs do not show, sets versions upright that have missed a turn, and restores edits that
+//! were replaced while somebody worked on them. [`crdt::overruled`] finds all three.
 //!
 //! An edit that has seen all others costs one quick test. Any other wakes a task, which waits for the end of the sync and then reads
 //! the album off the loop. `record` remembers what was found and told, also across a restart.
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use crdt::fact::Fact;
 use crdt::id::AlbumId;
 use crdt::note::Field;
-use crdt::{Album, Change, Draft};
+use crdt::{Album, Change, Draft, FactId};
 use engine::Standing;
 use messages::{Failure, News};
 use tokio::sync::Notify;
@@ -32,8 +32,14 @@ const QUIET: Duration = Duration::from_millis(700);
 const PAUSE_MAX: Duration = Duration::from_secs(8);
 /// A sync that does not end is reported after this time.
 const SYNC_MAX: Duration = Duration::from_secs(300);
-/// Most turns that are written at once, so that the loop stays free.
-const TURNS_AT_ONCE: usize = 500;
+/// Most turns or restored edits that are written at once, so that the loop stays free.
+const REPAIRS_AT_ONCE: usize = 500;
+
+/// What this device has to write, because two changes were made apart.
+struct Repairs {
+    turns: Vec<Fact>,
+    edits_to_restore: Vec<FactId>,
+}
 
 /// What the node knows of its user's overruled work.
 #[derive(Default)]
@@ -136,8 +142,8 @@ async fn wait_for_end_of_sync(handle: &Handle, wake: &Notify) -> Result<(), Fail
     Ok(())
 }
 
-/// Reads the albums in which something may have been overruled or settled, and writes the turns that versions have missed. Returns
-/// whether it wrote to an album.
+/// Reads the albums in which something may have been overruled or settled, and writes the repairs that they need. Returns whether it
+/// wrote to an album.
 pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     let outdated_albums = |node: &mut Node| {
         let mut ids = album_ids(node);
@@ -154,22 +160,27 @@ pub async fn refresh(handle: &Handle) -> Result<bool, Failure> {
     for id in handle.with(outdated_albums).await? {
         let read = move |node: &Snapshot| {
             let album = node.engine.album(&id)?;
-            Some((Findings::of(album, &node.user()?), album.missed_turns(&node.device()?, clock_ms())))
+            let device = node.device()?;
+            let repairs = Repairs {
+                turns: album.missed_turns(&device, clock_ms()),
+                edits_to_restore: album.missed_edits(&device),
+            };
+            Some((Findings::of(album, &node.user()?), repairs))
         };
-        if let Some((findings, turns)) = handle.read_snapshot(read).await? {
-            has_written |= handle.with(move |node| take_in(node, id, findings, turns)).await?;
+        if let Some((findings, repairs)) = handle.read_snapshot(read).await? {
+            has_written |= handle.with(move |node| take_in(node, id, findings, repairs)).await?;
         }
     }
     Ok(has_written)
 }
 
 /// Returns whether it wrote to the album.
-fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact>) -> bool {
+fn take_in(node: &mut Node, id: AlbumId, findings: Findings, repairs: Repairs) -> bool {
     let Some(album) = node.engine.album(&id).filter(|_| !has_quit(node, &id)) else {
         return false;
     };
     let is_current = album.received() == findings.op_count;
-    let needs_turns = !turns.is_empty() && !album.is_deleted();
+    let is_deleted = album.is_deleted();
 
     // Members fetch a held op only if a valid one builds on it. Without this empty one, no curator might ever get to accept it.
     let has_passed_on = record_of(node, id).lacks_held_work_of(&findings) && write(node, id, Vec::new());
@@ -192,9 +203,24 @@ fn take_in(node: &mut Node, id: AlbumId, findings: Findings, mut turns: Vec<Fact
     }
     node.overruled.to_read.remove(&id);
 
-    // A user who may not edit any more is refused, and leaves the turns to the other device.
-    turns.truncate(TURNS_AT_ONCE);
-    (needs_turns && write(node, id, turns)) || has_passed_on
+    (!is_deleted && repair(node, id, repairs)) || has_passed_on
+}
+
+/// Returns whether it wrote to the album. A user who may not edit any more is refused, and leaves the turns to the other device.
+fn repair(node: &mut Node, id: AlbumId, Repairs { mut turns, mut edits_to_restore }: Repairs) -> bool {
+    turns.truncate(REPAIRS_AT_ONCE);
+    let has_turned = !turns.is_empty() && write(node, id, turns);
+
+    edits_to_restore.truncate(REPAIRS_AT_ONCE);
+    let revision = node.engine.album(&id).and_then(|album| album.restore(&edits_to_restore));
+    let has_restored =
+        revision.is_some_and(|revision| node.write_revision(Origin::Background, id, &revision).is_ok());
+    if has_restored {
+        node.overruled.read_soon(id);
+        node.carry_out();
+    }
+
+    has_turned || has_restored
 }
 
 /// Returns false if the user lacks the right.

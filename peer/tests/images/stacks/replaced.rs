@@ -143,3 +143,64 @@ fn a_contributor_leaves_the_edit_of_another_member_in_the_album() {
     run(&bob, "filter a.bmp soft --show");
     assert_eq!(recipes(&bob), ["look:soft", "look:vivid"]);
 }
+
+/// Bob rates and comments on the edit `a.vivid.webp`, while Alice is offline and runs these lines. Returns the recipes afterwards.
+fn recipes_after_meeting(world: &World, lines_of_alice: &[&str]) -> Vec<String> {
+    let both = ["alice", "bob"];
+    let [alice, bob] = both.map(|name| world.home(name));
+    add_two(world, &alice);
+    run(&alice, "filter a.bmp vivid --show");
+    world.sync(&both);
+
+    run(&alice, "offline");
+    run(&bob, "rate-image a.vivid.webp 5");
+    run(&bob, "comment a.vivid.webp lovely");
+    for line in lines_of_alice {
+        run(&alice, line);
+    }
+    run(&alice, "online");
+    world.sync(&both);
+
+    assert_eq!(recipes(&alice), recipes(&bob));
+    recipes(&bob)
+}
+
+#[test]
+fn an_edit_comes_back_when_somebody_rated_it_while_it_was_replaced() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+
+    let two_tries = ["filter a.bmp golden --show", "filter a.bmp soft --show"];
+    assert_eq!(recipes_after_meeting(&world, &two_tries), ["look:soft", "look:vivid"]);
+    assert_eq!(recipe_of(&bob, "a.bmp"), "look:soft");
+    assert!(run(&alice, "info a.vivid.webp").to_string().contains("lovely"));
+    assert_eq!(run(&bob, "log --overruled")["entries"], json!([]));
+
+    // The restore is not a command of Alice's, and taking her two tries back gives no second entry.
+    run(&alice, "undo");
+    assert_eq!(recipes(&alice), ["look:golden", "look:vivid"]);
+    run(&alice, "undo");
+    assert_eq!(recipes(&alice), ["look:vivid"]);
+    assert_eq!(recipe_of(&alice, "a.bmp"), "look:vivid");
+}
+
+#[test]
+fn an_edit_that_was_removed_on_purpose_stays_away_although_somebody_rated_it_meanwhile() {
+    let replace = "filter a.bmp soft --show";
+    let stories: [&[&str]; 5] = [
+        &["remove-image a.vivid.webp"],
+        &["undo"],
+        &[replace, "remove-image a.bmp"],
+        &[replace, "undo", "remove-image a.vivid.webp"],
+        &[replace, "purge a.vivid.webp --yes"],
+    ];
+
+    for story in stories {
+        let world = World::new();
+        let _peers = world.trip(&["alice", "bob"]);
+
+        assert!(!recipes_after_meeting(&world, story).contains(&"look:vivid".to_owned()), "{story:?}");
+        assert_eq!(run(&world.home("bob"), "log --overruled")["entries"].as_array().unwrap().len(), 2);
+    }
+}

@@ -35,6 +35,9 @@ pub struct OverruledWork {
     /// At a photo: the two values between which this user can choose.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settle: Option<Settlement>,
+    /// Whether it is about an edit that another one has replaced, and that the replacing computer has yet to restore.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub replaced: bool,
 }
 
 impl OverruledWork {
@@ -49,6 +52,7 @@ impl OverruledWork {
             deed: WorkDeed::of(album, &work.id),
             count: 1,
             settle: None,
+            replaced: work.is_on_replaced_edit(),
         }
     }
 
@@ -126,6 +130,10 @@ impl OverruledWork {
         let photo = shorten(self.name.as_deref().unwrap_or("it"), IMAGE_NAME_COLUMNS);
         let why = match self.cause {
             Cause::Held => "the photo is on hold".to_owned(),
+            Cause::Removed if self.replaced => format!(
+                "meanwhile {} replaced that edit; it returns when their computer has received this",
+                self.other_user()
+            ),
             Cause::Removed => format!("meanwhile {} removed or moved the photo", self.other_user()),
             _ => format!("meanwhile {} changed {photo} too", self.other_user()),
         };
