@@ -80,7 +80,9 @@ pub(crate) fn refuse_dashed_filter(
     }
 
     let option = &texts[position];
-    let value = texts.get(position + 1).filter(|next| next.starts_with(|c: char| c.is_ascii_digit()));
+    let is_number =
+        |text: &&String| text.trim_start_matches(['+', '-']).starts_with(|c: char| c.is_ascii_digit());
+    let value = texts.get(position + 1).filter(is_number);
     let recipe = match (option.as_str(), value) {
         // Here `flip` alone swaps left and right.
         ("-flip", _) => "flip v".to_owned(),
@@ -322,6 +324,7 @@ mod tests {
 
         for (line, words) in [
             ("filter a.jpg -resize 50%", "type resize 50% instead"),
+            ("filter a.jpg -rotate -90", "type rotate -90 instead"),
             ("apply a.jpg -auto-level b.jpg", "type auto-level instead"),
             ("preview a.jpg -flip", "type flip v instead"),
             ("filter a.jpg -crop 800x600+100+50", "crop:100,50,800,600"),

@@ -126,6 +126,9 @@ pub fn read(typed_words: &[&str]) -> Result<Wording, Box<Misread>> {
     }
 
     let tokens = tokens::split(typed_words);
+    refusals::check_css_factors(typed_words)?;
+    refusals::check_complaints(&tokens)?;
+
     let mut misread = match read_tokens(&tokens) {
         Ok(wording) => return Ok(wording),
         Err(misread) => misread,

@@ -4,6 +4,7 @@
 use super::Misread;
 use super::amounts;
 use super::parts::{Head, Part};
+use super::tokens::Token;
 use super::words::{Name, Qualifier};
 use crate::decimal;
 use crate::error::RecipeError;
@@ -30,6 +31,12 @@ const OTHER_SCALES: [(&str, u32); 4] = [
     ("soften, softer, smooth", 10),
 ];
 
+/// The functions of CSS that take a factor, so that 100% changes nothing. Each has the filter that takes the change instead.
+const CSS_FACTORS: [(&str, &str); 3] =
+    [("brightness(", "brightness"), ("contrast(", "contrast"), ("saturate(", "saturation")];
+/// In brackets, a number up to this is a factor even without a percent sign.
+const CSS_FACTOR_MAX: f32 = 3.0;
+
 type Checked = Result<(), Box<Misread>>;
 
 /// `filter` is the one that the part names, if that is no style and no look.
@@ -42,6 +49,44 @@ pub(super) fn check(part: &Part, filter: Option<&'static str>) -> Checked {
         Some("brightness") => check_brightness(part),
         Some(filter) => check_scale(part, filter),
         None => Ok(()),
+    }
+}
+
+/// Fails for `contrast(80%)`, which is less contrast in CSS, and would be much more here.
+pub(super) fn check_css_factors(typed_words: &[&str]) -> Checked {
+    let text = typed_words.join(" ").to_ascii_lowercase();
+
+    for (function, filter) in CSS_FACTORS {
+        let Some((_, rest)) = text.split_once(function) else { continue };
+        let value = rest.split(')').next().unwrap_or(rest).trim();
+
+        let percent = match value.strip_suffix('%') {
+            _ if value.starts_with(['+', '-']) => None,
+            Some(percent) => percent.parse::<f32>().ok(),
+            None => value
+                .parse::<f32>()
+                .ok()
+                .filter(|factor| *factor <= CSS_FACTOR_MAX)
+                .map(|factor| factor * 100.0),
+        };
+        if let Some(percent) = percent {
+            let advice = format!("give the change, as in {filter} {:+.0}", (percent - 100.0).min(100.0));
+            return Err(refusal(filter, "factor", "read as in CSS", value, advice));
+        }
+    }
+    Ok(())
+}
+
+/// Fails for `too dark` and `not so bright`. They describe the photo, and correcting them as typing errors would give bad advice.
+pub(super) fn check_complaints(tokens: &[Token]) -> Checked {
+    let is_complaint = |word: &str| ["too", "not"].iter().any(|other| other.eq_ignore_ascii_case(word));
+
+    match tokens.first() {
+        Some(Token::Word(word)) if is_complaint(word) => {
+            let advice = "say what should change, as in brighter, darker or less saturation".to_owned();
+            Err(refusal("recipe", "the word", "a change", word, advice))
+        }
+        _ => Ok(()),
     }
 }
 

@@ -287,9 +287,10 @@ fn resize_value(direction: Option<Qualifier>, part: &Part) -> String {
 
 /// For the filters that can be stronger or weaker.
 fn step_with_amount(filter: &str, direction: Option<Qualifier>, part: &Part) -> String {
-    // `less dark` is lighter.
-    let is_less = part.has(Qualifier::Less) || part.has(Qualifier::Down);
-    let goes_down = is_less != (direction == Some(Qualifier::Down));
+    // `less dark` is lighter, but in `cool down` the second word only repeats the direction of the first.
+    let is_named_down = direction == Some(Qualifier::Down);
+    let is_less = part.has(Qualifier::Less) || (part.has(Qualifier::Down) && !is_named_down);
+    let goes_down = is_less != is_named_down;
 
     match &part.numbers[..] {
         [] => step_text(filter, amount_in_words(filter, direction, goes_down, part)),
