@@ -58,7 +58,7 @@ export async function chat(context) {
   let unread = null;
   const comments = newComments(api);
   const list = h("ol");
-  const none = emptyState({ icon: "comment", title: t("Nobody has said anything yet"), text: t("Those who are away read it when they are back.") });
+  const none = emptyState({ icon: "comment", title: t("No messages in the chat yet"), text: t("Those who are away read it when they are back.") });
   const showEarlier = () => {
     limit += LINES_AT_ONCE;
     load().catch(showError);
