@@ -87,7 +87,14 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change]) {
         matches!(change, Change::Dead { id } if album.note(id).is_some_and(|note| note.field == Field::Turn))
     });
 
-    if takes_back_turn || may_have_collided(node, id) {
+    // A photo that returns from the trash may have an edit that was only waiting for it.
+    let adding_ops: BTreeSet<_> = changes
+        .iter()
+        .filter_map(|change| if let Change::Live { id } = change { Some(id.header) } else { None })
+        .collect();
+    let restores_image = adding_ops.iter().any(|op| album.repeats_entry(op));
+
+    if takes_back_turn || restores_image || may_have_collided(node, id) {
         node.overruled.read_soon(id);
     }
 }

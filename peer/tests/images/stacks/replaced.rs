@@ -204,3 +204,15 @@ fn an_edit_that_was_removed_on_purpose_stays_away_although_somebody_rated_it_mea
         assert_eq!(run(&world.home("bob"), "log --overruled")["entries"].as_array().unwrap().len(), 2);
     }
 }
+
+#[test]
+fn a_replaced_edit_that_somebody_rated_meanwhile_comes_back_with_its_photo() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let lines = ["filter a.bmp soft --show", "remove-image a.bmp --stacks"];
+    assert!(recipes_after_meeting(&world, &lines).is_empty());
+
+    let bob = world.home("bob");
+    run(&world.home("alice"), "restore a.bmp --stacks");
+    wait_for("both edits", || (recipes(&bob) == ["look:soft", "look:vivid"]).then_some(()));
+}

@@ -130,10 +130,9 @@ impl OverruledWork {
         let photo = shorten(self.name.as_deref().unwrap_or("it"), IMAGE_NAME_COLUMNS);
         let why = match self.cause {
             Cause::Held => "the photo is on hold".to_owned(),
-            Cause::Removed if self.replaced => format!(
-                "meanwhile {} replaced that edit; it returns when their computer has received this",
-                self.other_user()
-            ),
+            Cause::Removed if self.replaced => {
+                format!("meanwhile {} replaced that edit; it returns at their next sync", self.other_user())
+            }
             Cause::Removed => format!("meanwhile {} removed or moved the photo", self.other_user()),
             _ => format!("meanwhile {} changed {photo} too", self.other_user()),
         };
