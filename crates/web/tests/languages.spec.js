@@ -103,6 +103,8 @@ test("English dates follow the browser's region, for members and guests @desktop
 test("a failure is told by its code, a translation stays text, and a lost catalog leaves English @desktop", async ({ newPage, open, alice, sample, consoleErrors }) => {
   consoleErrors.allow(/api\/command/, /languages\/de\.js/);
   const [page, texts] = [await newPage({ locale: "de" }), catalogOf("de")];
+  // While a page has a route, the browser caches nothing. A cached catalog would not reach the routes below.
+  await page.route(/de\.js/, (route) => route.continue());
   await open(alice, `#/album/${sample.id}/storage`, page);
   await page.getByRole("button", { name: texts["Add a vault"] }).click();
   await page.locator("[name=place]").fill("somewhere");
