@@ -38,10 +38,10 @@ goes_on() {
 # ways: the system gives up a dead connection, and Bob's program notices a change at his end.
 before_change() {
   silences="$(count_in_logs "the peer fell silent" alice bob)"
-  noticed_changes="$(count_in_logs "looking for the others anew" bob)"
+  noticed_changes="$(count_in_logs "looking for the others again" bob)"
 }
 check_no_silence() { [ "$(count_in_logs "the peer fell silent" alice bob)" = "$silences" ] || fail "only its silence ended the link"; }
-has_noticed() { [ "$(count_in_logs "looking for the others anew" bob)" -gt "$noticed_changes" ]; }
+has_noticed() { [ "$(count_in_logs "looking for the others again" bob)" -gt "$noticed_changes" ]; }
 
 say "they meet by a code"
 works alice register alice --password-file "$WORLD/password" >/dev/null
