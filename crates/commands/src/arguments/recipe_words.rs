@@ -53,9 +53,23 @@ pub(crate) fn spell_out(
             && recipe.end == recipe.start + 1
             && first_filter(&recipe.text).is_none();
         if !recipe.text.is_empty() && !may_be_algorithm {
-            words[positions[recipe.start]] = spelled(&recipe.text, lengths).into();
+            let gentle = gentle_reading(&arguments[recipe.start..recipe.end], lengths);
+            words[positions[recipe.start]] = gentle.unwrap_or_else(|| spelled(&recipe.text, lengths)).into();
         }
     }
+}
+
+/// At the prompt, `contrast 20` stands for a step that clips nothing. Joined as `contrast:20`, it would be the stored step that does.
+fn gentle_reading(typed_words: &[&str], lengths: Lengths) -> Option<String> {
+    let ends_with_clipping_filter = |word: &&str| {
+        let last_name = word.rsplit(['+', ':']).next().and_then(filter_named);
+        last_name.is_some_and(|filter| matches!(filter.name, "brightness" | "contrast"))
+    };
+    if lengths != Lengths::Growing || !typed_words.iter().any(ends_with_clipping_filter) {
+        return None;
+    }
+
+    vocabulary::read(typed_words).ok().map(|wording| wording.text(lengths))
 }
 
 /// Refuses an option in the style of ImageMagick, such as `-resize 50%`. The parser would take its letters for short flags.

@@ -216,3 +216,23 @@ fn a_replaced_edit_that_somebody_rated_meanwhile_comes_back_with_its_photo() {
     run(&world.home("alice"), "restore a.bmp --stacks");
     wait_for("both edits", || (recipes(&bob) == ["look:soft", "look:vivid"]).then_some(()));
 }
+
+#[test]
+fn a_slider_with_a_plain_number_is_gentle_at_the_prompt_and_the_stored_step_in_a_script() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_two(&world, &home);
+
+    let mut person = Person::sit(&world, "alice");
+    for (words, recipe) in [
+        ("brightness -20", "lightness:-20"),
+        ("contrast 20", "curve:20"),
+        ("invert+brightness 30", "invert+lightness:30"),
+        ("contrast:40", "contrast:40"),
+    ] {
+        person.does(&format!("/filter a.bmp {words}"), &format!("{recipe} of a.bmp"));
+    }
+
+    run(&home, "filter b.bmp contrast 25");
+    assert!(recipes(&home).contains(&"contrast:25".to_owned()));
+}
