@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use commands::api::{Export, ExportReport, ExportRound};
+use commands::api::{Export, ExportReport, ExportRound, SelectFlags};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
@@ -215,12 +215,15 @@ fn a_photo_that_leaves_the_selection_is_deleted_only_if_its_original_is_good() {
     platform::scratch::remove_file(&original).unwrap();
     fs::write(&original, bmp(3)).unwrap();
 
-    let mut command = alice.command(&["export", "out", "--follow", "--min-rating", "4"]);
-    let _following = Up::not_ready(command.capture_output().spawn().unwrap());
-    wait_for("the round", || {
-        let is_done = !dir.join("2.bmp").exists() && !dir.join("removed/1.bmp").exists();
-        is_done.then_some(())
-    });
+    // The folder is read after the round's reply, because a round that still runs has a temporary file there.
+    let select = SelectFlags { min_rating: Some(4.0), ..SelectFlags::default() };
+    let export = Export { dir: dir.clone(), select, ..Export::default() };
+    let reply = peers[0].control().ask(ExportRound { export, run: 2, is_first: true }.into()).unwrap();
+    let report: ExportReport = reply.try_into().unwrap();
+
+    let cleared = report.follow.unwrap().cleared;
+    assert_eq!(cleared.deleted, 1);
+    assert_eq!(cleared.removed, ["removed/2.bmp"]);
     assert!(files_in(&dir).is_empty());
     assert_eq!(files_in(&dir.join("removed")), [("2.bmp".to_owned(), bmp(2))].into());
 }
