@@ -50,7 +50,7 @@ const twice = (/** @type {string} */ password) => ({ "New password": password, "
 
 /** @param {Page} page */
 async function seesTheAlbum(page) {
-  await page.getByRole("link", { name: /Ours/ }).click();
+  await page.getByRole("link", { name: /^Ours / }).click();
   await expect(page.getByRole("link", { name: /^first\.jpg/ })).toBeVisible();
 }
 
