@@ -98,9 +98,17 @@ fn who_guesses_passwords_is_held_up_and_nobody_else() {
         assert_eq!(wrong.get("retry_after_ms"), None);
     }
 
-    // The right password comes first, since it is hashed cheaply. On a slow computer a pause ends while a guess is hashed; that
-    // guess then counts, and the next pause is longer.
-    let held_password = login(&eve, "pw");
+    // The central forgets one failed login every few seconds, and on a slow computer the guesses take that long. Eve then has
+    // another attempt, which she uses up before the right password is tried again.
+    let held_password = wait_for("a pause for the right password", || {
+        let (code, error) = login(&eve, "pw");
+        if error["retry_after_ms"].is_u64() {
+            return Some((code, error));
+        }
+
+        login(&eve, "guess");
+        None
+    });
     let pause_ms = held_password.1["retry_after_ms"].as_u64();
     assert!(pause_ms.is_some_and(|ms| (1..=5_900).contains(&ms)), "{held_password:?}");
 

@@ -125,21 +125,6 @@ fn rates_are_limited_and_what_is_opened_comes_first() {
         }
         let start = Instant::now();
         alice.ok(&["add-image", "photos", "--no-sync"]);
-        assert!(alice.ok(&["status"]).contains("not with other members yet; keep calotype running"));
-        let status = wait_for("a download", || {
-            Some(bob.json(&["status"]))
-                .filter(|it| it["download_rate"].is_u64() && bob.names().len() == IMAGES as usize)
-        });
-        assert!((1..=IMAGES).contains(&status["pending_images"].as_u64().unwrap()), "no previews: {status}");
-        assert!(bob.ok(&["status"]).contains("B/s, "));
-
-        let images = bob.json(&["get-images"]);
-        let missing = images["images"].as_array().unwrap().iter().find(|image| image["state"] == "missing");
-        let name = missing.unwrap()["name"].as_str().unwrap();
-        bob.ok(&["save", name, "saved.bmp"]);
-        let original = std::fs::read(world.path("photos").join(name)).unwrap();
-        assert!(std::fs::read(world.path("saved.bmp")).unwrap() == original);
-
         alice.ok(&["sync", "--one-copy", "--timeout", "60s"]);
         assert!(
             start.elapsed().as_secs_f64() > 0.8 * (IMAGES * 600_000) as f64 / 400_000.0,
@@ -148,12 +133,32 @@ fn rates_are_limited_and_what_is_opened_comes_first() {
         assert_eq!(alice.json(&["status"])["to_send"], json!({"images": 0, "bytes": 0}));
         assert!(alice.ok(&["status"]).contains("you may switch off"));
 
+        // At this rate the 48 MB take two minutes, so the download is still on its way when a slow computer looks.
+        std::fs::write(world.path("large.bmp"), bitmap(4000, 4000)).unwrap();
+        alice.ok(&["add-image", "large.bmp", "--no-sync"]);
+        assert!(alice.ok(&["status"]).contains("not with other members yet; keep calotype running"));
+        wait_for("a download", || {
+            let status = bob.json(&["status"]);
+            (status["download_rate"].is_u64() && status["pending_images"] == 1).then_some(())
+        });
+        assert!(bob.ok(&["status"]).contains("B/s, "));
+
+        // A photo that is opened does not wait for the download that began before it.
+        let original = bitmap(600, 400);
+        std::fs::write(world.path("opened.bmp"), &original).unwrap();
+        alice.ok(&["add-image", "opened.bmp", "--no-sync"]);
+        wait_for("the new entry", || bob.names().iter().any(|name| name == "opened.bmp").then_some(()));
+        bob.ok(&["save", "opened.bmp", "saved.bmp"]);
+        assert!(std::fs::read(world.path("saved.bmp")).unwrap() == original);
+        assert_eq!(bob.json(&["status"])["pending_images"], 1);
+        wait_for("Alice to know it", || (alice.json(&["status"])["to_send"]["images"] == 1).then_some(()));
+
         // Bob's copy is of no use to the members of another album.
         world.home("carol").ok(&["register", "carol", "--password-file", "pw"]);
         alice.ok(&["create-album", "other"]);
         alice.ok(&["add-user", "carol", "--no-sync"]);
         alice.ok(&["add-image", "photos/0.bmp", "--no-sync"]);
-        assert_eq!(alice.json(&["status"])["to_send"]["images"], 1);
+        assert_eq!(alice.json(&["status"])["to_send"]["images"], 2);
     }
 }
 
