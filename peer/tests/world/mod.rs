@@ -276,11 +276,15 @@ impl Home<'_> {
         // The process may end before it has read everything, so ignore errors here.
         let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
         let output = child.wait_with_output().unwrap();
-        Run {
+        let run = Run {
             code: output.status.code().unwrap_or(-1),
             out: String::from_utf8(output.stdout).unwrap(),
             err: String::from_utf8(output.stderr).unwrap(),
-        }
+        };
+
+        // The test harness shows this only if the test fails.
+        println!("{}: {args:?} ended with {}\n{:.2000}{:.2000}", self.name, run.code, run.out, run.err);
+        run
     }
 
     /// Runs a command that must succeed, and returns its stdout.
