@@ -108,10 +108,15 @@ impl Purging {
         has_all
     }
 
+    /// A peer's purger, as of its last turn.
+    pub fn purger(&self, at: PeerIndex) -> &Purger {
+        let (_, purger) = self.machines[&at].purger.as_ref().expect("that peer has had a turn");
+        purger
+    }
+
     /// What a peer would confirm.
     pub fn progress(&self, at: PeerIndex, op: HeaderHash) -> Progress {
-        let (_, purger) = self.machines[&at].purger.as_ref().expect("that peer has had a turn");
-        purger.progress(self.world.engine(at), &self.orders[&op].album, &op)
+        self.purger(at).progress(self.world.engine(at), &self.orders[&op].album, &op)
     }
 
     /// Lets this many milliseconds pass, in whole turns.

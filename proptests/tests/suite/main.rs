@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod custody;
 mod keep;
 mod scenarios;
 mod tools;
