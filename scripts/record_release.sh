@@ -25,7 +25,7 @@ if [ -z "$program" ]; then
 fi
 program="$(realpath "$program")"
 
-last="$(git log --diff-filter=A --format= --name-only -- "$releases/*/calls.txt" | head -1 | xargs -r dirname)"
+last="$(git log --diff-filter=A --format= --name-only -- "$releases/*/calls.txt" | sed -n 1p | xargs -r dirname)"
 mkdir -p "$releases/$commit"
 for typed in calls.txt looks.txt files; do
   [ -e "$releases/$commit/$typed" ] || cp -r "$last/$typed" "$releases/$commit/"
@@ -41,7 +41,7 @@ done
 du -sh "$releases/$commit"
 
 lab=lab/tests/released
-last_lab="$(git log --diff-filter=A --format= --name-only -- "$lab/*/calls.txt" | head -1 | xargs -r dirname)"
+last_lab="$(git log --diff-filter=A --format= --name-only -- "$lab/*/calls.txt" | sed -n 1p | xargs -r dirname)"
 if [ "${LAB:-}" != 1 ]; then
   echo "The lab is not recorded. Run this again with LAB=1 if a route or a table has changed in:"
   echo "  git diff $(basename "$last_lab") $commit -- lab/src crates/jobs/src"

@@ -12,7 +12,7 @@ import tempfile
 
 PROGRAM = sys.argv[1]
 # Tried in this order where a flag does not list its values.
-VALUES = ["1", "30s", "today", "any", "127.0.0.1:7400", "2024-07-14", "+1h", "1GB", "0.4,0.2,0.1,0.15"]
+VALUES = ["1", "30s", "today", "any", "127.0.0.1:7400", "2024-07-14", "+1h", "1GB", "0.4,0.2,0.1,0.15", "2048"]
 
 
 def run(words, script=""):
