@@ -9,7 +9,7 @@
 //! | `flags.txt` | a line for each spelling of each command, with all of its flags |
 //! | `calls.txt` | what people type, from the first account on; written by hand |
 //! | `calls.json` | how each of these lines ended, and the keys that its command answered with |
-//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder |
+//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder, a revocation, a paused member, a rehearsed vault |
 //! | `looks.txt` | what people type to look at all of that; written by hand |
 //! | `looks.json` | the answers |
 //! | `files/` | what these lines speak of: generated pictures, a password, a settings file with every key |

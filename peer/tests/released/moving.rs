@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::released::{phone, read};
 
-const HOMES_WITH_PLACES: [&str; 6] = ["alice", "fay", "gus", "gus/household/mia", "nia", "wes"];
+const HOMES_WITH_PLACES: [&str; 7] = ["alice", "fay", "gus", "gus/household/mia", "nia", "wes", "xia"];
 const FILES_WITH_PLACES: [&str; 3] = ["web-space.json", "backup-places.json", "vault-settings.json"];
 /// The folder with the settings of the home that watches a folder.
 const SETTINGS: &str = "wes-config/calotype";
