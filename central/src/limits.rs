@@ -34,6 +34,10 @@ pub const MEMBERS_MAX: usize = 1_000;
 pub const ALBUMS_PER_OWNER_MAX: usize = 256;
 /// Longest text of all album lists together, in bytes. They are kept in memory.
 pub const LISTS_BYTES_MAX: usize = 128 * 1024 * 1024;
+/// Most bytes of all albums' ops about members together. They are kept in memory. `crdt::member_ops` has the limits for one album.
+pub(crate) const MEMBER_OPS_BYTES_MAX: usize = 256 * 1024 * 1024;
+/// Most bytes of those that one owner has signed in all her albums. Her curators together have as much again.
+pub(crate) const MEMBER_OPS_BYTES_PER_OWNER_MAX: usize = 8 * 1024 * 1024;
 /// Most bytes of entries on one page of `albums` or `album-peers`. The rest of the frame is for the envelope.
 pub const PAGE_BYTES_MAX: usize = FRAME_BYTES_MAX - 256;
 

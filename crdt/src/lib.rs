@@ -65,7 +65,7 @@
 //!
 //! | topic | modules |
 //! |---|---|
-//! | what travels | [`op`], [`header`], [`fact`], [`id`], [`keys`] |
+//! | what travels | [`op`], [`header`], [`fact`], [`id`], [`keys`]; without its album, `member_ops` |
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
@@ -90,6 +90,8 @@ mod inspect;
 pub mod keys;
 pub mod limits;
 mod live;
+#[doc(hidden)]
+pub mod member_ops;
 pub mod name;
 pub mod note;
 pub mod op;
@@ -123,6 +125,8 @@ pub use checkpoint::CheckpointError;
 pub use held::{HeldCommand, HeldSums};
 pub use inspect::{ActorView, OpView, Tombstone};
 pub use sync::Head;
+#[doc(hidden)]
+pub use view::role_changes::RolesWithout;
 pub use view::{
     ChatLine, DatedFile, Element, EntryRef, FileNumbers, Found, Glance, ImageView, MemberView, Outline,
     RatingView, ShownNames, name_with_digits,

@@ -5,6 +5,8 @@
 //! members can then ask for their albums, and for the addresses of each other's devices. Long answers come in pages, which
 //! these methods put together.
 
+use std::collections::BTreeMap;
+
 use crdt::id::{AlbumId, PublicKey, Signature};
 use crdt::keys::{Certificate, Revocation};
 
@@ -12,8 +14,20 @@ use super::{Client, ClientError, normal_user_name};
 use crate::limits::CLIENT_PAGES_MAX;
 use crate::proto::{
     AlbumEntry, AlbumPeersOk, AlbumPutOk, AlbumsPage, AnnounceOk, Ask, DevicesOk, Genesis, LookupOk,
-    PeerEntry, RelayOk, Ticket,
+    MemberOpsSummary, PeerEntry, RelayOk, Ticket,
 };
+
+/// The whole answer to the request `albums`. Nothing of it is checked.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Listing {
+    /// The lists that name the session's user.
+    pub albums: Vec<AlbumEntry>,
+    /// The revocations of the users whom these lists name.
+    pub revocations: Vec<Revocation>,
+    /// The summary of each of these albums that has ops about members at the central. `None` from a central that keeps none.
+    pub member_ops: Option<BTreeMap<AlbumId, MemberOpsSummary>>,
+}
 
 impl Client {
     /// The user id of the account `name`, and its root key, which signs the certificates of the user's devices.
@@ -62,25 +76,27 @@ impl Client {
 
     /// All lists that name this session's user. Check each with [`crate::lists::verify`] before use.
     pub async fn albums(&self) -> Result<Vec<AlbumEntry>, ClientError> {
-        Ok(self.albums_and_revocations().await?.0)
+        Ok(self.listing().await?.albums)
     }
 
-    /// As [`Client::albums`], with the revocations of the users whom the lists name. Nothing of it is checked.
+    /// As [`Client::albums`], with all else that the answer has.
     #[doc(hidden)]
-    pub async fn albums_and_revocations(&self) -> Result<(Vec<AlbumEntry>, Vec<Revocation>), ClientError> {
-        let mut albums = Vec::new();
-        let mut revocations = Vec::new();
+    pub async fn listing(&self) -> Result<Listing, ClientError> {
+        let mut listing = Listing::default();
         let mut after = None;
         for _ in 0..CLIENT_PAGES_MAX {
             let page: AlbumsPage = self.0.send_request(Ask::Albums { after }).await?;
             let last = page.lists.albums.last().map(|entry| entry.album);
-            albums.extend(page.lists.albums);
-            revocations.extend(page.revocations);
+            listing.albums.extend(page.lists.albums);
+            listing.revocations.extend(page.revocations);
+            if let Some(summaries) = page.member_ops {
+                listing.member_ops.get_or_insert_default().extend(summaries);
+            }
 
             // A page that does not go on after the one before counts as the last.
             match (page.lists.more, last) {
                 (true, last) if last > after => after = last,
-                _ => return Ok((albums, revocations)),
+                _ => return Ok(listing),
             }
         }
         Err(self.0.protocol_error("its albums do not end".to_owned()))

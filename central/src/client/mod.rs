@@ -22,6 +22,7 @@ mod account;
 mod connection;
 mod directory;
 mod mailboxes;
+mod member_ops;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -40,6 +41,8 @@ use crate::limits::{CLIENT_CONNECT_DEADLINE, INTEGER_MAX};
 use crate::proto::{Ask, Code, Failure, HelloOk, Push, VERSION};
 use crate::requests::wall_clock_ms;
 
+#[doc(hidden)]
+pub use self::directory::Listing;
 pub use crate::tls::{Fingerprint, Pin};
 
 /// A connection to a central. Clones share it, and it is closed with the last clone.

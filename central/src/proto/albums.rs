@@ -3,9 +3,13 @@
 //! The central never sees an album's content. It keeps a signed *list* of each album's members ([`AlbumList`]), and the addresses
 //! that their devices announce. Each type `…Ok` is what an answer has under the key `ok`; `ask.rs` has the requests.
 
+use std::collections::BTreeMap;
+
 use crdt::id::{AlbumId, Signature, UserId};
 use crdt::keys::{Certificate, Revocation};
 use serde::{Deserialize, Serialize};
+
+use super::MemberOpsSummary;
 
 /// The first signed change of an album, as the central sees it: only the header, without the content. It says who owns the
 /// album, not what is in it.
@@ -77,13 +81,16 @@ pub struct AlbumsOk {
     pub more: bool,
 }
 
-/// The whole `ok` of `albums`: a page of lists, and the revocations of the users whom these name. Older centrals send none.
+/// The whole `ok` of `albums`: a page of lists, the revocations of the users whom these name, and a summary for each of these albums
+/// that has ops about members here. Older centrals send neither.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AlbumsPage {
     #[serde(flatten)]
     pub(crate) lists: AlbumsOk,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) revocations: Vec<Revocation>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) member_ops: Option<BTreeMap<AlbumId, MemberOpsSummary>>,
 }
 
 /// An album list as the central has it. Check it with [`crate::lists::verify`] before use.

@@ -17,6 +17,7 @@ mod albums;
 mod ask;
 mod failure;
 mod mailboxes;
+mod member_ops;
 mod push;
 mod values;
 
@@ -33,6 +34,9 @@ pub use mailboxes::{
     End, KnockOk, MailboxEntry, MailboxKind, MailboxLookOk, MailboxOpenOk, MailboxState, MailboxesOk, Places,
     SealedBox,
 };
+#[doc(hidden)]
+pub use member_ops::MemberOpsSummary;
+pub(crate) use member_ops::{MemberOpsAsk, MemberOpsPage, MemberOpsPutOk, MemberOpsRequest, count_fitting};
 pub use push::Push;
 pub use values::{Bytes, ExchangeId, Nonce, Ticket};
 
@@ -146,6 +150,6 @@ impl FromCentral {
     }
 }
 
-fn to_json<T: Serialize>(value: &T) -> Vec<u8> {
+pub(crate) fn to_json<T: Serialize>(value: &T) -> Vec<u8> {
     serde_json::to_vec(value).expect("our types always serialise")
 }

@@ -5,7 +5,7 @@
 //! - `accounts`, `naming`, `devices`: the users and their devices.
 //! - `sessions`: the connections on which a device is logged in.
 //! - `presence`: the addresses at which devices can be reached.
-//! - `albums`: the signed *lists* of albums' members.
+//! - `albums`: the signed *lists* of albums' members, and the signed ops about them.
 //! - `mailboxes`, `mailbox`: invitation codes. Each has a *mailbox*, through which the invited reach a device of the inviters.
 //!
 //! Durable changes have two steps. A method `plan_…` returns the [`Change`] to write, or why it is refused. Once the
@@ -29,7 +29,7 @@ use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::{Certificate, Revocation, user_id};
 
 use self::accounts::{Account, Device};
-use self::albums::Album;
+use self::albums::{Album, KeptOps};
 use self::mailboxes::Mailboxes;
 use self::presence::Presence;
 use crate::bucket::{Buckets, Rate};
@@ -85,6 +85,7 @@ pub struct Registry {
     owned_album_counts: BTreeMap<UserId, usize>,
     /// Text of all lists together, in bytes.
     lists_bytes: usize,
+    member_ops: KeptOps,
     sessions: BTreeMap<SessionId, Session>,
     sessions_of_user: BTreeMap<UserId, BTreeSet<SessionId>>,
     sessions_of_device: BTreeMap<PublicKey, BTreeSet<SessionId>>,
@@ -108,6 +109,7 @@ impl Registry {
             albums_of_user: BTreeMap::new(),
             owned_album_counts: BTreeMap::new(),
             lists_bytes: 0,
+            member_ops: KeptOps::default(),
             sessions: BTreeMap::new(),
             sessions_of_user: BTreeMap::new(),
             sessions_of_device: BTreeMap::new(),

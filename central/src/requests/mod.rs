@@ -1,12 +1,13 @@
 //! Answers the requests of one client of the central server (docs/internals/protocol.md §8).
 //!
 //! The task of a connection (`connection.rs`) passes each frame to [`RequestHandler::on_frame`], which decodes it and calls the
-//! `on_…` method for its kind. Those methods are in `account`, `directory` and `mailboxes`. Each request has a *cost*, usually 1, by
+//! `on_…` method for its kind. Those methods are in `account`, `directory`, `member_ops` and `mailboxes`. Each request has a *cost*, usually 1, by
 //! which the task limits how fast it reads further requests.
 
 mod account;
 mod directory;
 mod mailboxes;
+mod member_ops;
 mod refusals;
 
 use std::net::IpAddr;
@@ -17,7 +18,7 @@ use serde_json::value::RawValue;
 
 use self::account::HalfDoneRequest;
 use crate::hub::Hub;
-use crate::proto::{Answer, Ask, Code, Failure, HelloOk, NO_HINT, Nonce, Request, VERSION};
+use crate::proto::{Answer, Ask, Code, Failure, HelloOk, MemberOpsRequest, NO_HINT, Nonce, Request, VERSION};
 use crate::registry::{Change, Registry, SessionId};
 
 /// Answers the requests of one connection.
@@ -49,7 +50,10 @@ impl RequestHandler {
         self.extra_cost = 0;
         let (id, result) = match decode_request(bytes) {
             Ok(request) => (request.id, self.on_ask(request.ask).await),
-            Err((id, failure)) => (id?, Err(failure)),
+            Err((id, failure)) => match decode_about_member_ops(bytes) {
+                Some(request) => (request.id, self.on_member_ops(request.ask).await),
+                None => (id?, Err(failure)),
+            },
         };
         Some((Answer::new(id, result), 1 + self.extra_cost))
     }
@@ -135,6 +139,12 @@ fn decode_request(bytes: &[u8]) -> Result<Request, (Option<u64>, Failure)> {
         Ok(()) => Ok(request),
         Err(error) => Err((Some(request.id), usage(error))),
     }
+}
+
+fn decode_about_member_ops(bytes: &[u8]) -> Option<MemberOpsRequest> {
+    let text = std::str::from_utf8(bytes).ok()?;
+    crdt::text::check(text).ok()?;
+    serde_json::from_str(text).ok()
 }
 
 /// Answers `hello`, which must be the first request of a connection.

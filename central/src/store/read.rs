@@ -95,7 +95,7 @@ fn guess_from_row(row: &Row<'_>) -> rusqlite::Result<Guess> {
 }
 
 /// Reads a certificate from three columns, from `first` on: the user's root key, the device's key, the root's signature.
-fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Result<Certificate> {
+pub(super) fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Result<Certificate> {
     Ok(Certificate {
         root: PublicKey(row.get(first)?),
         device: PublicKey(row.get(first + 1)?),
@@ -103,7 +103,7 @@ fn certificate_from_row(row: &Row<'_>, first: usize) -> rusqlite::Result<Certifi
     })
 }
 
-fn query_all<T>(
+pub(super) fn query_all<T>(
     connection: &Connection,
     query: &str,
     read: impl FnMut(&Row<'_>) -> rusqlite::Result<T>,

@@ -8,6 +8,7 @@
 //! | `device` | device of a user, with the root's signature |
 //! | `revoked` | device that its user has revoked, with the root's signature |
 //! | `album` | album: the newest signed list of its members |
+//! | `member_op` | signed op about an album's members; `member_ops.rs` creates it |
 //! | `mailbox` | invitation code. `boxes` has what each device needs to answer it, encrypted for that device |
 //! | `guess` | attempt to use a code. `body` is the hash of the attempt's first message |
 

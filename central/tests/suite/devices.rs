@@ -227,8 +227,8 @@ async fn those_who_share_an_album_hear_of_a_revocation_and_strangers_do_not() {
 
     let hint = central::Push::Peer { album, cert: alice.cert.clone(), addresses: Vec::new() };
     within_deadline("the hint", async { while bobs_pushes.recv().await.unwrap() != hint {} }).await;
-    assert_eq!(at_bobs.albums_and_revocations().await.unwrap().1, std::slice::from_ref(&revocation));
-    assert_eq!(at_carols.albums_and_revocations().await.unwrap().1, []);
+    assert_eq!(at_bobs.listing().await.unwrap().revocations, std::slice::from_ref(&revocation));
+    assert_eq!(at_carols.listing().await.unwrap().revocations, []);
 
     // The central fills its pages by this length, with a comma.
     assert_eq!(serde_json::to_string(&revocation).unwrap().len() + 1, 205);

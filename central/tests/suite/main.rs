@@ -10,6 +10,7 @@ mod devices;
 mod golden;
 mod hostile;
 mod mailboxes;
+mod member_ops;
 mod operator;
 mod processes;
 mod relay;

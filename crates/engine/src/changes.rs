@@ -40,7 +40,8 @@ impl Engine {
             album.inherited_revocations().next().is_some() && changes.iter().any(is_record)
         });
         if may_change_members || may_revoke {
-            self.update_members(now, id);
+            self.mark_late_ops(id, last_ops);
+            self.judge_members(now, id);
             self.outbox.push_fenced(Action::Access);
         }
         if !changes.is_empty() {

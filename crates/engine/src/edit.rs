@@ -101,7 +101,13 @@ impl Engine {
 
     /// As [`Engine::edit`], and tells the id of the command.
     pub fn write(&mut self, now: u64, album: AlbumId, draft: &Draft) -> Result<Written, EditError> {
-        self.write_ops(now, album, |album, author| album.author(author, draft.clone()))
+        let news = self.member_news.get(&album).cloned().unwrap_or_default();
+
+        self.write_ops(now, album, |album, author| {
+            let is_owner = !news.verdict.pending.is_empty() && album.owner() == Some(author.user());
+            let overruled = |user: &_| if is_owner { news.verdict.ops_to_overrule(user) } else { Vec::new() };
+            album.author_overruling(author, draft, &overruled)
+        })
     }
 
     /// Adds a chat line.

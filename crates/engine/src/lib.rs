@@ -24,7 +24,8 @@
 //! | when the bytes of purged images are deleted | [`purge`] |
 //! | albums that are hidden because another one is used instead | `shelves` |
 //! | with whom to keep links, and who is online | `neighbours` |
-//! | peers, requests and answers | `links`, `membership`, `exclusions`, `requests`, `serve`, [`wire`] |
+//! | who gets an album, also by news that its copy lacks | `membership`, `exclusions`, `member_news` |
+//! | peers, requests and answers | `links`, `requests`, `serve`, [`wire`] |
 //! | questions of the shell | `status`, `traffic`, `cost` |
 //!
 //! Two invariants hold:
@@ -41,6 +42,7 @@ mod gossip;
 mod keep;
 pub mod limits;
 mod links;
+mod member_news;
 mod membership;
 mod neighbours;
 mod outbox;
@@ -75,6 +77,8 @@ pub use exclusions::Exclusions;
 pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, Question, Room, Spare};
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven, quit_lines};
 use links::Links;
+#[doc(hidden)]
+pub use member_news::{MemberOpIds, NewsRecord, NewsToStore, Pause, PauseCause};
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};
 use outbox::Outbox;
@@ -109,8 +113,13 @@ pub struct Engine {
     being_freed: BTreeSet<BlobHash>,
     /// See [`Engine::set_housemates`].
     housemates: BTreeSet<PublicKey>,
-    /// See [`Engine::set_exclusions`].
+    /// See [`Engine::exclusions`].
     exclusions: std::sync::Arc<Exclusions>,
+    member_news: BTreeMap<AlbumId, std::sync::Arc<member_news::MemberNews>>,
+    /// See [`Engine::take_news_to_store`].
+    news_to_store: Vec<NewsToStore>,
+    /// See [`Engine::note_told_of_own_removals`].
+    told_of_own_removal: BTreeSet<(PublicKey, AlbumId)>,
     outbox: Outbox,
     /// Number of refused messages and ops, by kind.
     refused: BTreeMap<&'static str, u64>,
@@ -169,6 +178,9 @@ impl Engine {
             being_freed: BTreeSet::new(),
             housemates: BTreeSet::new(),
             exclusions: Default::default(),
+            member_news: BTreeMap::new(),
+            news_to_store: Vec::new(),
+            told_of_own_removal: BTreeSet::new(),
             outbox: Outbox::default(),
             refused: BTreeMap::new(),
             fresh_refusals: BTreeMap::new(),
@@ -190,6 +202,8 @@ impl Engine {
             being_freed: self.being_freed.clone(),
             housemates: self.housemates.clone(),
             exclusions: self.exclusions.clone(),
+            member_news: self.member_news.clone(),
+            told_of_own_removal: self.told_of_own_removal.clone(),
             ..Self::new(self.config, [0; 32])
         }
     }
@@ -249,6 +263,10 @@ impl Engine {
     /// Makes this author the writer of all edits from now on. `None` signs out; the albums stay.
     pub fn sign_in(&mut self, me: Option<Me>) {
         self.me = me;
+
+        // No link is up when another user signs in, so the time is not used.
+        let now = 0;
+        self.renew_paused_members(now);
     }
 
     /// Who edits.
@@ -284,6 +302,8 @@ impl Engine {
         self.failed_albums.remove(&album);
         self.forget_work_on(now, album);
         self.neighbours.forget_album(&album);
+        self.forget_news(album);
+        self.renew_paused_members(now);
         self.outbox.push(Action::Access);
     }
 

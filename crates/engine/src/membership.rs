@@ -20,10 +20,11 @@ pub(crate) enum Membership {
     /// Its user may read the album. Every device counts as this while nothing of the album is here, since then nobody
     /// can tell.
     Member,
-    /// The album here does not name its user. The user may be a member whose admission has not arrived.
+    /// Its user may be a member whose admission has not arrived: the album here does not name them, or they are a carrier
+    /// (`member_news`). It reads nothing.
     Unknown,
     /// Its user was a member and is none now, or has revoked the device. A device also counts as this while it is among the
-    /// `exclusions`, and all do while this device is.
+    /// `exclusions`, and all do while this device is, until they are told so.
     Former,
 }
 
@@ -71,12 +72,13 @@ impl Engine {
         self.end_passes_with(peer);
         self.followers.on_link_down(&peer);
         self.links.remove(&peer);
+        self.told_of_own_removal.retain(|(told, _)| *told != peer);
         self.transfer.on_link_down(peer);
     }
 
     /// Membership changed: starts rounds and transfers with new members, and stops those with former ones.
     pub(crate) fn update_members(&mut self, now: u64, album: AlbumId) {
-        for (peer, _) in self.links.devices().collect::<Vec<_>>() {
+        for (peer, user) in self.links.devices().collect::<Vec<_>>() {
             match self.membership(&peer, &album) {
                 Some(Membership::Member) => {
                     if self.start_sharing(now, peer, album) {
@@ -84,7 +86,12 @@ impl Engine {
                     }
                 }
                 // A round with it goes on, as that may bring the edit that lets its user in.
-                Some(Membership::Unknown) => self.transfer.stop_sharing(now, peer, album),
+                Some(Membership::Unknown) => {
+                    self.transfer.stop_sharing(now, peer, album);
+                    if self.is_carrier(&album, &user) {
+                        self.sync_by(now, album, peer);
+                    }
+                }
                 Some(Membership::Former) | None => {
                     self.links.forget_round(&peer, album);
                     self.transfer.stop_sharing(now, peer, album);
@@ -98,7 +105,16 @@ impl Engine {
         let user = self.links.user(peer)?;
         let replica = self.albums.get(album)?;
 
-        if self.exclusions.covers(*album, user, *peer) || self.is_excluded_from(*album) {
+        let awaits_telling =
+            self.is_excluded_from(*album) && !self.told_of_own_removal.contains(&(*peer, *album));
+        if awaits_telling || self.exclusions.devices.contains(&(user, *peer)) {
+            return Some(Membership::Former);
+        }
+
+        if self.is_carrier(album, &user) && !replica.album.device_revoked(&user, peer) {
+            return Some(Membership::Unknown);
+        }
+        if self.exclusions.members.contains(&(*album, user)) {
             return Some(Membership::Former);
         }
         Some(membership(&replica.album, &user, peer))
@@ -110,9 +126,9 @@ impl Engine {
         peers.filter(|peer| self.membership(peer, album) == Some(Membership::Member)).collect()
     }
 
-    /// Whether to go on comparing an album with a linked device. Yes with a member's. Yes also with an unknown one, if
-    /// the album does not name this device's own user either: then only a part of it has arrived, and whoever links
-    /// with us knows more.
+    /// Whether to go on comparing an album with a linked device. Yes with a member's and a carrier's. Yes also with
+    /// an unknown one, if the album does not name this device's own user either: then only a part of it has arrived, and
+    /// whoever links with us knows more.
     pub(crate) fn keeps_syncing(&self, peer: &PublicKey, id: &AlbumId) -> bool {
         let are_we_unknown = || {
             let (replica, author) = (self.albums.get(id)?, &self.me.as_ref()?.author);
@@ -121,7 +137,10 @@ impl Engine {
         };
         match self.membership(peer, id) {
             Some(Membership::Member) => true,
-            Some(Membership::Unknown) => are_we_unknown().unwrap_or(false),
+            Some(Membership::Unknown) => {
+                let is_carrier = self.links.user(peer).is_some_and(|user| self.is_carrier(id, &user));
+                is_carrier || are_we_unknown().unwrap_or(false)
+            }
             Some(Membership::Former) | None => false,
         }
     }

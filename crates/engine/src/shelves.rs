@@ -17,8 +17,8 @@ use crdt::Album;
 use crdt::id::{AlbumId, BlobHash};
 use serde::{Deserialize, Serialize};
 
-use crate::Engine;
 use crate::transfer::passes::Job;
+use crate::{Action, Engine};
 
 /// Why an album is hidden.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +58,9 @@ impl Engine {
         };
 
         if before != shelf && self.albums.contains_key(&album) {
+            self.renew_paused_members(now);
+            self.outbox.push(Action::Access);
+
             self.begin_pass(now, Job::Select);
             self.fetch_due(now);
         }

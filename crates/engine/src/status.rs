@@ -25,18 +25,24 @@ pub struct MissingBlob {
 }
 
 impl Engine {
-    /// Who may link and read now, as the albums say.
+    /// Who may link and read now, as the albums and the news about their members say.
     pub fn access(&self) -> Access {
+        let me = self.me.as_ref().map(|me| me.author.user());
+
         let mut access = Access::default();
         for (id, replica) in &self.albums {
             let album = &replica.album;
             for member in album.members() {
-                let reads = member.role >= Role::Viewer;
+                // If this user is paused, the links stay open, so that this device can tell the other members.
+                let is_paused =
+                    Some(member.user) != me && self.exclusions.members.contains(&(*id, member.user));
+                let reads = member.role >= Role::Viewer && !is_paused;
                 let users = if reads { &mut access.readers } else { &mut access.former };
                 users.entry(*id).or_default().insert(member.user);
             }
             access.revoked.extend(album.revoked_devices());
             access.revoked.extend(album.inherited_revocations());
+            access.revoked.extend(self.verdict(id).into_iter().flat_map(|verdict| &verdict.doubted_devices));
         }
         access
     }

@@ -50,6 +50,7 @@ impl Engine {
         let named_blobs = transfer::blobs_of_album(&replica.album);
         self.albums.insert(id, replica);
         self.transfer.want_blobs(id, named_blobs);
+        self.judge_members(now, id);
         // The album brings its members, so the shell must check again who may be linked and who may read what.
         self.outbox.push(Action::Access);
         self.sync_with_members(now, id);

@@ -17,9 +17,10 @@ use crate::album::{Album, FactId, Receipt, Trust};
 use crate::fact::{Fact, Role};
 use crate::header::{Intro, OpRef};
 use crate::history::Mark;
-use crate::id::{ActorId, AlbumId, AlbumSeed, Incarnation, UserId};
+use crate::id::{ActorId, AlbumId, AlbumSeed, HeaderHash, Incarnation, UserId};
 use crate::keys::{Certificate, KeyPair};
 use crate::limits::FACTS_PER_OP_MAX;
+use crate::member_ops::with_overruled;
 use crate::op::{Op, Refusal};
 pub(crate) use check::checked_text;
 use split::{OpContent, split_into_ops};
@@ -157,6 +158,19 @@ impl Album {
         self.receive_own(ops)
     }
 
+    /// As [`Album::author`]. Each grant and limit lists, under its key `over`, the ops that `overruled` returns for its user.
+    #[doc(hidden)]
+    pub fn author_overruling(
+        &mut self,
+        author: &Author,
+        draft: &Draft,
+        overruled: &dyn Fn(&UserId) -> Vec<HeaderHash>,
+    ) -> Result<Ops, AuthorError> {
+        let mut ops = Vec::new();
+        self.sign_overruling(author, draft, overruled, &mut |op| ops.push(op))?;
+        self.receive_own(ops)
+    }
+
     /// As [`Album::author`], but only hands the ops to `keep`. The author must write nothing else until they are received.
     pub fn sign(
         &self,
@@ -164,11 +178,31 @@ impl Album {
         draft: Draft,
         keep: &mut dyn FnMut(Arc<Op>),
     ) -> Result<(), AuthorError> {
-        self.check_draft(author, &draft)?;
+        self.sign_overruling(author, &draft, &|_| Vec::new(), keep)
+    }
+
+    fn sign_overruling(
+        &self,
+        author: &Author,
+        draft: &Draft,
+        overruled: &dyn Fn(&UserId) -> Vec<HeaderHash>,
+        keep: &mut dyn FnMut(Arc<Op>),
+    ) -> Result<(), AuthorError> {
+        self.check_draft(author, draft)?;
+
+        let text_of = |fact: &Fact| {
+            let text = checked_text(fact)?;
+            let ops = match fact {
+                Fact::Grant { user, .. } | Fact::Role { user, .. } => overruled(user),
+                _ => Vec::new(),
+            };
+            Ok(if ops.is_empty() { text } else { with_overruled(text, &ops) })
+        };
+        let texts = draft.facts.iter().map(text_of).collect::<Result<_, AuthorError>>()?;
+
         // A revoke must be alone in its op.
         let has_revoke = draft.facts.iter().any(|fact| matches!(fact, Fact::Revoke { .. }));
         let facts_per_op = if has_revoke { 1 } else { FACTS_PER_OP_MAX };
-        let texts = draft.facts.into_iter().map(|fact| checked_text(&fact)).collect::<Result<_, _>>()?;
         let contents = self.contents(author, texts, &draft.removes, facts_per_op);
         let mark = None;
         self.write_ops(author, contents, mark, keep)

@@ -137,6 +137,24 @@ impl Rights {
         self.set_in_force(graph, op, is_in_force, is_new);
     }
 
+    /// The rights that follow from these ops and from all revocations, as if no other op had member facts.
+    pub(crate) fn judge_only(&self, graph: &mut Graph, ops: &[OpNumber]) -> Rights {
+        let mut rights = Rights { owner: self.owner, ..Rights::default() };
+        for (user, member) in (0..).zip(&self.members) {
+            rights.member(user).revokes.clone_from(&member.revokes);
+        }
+
+        // The curators' ops are judged by the owner's, so those come first.
+        for stage in [Standing::Owner, Standing::Curator] {
+            for &op in ops {
+                if rights.standing(graph, op) == stage && rights.is_valid(graph, op, stage) {
+                    rights.put_in_force(graph, op);
+                }
+            }
+        }
+        rights
+    }
+
     /// The entry of a user, which is made if there is none.
     pub(crate) fn member(&mut self, user: UserNumber) -> &mut Member {
         let user = user as usize;

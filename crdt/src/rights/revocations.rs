@@ -73,7 +73,11 @@ impl Rights {
     }
 
     /// The ops that revoked a device.
-    fn revokes(&self, user: UserNumber, device: &PublicKey) -> impl Iterator<Item = OpNumber> + '_ {
+    pub(crate) fn revokes(
+        &self,
+        user: UserNumber,
+        device: &PublicKey,
+    ) -> impl Iterator<Item = OpNumber> + '_ {
         let device = *device;
         let all = self.members.get(user as usize).into_iter().flat_map(|member| &member.revokes);
         all.filter(move |(revoked, _)| *revoked == device).map(|(_, op)| *op)

@@ -68,6 +68,12 @@ impl Rights {
             .unwrap_or(Role::None)
     }
 
+    /// Whether a user would have no role if the limits of curators counted against other curators too.
+    pub(crate) fn is_removed_by_anybody(&self, graph: &Graph, user: UserNumber) -> bool {
+        let next_op = None;
+        !self.has_role(graph, user, next_op, Role::Viewer, FactsBy::OwnerAndCurators)
+    }
+
     /// Rule 3: whether `op` of `user` has at least this role. Without `op` this asks for an imagined next op that sees
     /// everything.
     pub(super) fn has_role(

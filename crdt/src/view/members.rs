@@ -67,17 +67,6 @@ impl Album {
         names.max()
     }
 
-    /// Whether a grant in force for this user has at least this Lamport time, or was written after `at_ms` by its author's clock.
-    #[doc(hidden)]
-    pub fn has_grant_since(&self, user: &UserId, lamport: u64, at_ms: u64) -> bool {
-        let Some(number) = self.graph.user(user) else { return false };
-
-        self.rights.grants(number).any(|grant| {
-            let is_later = matches!(self.graph.read_fact(grant), Fact::Grant { at, .. } if at > at_ms);
-            is_later || self.graph.node(grant.op).lamport >= lamport
-        })
-    }
-
     /// The op that removed a former member, and the certificate of the device that signed it.
     #[doc(hidden)]
     pub fn removal_of(&self, user: &UserId) -> Option<(Arc<Op>, Certificate)> {

@@ -14,6 +14,7 @@ mod members;
 pub(crate) mod passes;
 pub(crate) mod rare_files;
 mod ratings;
+pub(crate) mod role_changes;
 mod shown_names;
 
 use crate::album::{Album, FactId};

@@ -20,6 +20,7 @@ mod lost_central;
 mod lost_photos;
 mod lying;
 mod meet;
+mod member_news;
 mod merging;
 mod merging_pairs;
 mod newer;

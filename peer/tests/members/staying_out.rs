@@ -9,19 +9,19 @@ use crate::world::{Home, Up, World, bmp, copy, wait_for};
 
 const REVOKE_LAPTOP: [&str; 5] = ["revoke-device", "laptop", "--yes", "--password-file", "pw"];
 
-fn add_photo(world: &World, home: &Home<'_>, name: &str, seed: u8) {
+pub(super) fn add_photo(world: &World, home: &Home<'_>, name: &str, seed: u8) {
     world.image(name, seed);
     home.ok(&["add-image", name]);
 }
 
 /// Whether a home stores the photo that was made from this seed.
-fn has_photo(world: &World, home: &str, seed: u8) -> bool {
+pub(super) fn has_photo(world: &World, home: &str, seed: u8) -> bool {
     let hex = blake3::hash(&bmp(seed)).to_hex();
     world.path(home).join("blobs").join(&hex[..2]).join(hex.as_str()).exists()
 }
 
 /// Lets a home ask all who are online for news. It must come away with neither the photo nor its entry.
-fn assert_stays_out(world: &World, home: &str, name: &str, seed: u8) {
+pub(super) fn assert_stays_out(world: &World, home: &str, name: &str, seed: u8) {
     world.home(home).run(&["sync", "--timeout", "3s"], "");
 
     let listing = world.home(home).run(&["get-images", "--no-sync"], "");
@@ -29,14 +29,14 @@ fn assert_stays_out(world: &World, home: &str, name: &str, seed: u8) {
     assert!(!has_photo(world, home, seed), "{home} has {name}");
 }
 
-fn end_all(peers: Vec<Up>) {
+pub(super) fn end_all(peers: Vec<Up>) {
     for peer in peers {
         assert_eq!(peer.end(), 0);
     }
 }
 
 /// Gives alice a second computer, which has `trip` and is off afterwards.
-fn laptop_with_trip(world: &World) -> Home<'_> {
+pub(super) fn laptop_with_trip(world: &World) -> Home<'_> {
     words(world, &world.home("alice"));
 
     let laptop = recover(world, "laptop");
@@ -45,7 +45,7 @@ fn laptop_with_trip(world: &World) -> Home<'_> {
     laptop
 }
 
-fn access_of(home: &Home<'_>) -> Value {
+pub(super) fn access_of(home: &Home<'_>) -> Value {
     let status = home.run(&["status", "--json"], "");
     serde_json::from_str::<Value>(&status.out).unwrap()["access"].take()
 }
@@ -81,12 +81,15 @@ fn a_member_who_was_off_sends_nothing_to_the_removed_one_until_she_is_added_agai
     add_photo(&world, &bob, "lake.bmp", 1);
     assert_stays_out(&world, "carol", "lake.bmp", 1);
 
-    assert_eq!(access_of(&bob)["paused"], json!([{"user": "carol", "album": "trip", "by": "alice"}]));
+    assert_eq!(
+        access_of(&bob)["paused"],
+        json!([{"user": "carol", "album": "trip", "by": "alice", "owner": "alice"}])
+    );
     assert!(!bob.ok(&["members"]).contains("carol"));
     let synced = bob.run(&["sync", "--timeout", "2s"], "");
     assert!(!synced.out.contains("carol"), "{synced:?}");
 
-    // Bob has no op to show her, but she is not left to believe that she is a member.
+    // She is not left to believe that she is a member.
     let role_of_carol =
         || serde_json::from_str::<Value>(&carol.run(&["status", "--json"], "").out).unwrap()["role"].take();
     wait_for("carol to be told", || (role_of_carol() == "none").then_some(()));

@@ -7,6 +7,7 @@
 //! 3. After the caller has written it to the database, `apply_list` enters it, and returns the *pushes*: messages to the
 //!    *sessions* (logged-in connections) of the users concerned.
 
+mod member_ops;
 mod pages;
 
 use std::cmp::Ordering;
@@ -16,6 +17,7 @@ use std::sync::Arc;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 
+pub(super) use self::member_ops::KeptOps;
 use super::{Change, Delivery, Registry, Result, SessionId, remove_from};
 use crate::limits::{ALBUMS_PER_OWNER_MAX, LISTS_BYTES_MAX, PAGE_BYTES_MAX, PUSHES_PER_REQUEST_MAX};
 use crate::proto::{AlbumEntry, AlbumList, Code, Failure, Genesis, NO_HINT, Push, Role};

@@ -5,7 +5,7 @@
 //! An answer must fit into one frame, so it comes in pages. The entries are sorted, and for the next page the client passes the
 //! last one that it got as `after`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::{Certificate, Revocation, user_id};
@@ -16,6 +16,8 @@ use crate::registry::{Registry, Result, SessionId};
 
 /// The length of every revocation in JSON, with its comma: two keys of 43 digits, a signature of 86, and 33 bytes around them.
 const REVOCATION_BYTES: usize = 205;
+/// The greatest length of an album's summary in JSON. That of a page's first album has room in the frame's envelope.
+const SUMMARY_BYTES: usize = 120;
 
 impl Registry {
     /// A page of the lists that name the session's user.
@@ -28,6 +30,7 @@ impl Registry {
         let user = self.session_user(session)?;
         let mut lists = AlbumsOk { albums: Vec::new(), more: false };
         let mut revocations = Vec::new();
+        let mut summaries = BTreeMap::new();
         let mut page_size = PageSize::default();
         let mut covered_users = BTreeSet::new();
 
@@ -41,15 +44,21 @@ impl Registry {
             if lists.albums.is_empty() {
                 of_members.truncate(PAGE_BYTES_MAX.saturating_sub(album.wire_bytes) / REVOCATION_BYTES);
             }
-            if !page_size.fits_after_adding(album.wire_bytes + of_members.len() * REVOCATION_BYTES) {
+
+            let summary = self.member_ops_summary(id);
+            let summary_bytes = if summary.is_some() && !lists.albums.is_empty() { SUMMARY_BYTES } else { 0 };
+            if !page_size
+                .fits_after_adding(album.wire_bytes + of_members.len() * REVOCATION_BYTES + summary_bytes)
+            {
                 lists.more = true;
                 break;
             }
 
             lists.albums.push(AlbumEntry::clone(&album.entry));
             revocations.extend(of_members);
+            summaries.extend(summary.map(|summary| (*id, summary)));
         }
-        Ok(AlbumsPage { lists, revocations })
+        Ok(AlbumsPage { lists, revocations, member_ops: Some(summaries) })
     }
 
     /// The revocations of these users, as many as a page could hold. Those of the users who have the fewest come first, so that
@@ -75,17 +84,7 @@ impl Registry {
         after: Option<PublicKey>,
         now_ms: u64,
     ) -> Result<(AlbumPeersOk, usize)> {
-        let user = self.session_user(session)?;
-        let listed = self.albums.get(album).filter(|album| album.members.contains_key(&user));
-        let Some(listed) = listed else {
-            // The answer is the same for an album that is not known here. But strangers who have the album's id can tell
-            // the two apart by the answers to `album-put` and `mailbox-open`.
-            return Err(Failure::new(
-                Code::NotFound,
-                "no album of this id names you here",
-                "ask its owner to add you",
-            ));
-        };
+        let listed = self.album_of_member(session, album)?;
         let mut devices: Vec<(PublicKey, UserId)> = Vec::new();
         for member in listed.members.keys() {
             let in_use = self.account_of(member).into_iter().flat_map(|account| account.devices_in_use());
@@ -106,6 +105,18 @@ impl Registry {
             page.peers.push(peer);
         }
         Ok((page, device_count))
+    }
+
+    /// An album whose list names the session's user.
+    pub(super) fn album_of_member(&self, session: SessionId, album: &AlbumId) -> Result<&super::Album> {
+        let user = self.session_user(session)?;
+        let listed = self.albums.get(album).filter(|album| album.members.contains_key(&user));
+
+        // The answer is the same for an album that is not known here. But strangers who have the album's id can tell
+        // the two apart by the answers to `album-put` and `mailbox-open`.
+        listed.ok_or_else(|| {
+            Failure::new(Code::NotFound, "no album of this id names you here", "ask its owner to add you")
+        })
     }
 
     /// A device with its certificate, and with its addresses if it has announced them lately.

@@ -14,6 +14,7 @@ pub(crate) mod password;
 pub(crate) mod persons_report;
 pub(crate) mod recoverable;
 pub(crate) mod rehearsed;
+pub(crate) mod removals;
 pub(crate) mod safety;
 pub(crate) mod shut_out_receipt;
 pub(crate) mod transfers;

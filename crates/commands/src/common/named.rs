@@ -75,3 +75,26 @@ pub(crate) fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<
         }
     }
 }
+
+/// As [`find_member`], in several albums. `None` if none of them has such a member.
+pub(crate) fn find_member_of_any(node: &Snapshot, albums: &[&Album], name: &str) -> Result<Option<UserId>> {
+    // A name must not stand for one user in this album and for another in the next.
+    let members = albums.iter().filter_map(|album| find_member(node, album, name).ok());
+    let users: BTreeSet<UserId> = members.map(|member| member.user).collect();
+
+    if users.len() > 1 {
+        let message = format!("{} members of your albums are called {name:?}", users.len());
+        return Err(Failure::new(Code::Ambiguous, message, "give the first digits of the id; see /members"));
+    }
+    Ok(users.first().copied())
+}
+
+/// The albums that `--all-albums` chooses from, by name.
+pub(crate) fn albums_in_use(node: &Snapshot) -> Vec<&Album> {
+    let is_usable = |album: &&Album| {
+        node.my_role(album) > Role::None && !album.is_deleted() && !node::albums::has_quit(node, &album.id())
+    };
+    let mut albums: Vec<&Album> = node.engine.albums().filter(is_usable).collect();
+    albums.sort_by_key(|album| album.name());
+    albums
+}

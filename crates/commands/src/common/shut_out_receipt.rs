@@ -24,16 +24,6 @@ pub(crate) struct ShutOutReceipt {
     pub(crate) not_heard: Vec<String>,
 }
 
-/// The added key of `remove-user`, which is also the first one of `revoke-device`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct ReceiptKeys {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) shut_out: Option<ShutOutReceipt>,
-}
-
-impl ReplyKeys for ReceiptKeys {}
-
 impl ShutOutReceipt {
     pub(crate) fn of(node: &Snapshot, progress: &Progress) -> Option<Self> {
         let (who, album) = match progress.subject {

@@ -4,9 +4,11 @@
 use crdt::ImageView;
 use node::custody::{Custody, HomePlace, Place, not_taken_over};
 
-use crate::common::named::{find_device, find_member};
+use crate::common::named::find_device;
+use crate::common::removals::{RemoveUserFlags, find_removals};
 use crate::common::transfers;
 use crate::prelude::*;
+use crate::selection::all_albums::ALL_ALBUMS;
 use crate::selection::image_choice::view_of_removed;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
@@ -142,11 +144,9 @@ impl CutOff {
         let (holder, last) = match self {
             CutOff::Device(name) => (name, LastCopy::of_device(node, find_device(node, name)?)),
             CutOff::Member { album, user } => {
-                let album = node.album(album.as_deref())?;
-                rights::require_role(node, album, Role::Curator)?;
-                let member = find_member(node, album, user)?;
-                rights::require_role_for_change(node, album, member.role, Role::None)?;
-                (user, LastCopy::of_member(node, album, member.user))
+                let (member, albums) = find_removals(node, album.as_deref(), user)?;
+                let albums = albums.iter().filter_map(|id| node.engine.album(id));
+                (user, albums.flat_map(|album| LastCopy::of_member(node, album, member)).collect())
             }
         };
         let near: Vec<&LastCopy> =
@@ -168,6 +168,8 @@ impl Command for LastCopies {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    takes_flags!();
+
     fn access(&self) -> Access {
         if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }
     }
@@ -175,10 +177,10 @@ impl Command for LastCopies {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Reply> {
         let Self { of, fetch } = self;
         let album = match of.clone() {
-            CutOff::Member { album, .. } => {
+            CutOff::Member { album, .. } if album.as_deref() != Some(ALL_ALBUMS) => {
                 Some(node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??)
             }
-            CutOff::Device(_) => None,
+            _ => None,
         };
         let unread_vaults = Box::pin(read_vaults(node, album)).await?;
 
@@ -188,6 +190,20 @@ impl Command for LastCopies {
             pin_and_download(node, files, progress_sender).await?;
         }
         Ok(Reply::LastCopies(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 }))
+    }
+}
+
+impl TakesFlags for LastCopies {
+    type Flags = RemoveUserFlags;
+
+    fn typed_flags(line: &ParsedLine) -> Option<RemoveUserFlags> {
+        line.read("remove-user")
+    }
+
+    fn apply(&mut self, flags: &RemoveUserFlags) {
+        if let (CutOff::Member { album, .. }, true) = (&mut self.of, flags.all_albums) {
+            *album = Some(ALL_ALBUMS.to_owned());
+        }
     }
 }
 

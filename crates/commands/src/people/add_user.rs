@@ -1,6 +1,6 @@
 //! `add-user`: lets somebody who has an account into an album.
 
-use crate::people::membership::{GivenRole, RoleChange};
+use crate::people::membership::{GivenRole, MembershipKeys, RoleChange, change_role_of};
 use crate::prelude::*;
 
 /// How long to wait for the central, the server that keeps the accounts, to say which account has a name.
@@ -49,13 +49,22 @@ impl Command for AddUser {
         let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };
         rights::require_role_in(node, self.album.as_deref(), needed_role).await?;
         let user = find_user(node, &self.user).await?;
+        let is_role_given = self.role.is_some();
         let write_grant = move |node: &mut Node| {
             let (name, album) = (self.user, node.album(self.album.as_deref())?);
             let (id, old_role) = (album.id(), album.role_of(&user));
+            let is_owner = node.my_role(album) == Role::Owner;
             // Refuses a name that this machine knows with another key.
             node.claim_name(&name, user)?;
-            if old_role == Role::None || node.is_paused(id, user) {
+            if old_role == Role::None {
                 return RoleChange::admit(node, id, user, name, new_role);
+            }
+
+            // A grant never lowers a role. If a lower one was asked for, that follows.
+            let settles_doubt = is_owner && node.engine.is_in_doubt(&id, &user);
+            if settles_doubt || node.is_paused(id, user) {
+                let role = self.role.map_or(old_role, |given| old_role.max(given.into()));
+                return RoleChange::admit(node, id, user, name, role);
             }
             if self.role.is_some() && old_role != new_role {
                 let message = format!("{name} is {old_role} of {} already", album.name());
@@ -65,7 +74,20 @@ impl Command for AddUser {
             // They are a member already, and nothing is written.
             Ok(RoleChange { album: id, user, was: old_role, role: old_role, durable: None, before: None })
         };
-        node.with(write_grant).await??.finish(node).await
+        let change = node.with(write_grant).await??;
+        let (id, granted_role) = (change.album, change.role);
+        let mut membership = change.announce(node).await?;
+
+        if is_role_given && new_role < granted_role {
+            let (lowered, _) = Box::pin(change_role_of(node, id, user, new_role)).await?;
+            membership.role = lowered.role;
+        }
+
+        let reply = Reply::Membership(membership);
+        if !node.with(move |node| node.is_paused(id, user)).await? {
+            return Ok(reply);
+        }
+        Ok(reply.with_keys(&MembershipKeys { still_paused: true, ..MembershipKeys::default() }))
     }
 }
 

@@ -10,8 +10,9 @@ use messages::wording::Elsewhere;
 use node::shut_out::Subject;
 
 use crate::common::named::find_member;
-use crate::common::shut_out_receipt::{ReceiptKeys, ShutOutReceipt};
+use crate::common::shut_out_receipt::ShutOutReceipt;
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
+use crate::people::remove_user::OtherAlbums;
 use crate::prelude::*;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 
@@ -78,7 +79,7 @@ impl RoleChange {
         Self::write_over(node, album_id, user, name, (was, role))
     }
 
-    /// Lets a user in who is no member, or who is paused: said to be removed, although the album here still has them.
+    /// Lets a user in who is no member, or about whom there is news that the album here lacks. The owner's grant overrules that.
     pub(super) fn admit(
         node: &mut Node,
         album_id: AlbumId,
@@ -120,6 +121,10 @@ impl RoleChange {
 
     /// Waits until the change is on disk, and tells the central.
     pub async fn finish(self, node: &Handle) -> Result<Reply> {
+        self.announce(node).await.map(Reply::Membership)
+    }
+
+    pub(super) async fn announce(self, node: &Handle) -> Result<Membership> {
         wait_until_stored(self.durable).await?;
         let announced = central::announce_members(node, self.album).await;
         let names = move |node: &Snapshot| {
@@ -147,9 +152,24 @@ impl RoleChange {
                 .collect(),
             unread_vaults: Vec::new(),
         };
-        Ok(Reply::Membership(node.with(build_reply).await?))
+        node.with(build_reply).await
     }
 }
+
+/// The added keys of `add-user`, `set-role` and `remove-user`.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct MembershipKeys {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) shut_out: Option<ShutOutReceipt>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) other_albums: Option<OtherAlbums>,
+    /// Whether the member gets nothing from this computer although they were let in.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) still_paused: bool,
+}
+
+impl ReplyKeys for MembershipKeys {}
 
 /// Gives a member another role; `Role::None` removes the member.
 pub async fn change_role(
@@ -158,36 +178,57 @@ pub async fn change_role(
     name: String,
     role: Role,
 ) -> Result<Reply> {
-    // What the member has left in a vault counts only if it is here before the change.
-    let label = album_label.clone();
-    let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
-    let unread_vaults = Box::pin(read_vaults(node, Some(id))).await?;
-
-    let write_change = move |node: &mut Node| {
+    let find = move |node: &mut Node| {
         let album = node.album(album_label.as_deref())?;
         rights::require_role(node, album, Role::Curator)?;
         let user = find_member(node, album, &name)?.user;
-        let (album_id, name_in_album) = (album.id(), album.name_of(&user).unwrap_or(name));
-        RoleChange::write(node, album_id, user, name_in_album, role)
+
+        // The owner's change would overrule that removal, and so let them in unasked.
+        if role > Role::None && node.is_paused(album.id(), user) {
+            let message = format!("{name} gets nothing of {} now; /status says why", album.name());
+            let hint = format!("/addUser {} --role {role} lets them in", as_argument(&name));
+            return Err(Failure::new(Code::Denied, message, hint));
+        }
+        Ok((album.id(), user))
+    };
+    let (album, user) = node.with(find).await??;
+
+    let (membership, shut_out) = change_role_of(node, album, user, role).await?;
+    if role > Role::None {
+        return Ok(Reply::Membership(membership));
+    }
+    Ok(Reply::Membership(membership).with_keys(&MembershipKeys { shut_out, ..MembershipKeys::default() }))
+}
+
+/// As [`change_role`]. After a removal it also returns the receipt.
+pub(super) async fn change_role_of(
+    node: &Handle,
+    id: AlbumId,
+    user: UserId,
+    role: Role,
+) -> Result<(Membership, Option<ShutOutReceipt>)> {
+    // What the member has left in a vault counts only if it is here before the change.
+    let unread_vaults = Box::pin(read_vaults(node, Some(id))).await?;
+
+    let write_change = move |node: &mut Node| {
+        let name = album_here(node, id)?.name_of(&user).unwrap_or_else(|| node.name_of(&user));
+        RoleChange::write(node, id, user, name, role)
     };
     let change = node.with(write_change).await??;
     let is_lowered = change.role < change.was;
-    let subject = Subject::Member(change.album, change.user);
 
-    let mut reply = change.finish(node).await?;
-    if let Reply::Membership(membership) = &mut reply
-        && is_lowered
-    {
+    let mut membership = change.announce(node).await?;
+    if is_lowered {
         membership.unread_vaults = unread_vaults;
     }
     if role > Role::None {
-        return Ok(reply);
+        return Ok((membership, None));
     }
 
     // Peers are told only now, since nobody may learn of an op before it is on the disk.
+    let subject = Subject::Member(id, user);
     node.with(move |node| node.begin_receipt(subject)).await?;
-    let shut_out = ShutOutReceipt::await_answers(node, subject).await?;
-    Ok(reply.with_keys(&ReceiptKeys { shut_out }))
+    Ok((membership, ShutOutReceipt::await_answers(node, subject).await?))
 }
 
 impl Show for Membership {
@@ -240,11 +281,18 @@ impl Show for Membership {
     }
 
     fn page_with_keys(&self, keys: &AddedKeys, paint: Paint, columns: Option<usize>) -> Result<Page> {
-        let keys: ReceiptKeys = keys.read()?;
+        let keys: MembershipKeys = keys.read()?;
         let mut page = self.page(paint, columns);
 
         if let Some(receipt) = keys.shut_out {
             receipt.add_to(&mut page);
+        }
+        if let Some(other_albums) = keys.other_albums {
+            other_albums.add_to(&mut page, &self.user, paint);
+        }
+        if keys.still_paused {
+            let user = clean(&self.user);
+            page.notes += &format!("warning: {user} gets nothing from this computer yet; /status says why\n");
         }
         Ok(page)
     }

@@ -8,9 +8,9 @@ use messages::wording::Elsewhere;
 use node::succession;
 use tokio::time::{Instant, sleep};
 
-use super::{albums_in_use, carrying, exchange, keeper, names_of};
+use super::{carrying, exchange, keeper, names_of};
 use crate::albums::succession_notes::KEPT_SPACE;
-use crate::common::named::find_member;
+use crate::common::named::{albums_in_use, find_member};
 use crate::prelude::*;
 use crate::selection::twins::LaterTwins;
 use crate::vaults::reading_first::read_vaults;

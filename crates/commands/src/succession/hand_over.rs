@@ -3,7 +3,7 @@
 use messages::wording::Elsewhere;
 
 use crate::arguments::context::PasswordSource;
-use crate::common::named::find_member;
+use crate::common::named::{albums_in_use, find_member, find_member_of_any};
 use crate::common::password::{own_account, unlock_account, with_password};
 use crate::people::set_role::OWNER;
 use crate::prelude::*;
@@ -58,7 +58,7 @@ impl HandOver {
 
     /// Returns the heir, the albums, and the reply.
     fn plan(&self, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
-        let mut albums = super::albums_in_use(node);
+        let mut albums = albums_in_use(node);
         albums.retain(|album| node.my_role(album) == Role::Owner);
         if !self.all_albums || albums.is_empty() {
             let album = node.album(self.album.as_deref())?;
@@ -66,20 +66,9 @@ impl HandOver {
             albums = vec![album];
         }
 
-        // A name must not stand for one user in this album and for another in the next.
-        let members = albums.iter().filter_map(|album| find_member(node, album, &self.user).ok());
-        let users: BTreeSet<UserId> = members.map(|member| member.user).collect();
-        let heir = match users.first() {
+        let heir = match find_member_of_any(node, &albums, &self.user)? {
+            Some(heir) => heir,
             None => find_member(node, albums[0], &self.user)?.user,
-            Some(heir) if users.len() == 1 => *heir,
-            Some(_) => {
-                let message = format!("{} members of your albums are called {:?}", users.len(), self.user);
-                return Err(Failure::new(
-                    Code::Ambiguous,
-                    message,
-                    "give the first digits of the id; see /members",
-                ));
-            }
         };
 
         let (albums, skipped): (Vec<&Album>, _) =

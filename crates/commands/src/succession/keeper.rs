@@ -95,7 +95,7 @@ fn archives_to_tend(node: &Snapshot) -> Vec<(AlbumId, AlbumId)> {
     }
 
     let mut pairs = Vec::new();
-    for followed in super::albums_in_use(node).into_iter().map(Album::id) {
+    for followed in crate::common::named::albums_in_use(node).into_iter().map(Album::id) {
         pairs.extend(node.archives_of(followed).into_iter().map(|archive| (archive, followed)));
     }
     pairs

@@ -37,16 +37,6 @@ fn names_of(node: &Snapshot, users: &[UserId]) -> Vec<String> {
     names
 }
 
-/// The albums that `--all-albums` chooses from, by name.
-fn albums_in_use(node: &Snapshot) -> Vec<&Album> {
-    let is_usable = |album: &&Album| {
-        node.my_role(album) > Role::None && !album.is_deleted() && !node::albums::has_quit(node, &album.id())
-    };
-    let mut albums: Vec<&Album> = node.engine.albums().filter(is_usable).collect();
-    albums.sort_by_key(|album| album.name());
-    albums
-}
-
 /// The failure of a command about several albums, if some of them have failed.
 fn shortfall_of(failed: &[String]) -> Option<Failure> {
     let message = format!("{} failed", human::count(failed.len() as u64, "album", "albums"));

@@ -123,11 +123,24 @@ impl Engine {
         next_pulls
     }
 
-    /// Asks by name for the ops that the album misses because others, which have to wait, build on them. Each is asked
-    /// for once in a round; `asked` are those so far. Ends the round if none is left.
+    /// Ends a round that found equal heads, unless the past of a detached op (`member_news`) is wanted. The peer may have such an op
+    /// on hold, and then no head leads to it.
+    pub(super) fn ask_for_detached_ops(&mut self, now: u64, peer: PublicKey, album: AlbumId) {
+        if self.verdict(&album).is_some_and(|verdict| !verdict.wanted.is_empty()) {
+            self.ask_refs(now, peer, album, BTreeSet::new());
+        } else {
+            self.end_round(now, peer, album);
+        }
+    }
+
+    /// Asks by name for the ops that the album misses because others, which have to wait, build on them, and for the
+    /// detached ops. Each is asked for once in a round; `asked` are those so far. Ends the round if none is left.
     pub(super) fn ask_refs(&mut self, now: u64, peer: PublicKey, album: AlbumId, mut asked: BTreeSet<Ref>) {
         let Some(replica) = self.albums.get(&album) else { return };
-        let missing = replica.album.missing().into_iter().map(|op| (op.actor, op.seq, op.header));
+        let mut missing = replica.album.missing();
+        missing.extend(self.verdict(&album).into_iter().flat_map(|it| &it.wanted).map(|op| op.reference));
+
+        let missing = missing.into_iter().map(|op| (op.actor, op.seq, op.header));
         let refs: Vec<_> = missing.filter(|op| !asked.contains(op)).take(WANTS_MAX).collect();
         if refs.is_empty() {
             return self.end_round(now, peer, album);

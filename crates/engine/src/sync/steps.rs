@@ -56,7 +56,9 @@ impl Engine {
         match request {
             // The hello has told the peer our roots, so that it can fetch our ops.
             _ if self.is_receiving_paused => self.end_round(now, peer, album),
-            Request::Hello { is_answered: true } if has_equal_heads => self.end_round(now, peer, album),
+            Request::Hello { is_answered: true } if has_equal_heads => {
+                self.ask_for_detached_ops(now, peer, album)
+            }
             Request::Hello { is_answered: true } => {
                 let request = Request::Tree { differing_nodes: None };
                 self.send_request(now, peer, request, &Call::Tree { album, node: None });

@@ -9,6 +9,7 @@ mod golden;
 mod guards;
 mod liar;
 mod limits;
+mod member_news;
 mod messages;
 mod passes;
 mod stories;

@@ -5,6 +5,7 @@
 //! The members of the albums here may connect. But a user who has just joined an album does not have it yet, so its members are
 //! not known here. So the devices that are *expected* to send it may connect too: those that the central server names, or that
 //! answered the invitation code. The user's other computers may connect without a common album, to tell this one of their albums.
+//! So may a *carrier*: a user whom a signed op lets in that has come without its album, and who can bring that op's history.
 //! Revoked devices may never connect, nor those of users whom this user has blocked. `shut_out` decides who is revoked or paused.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +35,8 @@ struct Rules {
     own_user: Option<UserId>,
     /// Devices that might have albums which have not arrived here.
     expected: BTreeMap<PublicKey, ExpectedDevice>,
+    /// See [`engine::Engine::carriers`].
+    carriers: BTreeSet<UserId>,
     /// Devices that a caller of [`Gate::revoke`] has shut out. The node's own revocations are part of `access`.
     revoked: BTreeSet<PublicKey>,
     /// Users whose devices may not connect, also those that they add later.
@@ -59,6 +62,10 @@ impl Gate {
     /// Replaces the albums' rules. The caller then makes the guard check its connections again.
     pub fn set_access(&self, access: Access) {
         self.rules().access = access;
+    }
+
+    pub(crate) fn set_carriers(&self, users: BTreeSet<UserId>) {
+        self.rules().carriers = users;
     }
 
     pub(crate) fn set_own_user(&self, user: Option<UserId>) {
@@ -136,6 +143,14 @@ impl Gate {
         !rules.revoked.contains(&certificate.device) && rules.access.may_link(certificate)
     }
 
+    /// As [`Gate::admits`], and also for the device of a carrier. Signed ops name both, so their addresses are worth keeping.
+    pub(crate) fn admits_or_awaits(&self, certificate: &Certificate) -> bool {
+        self.admits(certificate) || {
+            let rules = self.rules();
+            rules.carriers.contains(&certificate.user()) && !rules.access.is_revoked(certificate)
+        }
+    }
+
     /// Whether this device was revoked or its user removed from an album, and may be told so. A blocked user is told nothing.
     pub(crate) fn has_shut_out(&self, certificate: &Certificate) -> bool {
         let rules = self.rules();
@@ -158,7 +173,8 @@ impl net::Policy for Gate {
         // If an album has arrived meanwhile, it may say that the device's user was removed.
         let is_expected = expected_albums.any(|album| !rules.access.is_former(album, certificate));
         let is_own = rules.own_user == Some(certificate.user());
-        let is_welcome = rules.access.may_link(certificate) || is_expected || is_own;
+        let is_carrier = rules.carriers.contains(&certificate.user());
+        let is_welcome = rules.access.may_link(certificate) || is_expected || is_own || is_carrier;
         let may_link = !is_revoked && !is_blocked && is_welcome;
         if may_link {
             rules.certificates.insert(*device, certificate.clone());

@@ -42,6 +42,9 @@ struct Hello {
     /// Whether it answers the request `shut-out`.
     #[serde(default, rename = "shut-out")]
     takes_proofs: bool,
+    /// Whether it takes ops about members in that request.
+    #[serde(default, rename = "member-ops")]
+    takes_member_ops: bool,
     /// The same for all homes on one computer (`computers`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     computer: Option<String>,
@@ -64,6 +67,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
         takes_own_albums: true,
         vaults: true,
         takes_proofs: true,
+        takes_member_ops: true,
         computer,
         version,
     };
@@ -96,6 +100,10 @@ pub(crate) fn tells_vaults(hello: &[u8]) -> bool {
 
 pub(crate) fn takes_proofs(hello: &[u8]) -> bool {
     serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_proofs)
+}
+
+pub(crate) fn takes_member_ops(hello: &[u8]) -> bool {
+    serde_json::from_slice(hello).is_ok_and(|hello: Hello| hello.takes_member_ops)
 }
 
 pub(crate) fn stated_computer(hello: &[u8]) -> Option<String> {

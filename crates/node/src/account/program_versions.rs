@@ -1,6 +1,7 @@
 //! Which version of calotype each device runs, for `peers` and `doctor`.
 //!
-//! A device tells it in its hello. But for `is_untold` it is only shown to people: what a device can do follows from the hello's other keys.
+//! A device tells it in its hello. But for `is_untold` and `passes_on_member_ops` it is only shown to people:
+//! what a device can do follows from the hello's other keys.
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,8 @@ use crate::run::{Node, Snapshot};
 pub const OWN: &str = env!("CARGO_PKG_VERSION");
 /// What `--version` prints in all releases that tell none to their peers.
 pub(crate) const UNTOLD: &str = "0.1.0";
+/// The releases that give the central server only member lists.
+const BEFORE_MEMBER_OPS: [&str; 3] = [UNTOLD, "0.1.1", "0.1.2"];
 /// The longest version that is shown.
 const BYTES_MAX: usize = 32;
 
@@ -38,6 +41,12 @@ fn checked(told: Option<&str>) -> &str {
 /// Whether a device told no version when it was linked last.
 pub(crate) fn is_untold(node: &Snapshot, device: &PublicKey) -> bool {
     matches!(node.db().get(SPACE, &device.0), Ok(Some(version)) if version == UNTOLD.as_bytes())
+}
+
+/// Whether a device is known to give the central server its ops about members.
+pub(crate) fn passes_on_member_ops(node: &Snapshot, device: &PublicKey) -> bool {
+    let version = node.db().get(SPACE, &device.0).ok().flatten();
+    version.is_some_and(|version| !BEFORE_MEMBER_OPS.iter().any(|older| older.as_bytes() == version))
 }
 
 /// The versions of the devices that have been linked with this one. Blocks, so call it off the loop.

@@ -445,7 +445,7 @@ fn delete_values(db: &store::Db, id: AlbumId) -> Result<(), Failure> {
 
 fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
     node.forget_uninvited(&id);
-    node.forget_pauses(id);
+    node.forget_unannounced_change(id);
     node.seen_op_counts.remove(&id);
     node.overruled.forget(&id);
     node.told_membership.remove(&id);

@@ -59,6 +59,9 @@ async fn load_rest(handle: &Handle) -> Result<JoinSet<()>, Failure> {
         node.left_out = Stubs::default();
         node.engine.note_all_albums_loaded();
         crate::albums::note_loaded(node);
+
+        // The central's news about the members of these albums has not been read.
+        node.begin_holding_back();
         node.drop_other_checkpoints()
     };
     handle.with(adopt_all).await??;

@@ -78,6 +78,8 @@ impl Node {
         self.known_devices = known_devices.collect();
 
         self.shut_out = crate::shut_out::ShutOut::load(self.db()).map_err(explain_read_error)?;
+        self.load_member_news().map_err(explain_read_error)?;
+        self.load_unannounced_changes().map_err(explain_read_error)?;
         self.list_own_revocations();
         self.gate_changed();
         Ok(())

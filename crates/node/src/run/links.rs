@@ -84,7 +84,7 @@ impl Node {
                 let traits = LinkTraits { is_dialled: dialled, is_swarming: devices::is_swarming(&hello) };
                 crate::keep::housemates::look_up(self);
                 if devices::takes_proofs(&hello) {
-                    exchange::on_link_up(self, peer, certificate.user());
+                    exchange::on_link_up(self, peer, certificate.user(), devices::takes_member_ops(&hello));
                 }
                 self.feed(Event::Linked { peer, certificate, traits });
                 self.access_changes.notify_one();
@@ -205,6 +205,7 @@ impl Node {
     pub(crate) fn gate_changed(&mut self) {
         let access = self.renew_exclusions(self.access_of_home());
         self.gate.set_access(access);
+        self.gate.set_carriers(self.engine.carriers().map(|(_, user)| user).collect());
         self.gate.set_own_user(self.user());
     }
 

@@ -40,12 +40,8 @@ impl Node {
         let now = self.now();
         let written = self.engine.write(now, album, draft)?;
 
-        let role_changed_at = draft.facts.iter().find_map(|fact| match fact {
-            Fact::Grant { at, .. } | Fact::Role { at, .. } => Some(*at),
-            _ => None,
-        });
-        if let Some(at_ms) = role_changed_at {
-            self.note_own_role_change(album, at_ms);
+        if draft.facts.iter().any(|fact| matches!(fact, Fact::Grant { .. } | Fact::Role { .. })) {
+            self.note_own_role_change(album);
         }
 
         self.note_origin(origin, album, written.command);

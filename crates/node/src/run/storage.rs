@@ -95,8 +95,9 @@ impl Node {
             handle.enqueue(move |node| node.on_persisted(token, album, result));
         };
         let op_writes = ops.iter().map(|op| write_of(album, op));
-        let batch: Vec<Write> =
+        let mut batch: Vec<Write> =
             incarnation_write.into_iter().chain(op_writes).chain(arrival_time_writes(album, ops)).collect();
+        batch.extend(self.take_member_news_writes());
         // The user must be able to remove and purge images on a full disk, so such ops of this device may use the store's
         // reserve.
         let own_actor = self.engine.me().map(|me| me.author.actor());

@@ -179,6 +179,18 @@ fn encode_requests(asks: Vec<(u8, Ask)>) -> Vec<u8> {
     [b"s".to_vec(), lines.collect::<Vec<_>>().concat()].concat()
 }
 
+/// Alice gives the central an op about a member, and reads it back. [`Ask`] has no variants for these requests.
+fn member_ops_requests() -> Vec<u8> {
+    let album = &scene().album;
+    let (hash, _) = album.ops_about_members().next().unwrap();
+    let op = album.member_op(&hash).unwrap().text;
+
+    let put = serde_json::json!({"id": 3, "do": "member-ops-put", "album": album.id(), "ops": [op]});
+    let get = serde_json::json!({"id": 4, "do": "member-ops", "album": album.id(), "from": 0});
+    let opening = encode_requests(vec![(b'1', resume_session(ALICE, b'1', "alice")), (b'1', put_album(3))]);
+    [opening, format!("1{put}\n1{get}\n").into_bytes()].concat()
+}
+
 pub fn seeds() -> Vec<Seed> {
     let (alice, bob) =
         (|| (b'1', resume_session(ALICE, b'1', "alice")), || (b'2', resume_session(BOB, b'2', "bob")));
@@ -335,6 +347,7 @@ pub fn seeds() -> Vec<Seed> {
     .concat();
     let mut seeds: Vec<Seed> =
         server.into_iter().map(|(name, asks)| seed(name, encode_requests(asks))).collect();
+    seeds.push(seed("member-ops", member_ops_requests()));
     seeds.extend(answer_seeds().into_iter().map(|(name, bytes)| seed(name, [&b"c"[..], &bytes].concat())));
     seeds
 }

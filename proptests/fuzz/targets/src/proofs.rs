@@ -1,18 +1,19 @@
-//! The request `shut-out`, which is also the farewell of a refused link: signed revocations, and the ops that removed members.
+//! The request `shut-out`, which is also the farewell of a refused link: signed revocations, and ops about members.
 
 use std::sync::OnceLock;
 
 use crdt::Trust;
 use crdt::keys::{KeyPair, Revocation};
+use crdt::member_ops::UncheckedOp;
 use net::limits::REQUEST_FRAME_BYTES_MAX;
 use node::shut_out::{Proof, Removal, decode_proofs, encode_proofs};
 
 use crate::album::{ALICE, CAROL, author, scene};
 use crate::{Seed, seed};
 
-/// All that was ever signed here: a revocation by Alice, and her removal of Carol.
-fn genuine_proofs() -> &'static [Proof; 2] {
-    static PROOFS: OnceLock<[Proof; 2]> = OnceLock::new();
+/// All that was ever signed here: a revocation by Alice, and her removal of Carol in both of its forms.
+fn genuine_proofs() -> &'static [Proof; 3] {
+    static PROOFS: OnceLock<[Proof; 3]> = OnceLock::new();
 
     PROOFS.get_or_init(|| {
         let revocation = Revocation::issue(&KeyPair::from_seed(&[ALICE; 32]), &author(ALICE).device.public());
@@ -22,8 +23,10 @@ fn genuine_proofs() -> &'static [Proof; 2] {
             album.receive(op.clone(), Trust::Verify);
         }
         let removal = Removal::of(&album, author(CAROL).user()).unwrap();
+        let (op, by) = album.removal_of(&author(CAROL).user()).unwrap();
+        let member_op = UncheckedOp { op: op.bytes().to_owned(), by };
 
-        [Proof::Revocation(revocation), Proof::Removal(removal)]
+        [Proof::Revocation(revocation), Proof::Removal(removal), Proof::MemberOp(member_op)]
     })
 }
 
@@ -31,8 +34,10 @@ fn genuine_proofs() -> &'static [Proof; 2] {
 fn assertion_of(proof: &Proof) -> serde_json::Value {
     let mut json = serde_json::to_value(proof).unwrap();
 
-    if let Some(op) = json.pointer_mut("/removal/op") {
-        *op = crdt::op::Op::decode(op.as_str().unwrap()).unwrap().hash.hex().into();
+    for pointer in ["/removal/op", "/member-op/op"] {
+        if let Some(op) = json.pointer_mut(pointer) {
+            *op = crdt::op::Op::decode(op.as_str().unwrap()).unwrap().hash.hex().into();
+        }
     }
     json
 }
@@ -54,18 +59,20 @@ pub fn seeds() -> Vec<Seed> {
     vec![
         seed("none", encode_proofs(&[])),
         seed("revocation", encode_proofs(&proofs[..1])),
-        seed("removal", encode_proofs(&proofs[1..])),
+        seed("removal", encode_proofs(&proofs[1..2])),
+        seed("member-op", encode_proofs(&proofs[2..])),
     ]
 }
 
 pub fn large() -> Vec<Vec<u8>> {
     let repeated = |proof: &Proof, count| encode_proofs(&vec![proof.clone(); count]);
-    let [revocation, removal] = genuine_proofs();
+    let [revocation, removal, member_op] = genuine_proofs();
     let deep = format!(r#"{{"other":{}"#, "[".repeat(REQUEST_FRAME_BYTES_MAX));
 
     vec![
         repeated(removal, 24),
         repeated(removal, 25),
+        repeated(member_op, 24),
         repeated(revocation, REQUEST_FRAME_BYTES_MAX / 230),
         deep.into(),
     ]

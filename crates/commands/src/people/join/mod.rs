@@ -366,7 +366,6 @@ async fn enter_offered_album(
     let note_as_entered = move |node: &mut Node| {
         node.allow_internet_search();
         node.enter_album(id);
-        node.forget_own_removal(id);
     };
     node.with(note_as_entered).await?;
     let deadline = Instant::now() + ENTER_WAIT;

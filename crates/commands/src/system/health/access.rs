@@ -1,6 +1,8 @@
 //! What `status` and the gallery say about who is shut out, and about who may still get photos that are not meant for them.
 
-use node::shut_out::{Recipients, Subject};
+use engine::PauseCause;
+use messages::wording::Elsewhere;
+use node::shut_out::{PausedMember, Recipients, Subject};
 
 use super::jobs::album_flag;
 use crate::account::revoking_household::{UnrevokedPerson, people_still_to_revoke};
@@ -21,17 +23,57 @@ pub(crate) struct AccessReport {
     /// The other accounts on those revoked computers, as far as they are not revoked.
     pub(crate) not_revoked: Vec<UnrevokedPerson>,
     pub(crate) paused: Vec<PausedEntry>,
+    /// The members who get nothing because whoever let them in may have lost that right.
+    pub(crate) waiting: Vec<PausedEntry>,
+    /// The members who get photos although they may have been removed, by a change that an older calotype does not pass on.
+    pub(crate) unlisted: Vec<UnlistedEntry>,
+    /// Whether the central server is too old to pass on a removal that some computer has not heard of.
+    pub(crate) older_central: bool,
     pub(crate) unrecorded: Vec<UnrecordedRevocation>,
     /// Who gets new photos only because a restored backup names them.
     pub(crate) by_backup: Recipients,
 }
 
-/// A member who gets nothing because a curator says that they were removed, although that change has not arrived here.
+/// A member who gets nothing although the album here has them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct PausedEntry {
     pub(crate) user: String,
     pub(crate) album: String,
+    /// Who has signed the change that causes it.
     pub(crate) by: String,
+    /// Whether they did so on a computer that is revoked now.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) revoked: bool,
+    /// The album's owner, who can settle it, unless that is this user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) owner: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct UnlistedEntry {
+    pub(crate) users: Vec<String>,
+    pub(crate) album: String,
+    /// Who has signed the member list that lacks them.
+    pub(crate) by: String,
+}
+
+impl PausedEntry {
+    /// The two commands by which the owner settles a doubt about `member`.
+    fn advice(&self, member: &str) -> String {
+        let arguments = format!("{}{}", as_argument(member), album_flag(&self.album));
+        let (remove, add) = (format!("/removeUser {arguments}"), format!("/addUser {arguments}"));
+
+        match &self.owner {
+            None => format!("type {remove} to keep them out, or {add} to keep them in"),
+            Some(owner) => {
+                let (remove, add) = (Elsewhere::TO_TYPE.offer(&remove), Elsewhere::TO_TYPE.offer(&add));
+                format!(
+                    "ask {} {remove} to keep them out, or {add} to keep them in",
+                    shorten(owner, USER_NAME_COLUMNS)
+                )
+            }
+        }
+    }
 }
 
 /// A revoked computer of this user, with the shared albums that lack the record of that.
@@ -54,11 +96,37 @@ impl AccessReport {
             }
         }
 
-        for paused in node.paused_members() {
-            if let Some(album) = node.engine.albums().find(|album| album.id() == paused.album) {
-                let (user, by) = (node.name_of(&paused.user), node.name_of(&paused.by));
-                report.paused.push(PausedEntry { user, album: album.name().to_owned(), by });
+        let is_unheard_removal = |it: &ShutOutReceipt| it.album.is_some() && !it.not_heard.is_empty();
+        report.older_central =
+            node.is_central_without_member_ops() && report.receipts.iter().any(is_unheard_removal);
+
+        for PausedMember { album, user, pause, .. } in node.paused_members() {
+            let Some(album) = node.engine.albums().find(|it| it.id() == album) else { continue };
+            let is_revoked =
+                album.signer_of(&pause.op).is_some_and(|(by, device)| node.is_device_revoked(&by, &device));
+
+            let entry = PausedEntry {
+                user: node.name_of(&user),
+                album: album.name().to_owned(),
+                by: node.name_of(&pause.by),
+                revoked: is_revoked || pause.cause == PauseCause::RevokedDevice,
+                owner: album
+                    .owner()
+                    .filter(|owner| Some(*owner) != node.user())
+                    .map(|owner| node.name_of(&owner)),
+            };
+            match pause.cause {
+                PauseCause::Removal | PauseCause::RevokedDevice => report.paused.push(entry),
+                PauseCause::LateGrant => report.waiting.push(entry),
             }
+        }
+
+        for album in node.engine.albums() {
+            report.unlisted.extend(node.unlisted_members(album).map(|unlisted| UnlistedEntry {
+                users: unlisted.users.iter().map(|user| node.name_of(user)).collect(),
+                album: album.name().to_owned(),
+                by: node.name_of(&unlisted.signer),
+            }));
         }
 
         for (device, albums) in node.unrecorded_revocations() {
@@ -99,16 +167,63 @@ impl AccessReport {
             );
         }
 
-        for PausedEntry { user, album, by } in &self.paused {
-            let arguments = format!("{}{}", as_argument(user), album_flag(album));
-            let [user, album, by] = [user, album, by].map(|name| shorten(name, USER_NAME_COLUMNS));
+        for entry in &self.paused {
+            let [user, album, by] =
+                [&entry.user, &entry.album, &entry.by].map(|it| shorten(it, USER_NAME_COLUMNS));
+            let advice = entry.advice(&entry.user);
+
+            if entry.revoked {
+                let text = format!(
+                    "a revoked computer of {by} has removed {user} from {album}, so they get nothing"
+                );
+                add("warning", text, advice);
+            } else {
+                let text = format!(
+                    "{by} has removed {user} from {album}, so they get nothing; that change has not arrived here"
+                );
+                add("warning", text, format!("if it never does, {advice}"));
+            }
+        }
+
+        for entry in &self.waiting {
+            let [user, album, by] =
+                [&entry.user, &entry.album, &entry.by].map(|it| shorten(it, USER_NAME_COLUMNS));
             let text = format!(
-                "{by} has removed {user} from {album}, so they get nothing; that change has not arrived here"
+                "{user} gets nothing of {album} yet, because {by} may have lost the right to let them in"
+            );
+
+            let advice = if entry.revoked {
+                format!(
+                    "that computer of {by} was revoked; this ends when the revocation is recorded in the album here"
+                )
+            } else {
+                format!(
+                    "the change of {by}'s role has not arrived here; if it never does, {}",
+                    entry.advice(&entry.by)
+                )
+            };
+            add("warning", text, advice);
+        }
+
+        for UnlistedEntry { users, album, by } in &self.unlisted {
+            let [album, by] = [album, by].map(|name| shorten(name, USER_NAME_COLUMNS));
+            let text = format!(
+                "{by} may have removed {} from {album}, who still gets photos from this computer",
+                human::list_names(users, ALBUMS_NAMED)
             );
             let advice = format!(
-                "if it never does, a curator types /removeUser {arguments}, or lets them in with /addUser {arguments}"
+                "a calotype before 0.1.3, on {by}'s computer or as the central server, does not pass a removal on; /sync with {by} settles it, and /offline sends nothing until then"
             );
             add("warning", text, advice);
+        }
+
+        if self.older_central {
+            let text = "the central server runs an older calotype, and does not pass a removal on".to_owned();
+            add(
+                "warning",
+                text,
+                "upgrade it; until then a computer hears of a removal only from a member".to_owned(),
+            );
         }
 
         for UnrecordedRevocation { computer, device, albums } in &self.unrecorded {

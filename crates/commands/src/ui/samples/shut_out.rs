@@ -6,8 +6,8 @@ use super::HOSTILE_TEXT;
 use crate::account::revoke_device::RevocationKeys;
 use crate::api::*;
 use crate::backup::restore::RestoreKeys;
-use crate::common::shut_out_receipt::ReceiptKeys;
 use crate::extension::ReplyKeys;
+use crate::people::membership::MembershipKeys;
 use crate::system::health::HealthKeys;
 
 /// The first of `samples` for which `is_wanted` holds, with these keys.
@@ -31,10 +31,10 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
         json!({"name": HOSTILE_TEXT, "is_certain": false, "why": HOSTILE_TEXT, "command": HOSTILE_TEXT});
     let recipients = json!({"members": {"bob": ["family", "trip"], HOSTILE_TEXT: [HOSTILE_TEXT]}, "computers": ["laptop"]});
 
-    let removed = extended::<ReceiptKeys>(
+    let removed = extended::<MembershipKeys>(
         samples,
         |reply| matches!(reply, Reply::Membership(membership) if membership.role == "none"),
-        json!({"shut_out": of_removal}),
+        json!({"shut_out": of_removal, "other_albums": {"still_in": ["family", HOSTILE_TEXT], "needs_higher_role": ["club"]}}),
     );
 
     let revoked = extended::<RevocationKeys>(
@@ -56,7 +56,13 @@ pub(super) fn replies(samples: &[(&str, Reply)]) -> Vec<(&'static str, Reply)> {
     let access = json!({
         "receipts": [of_removal, of_revocation],
         "not_revoked": [unrevoked],
-        "paused": [{"user": HOSTILE_TEXT, "album": "trip", "by": "bob"}],
+        "paused": [
+            {"user": HOSTILE_TEXT, "album": "trip", "by": "bob"},
+            {"user": "carol", "album": "trip", "by": "alice", "revoked": true, "owner": "alice"},
+        ],
+        "waiting": [{"user": "eve", "album": "trip", "by": HOSTILE_TEXT}],
+        "unlisted": [{"users": ["dave"], "album": HOSTILE_TEXT, "by": "bob"}],
+        "older_central": true,
         "unrecorded": [{"computer": "laptop", "device": super::HASH, "albums": ["club", HOSTILE_TEXT]}],
         "by_backup": recipients,
     });

@@ -1,4 +1,4 @@
-//! Passes revocations and removals on to peers, and takes in theirs (docs/internals/protocol.md §12).
+//! Passes revocations and ops about members on to peers, and takes in theirs (docs/internals/protocol.md §12).
 //!
 //! Linked peers get the request `shut-out`, when the link begins and when there is something new. A device that is refused has no
 //! link, so it gets its own proofs as the *farewell* of the connection. It keeps them and tells every member who still accepts it,
@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::fact::Role;
-use crdt::id::{AlbumId, PublicKey, UserId};
+use crdt::id::{AlbumId, Digest, PublicKey, UserId};
 use crdt::keys::Certificate;
+use crdt::member_ops::{MemberOp, member_op_id};
 use net::{Net, Responder};
 use tokio::sync::{mpsc, oneshot};
 
@@ -26,6 +27,10 @@ struct Partner {
     user: UserId,
     /// What it was told on this link.
     told: BTreeSet<Subject>,
+    /// The ids of the ops about members that it was sent on this link. `None` if its program does not know them.
+    told_ops: Option<BTreeSet<Digest>>,
+    /// Those of them that it could not use yet, each with its album.
+    postponed: BTreeSet<(AlbumId, Digest)>,
     /// Each request that waits for its answer holds a clone.
     requests: Arc<()>,
 }
@@ -37,8 +42,13 @@ impl Snapshot {
                 self.shut_out.revocations.get(&user, &device).cloned().map(Proof::Revocation)
             }
             Subject::Member(album, user) => {
-                let of_album = || Removal::of(self.engine.album(&album)?, user);
-                self.shut_out.pauses.removal(album, user).cloned().or_else(of_album).map(Proof::Removal)
+                let Some((_, pause)) = self.engine.pauses(&album).find(|(paused, _)| *paused == user) else {
+                    return Removal::of(self.engine.album(&album)?, user).map(Proof::Removal);
+                };
+
+                let id = [(member_op_id(&pause.op, &pause.by), pause.op)].into();
+                let op = self.engine.member_ops(&album, &id).pop()?;
+                Removal::by_op(album, user, op.text.clone()).map(Proof::Removal)
             }
         }
     }
@@ -46,17 +56,11 @@ impl Snapshot {
     /// The albums from which a user was removed, as far as this computer knows.
     fn removals_of(&self, user: UserId) -> impl Iterator<Item = Subject> {
         let is_out = move |album: &&crdt::Album| {
-            self.is_paused(album.id(), user) || matches!(album.lowered(&user), Some((_, Role::None, _)))
+            let is_former = matches!(album.lowered(&user), Some((_, Role::None, _)));
+            self.removal_to_tell(album.id(), user).is_some()
+                || (is_former && !self.engine.is_carrier(&album.id(), &user))
         };
         self.engine.all_albums().filter(is_out).map(move |album| Subject::Member(album.id(), user))
-    }
-
-    /// What to tell a user who is paused by member lists alone, of which no op is here.
-    fn unlistings_of(&self, user: UserId) -> impl Iterator<Item = Proof> {
-        let paused = self.paused_members().into_iter().filter(move |paused| paused.user == user);
-        let by_list = paused.filter(move |paused| self.shut_out.pauses.removal(paused.album, user).is_none());
-
-        by_list.map(|paused| Proof::Unlisted { album: paused.album, by: paused.by })
     }
 
     /// What a linked device of this user is to hear. Members get the other removals with the album's ops.
@@ -72,8 +76,9 @@ impl Snapshot {
         };
 
         let revoked = self.shut_out.revocations.devices().map(|(user, device)| Subject::Device(user, device));
-        let paused =
-            self.shut_out.pauses.removals().map(|removal| Subject::Member(removal.album, removal.user));
+        let paused = self.engine.exclusions().members.iter();
+        let paused = paused.filter(|(album, user)| self.removal_to_tell(*album, *user).is_some());
+        let paused = paused.map(|(album, user)| Subject::Member(*album, *user));
         let with_receipts = self.shut_out.receipts.keys().copied();
 
         // Nobody is told of people or albums that they do not know.
@@ -95,8 +100,8 @@ impl Snapshot {
         let user = certificate.user();
         let subjects =
             std::iter::once(Subject::Device(user, certificate.device)).chain(self.removals_of(user));
-        let proofs = subjects.filter_map(|subject| self.proof_of(subject)).chain(self.unlistings_of(user));
-        let proofs: Vec<Proof> = proofs.take(PROOFS_MAX).collect();
+        let proofs: Vec<Proof> =
+            subjects.filter_map(|subject| self.proof_of(subject)).take(PROOFS_MAX).collect();
 
         (!proofs.is_empty()).then(|| encode_proofs(&proofs))
     }
@@ -117,58 +122,91 @@ impl Node {
         });
         self.take_revocations(revocations.collect());
 
+        let op_of = |proof: &Proof| match proof {
+            Proof::Removal(removal) => removal.check(),
+            Proof::MemberOp(op) => op.clone().check(),
+            Proof::Revocation(_) | Proof::Unlisted { .. } => None,
+        };
+        let checked: Vec<Option<Arc<MemberOp>>> = proofs.iter().map(|it| op_of(it).map(Arc::new)).collect();
+        let ops: Vec<Arc<MemberOp>> = checked.iter().flatten().cloned().collect();
+        let mut are_here = self.take_member_ops(&ops).into_iter();
+
         let sending_user = self.known_devices.get(&sender).map(|known| known.certificate.user());
-        let mut has_new_removal = false;
-        let mut verdicts = Vec::new();
-        for proof in proofs {
-            verdicts.push(match proof {
-                Proof::Revocation(it) if self.is_device_revoked(&it.user(), &it.device) => Verdict::Taken,
-                Proof::Revocation(_) => Verdict::Ignored,
-                Proof::Removal(removal) => {
-                    let (verdict, is_new) = self.take_removal(removal, sending_user);
-                    has_new_removal |= is_new;
-                    verdict
-                }
-                Proof::Unlisted { album, by } => {
-                    self.take_unlisting(album, by, sending_user);
-                    Verdict::Ignored
-                }
-            });
-        }
+        let judge = |(proof, op): (Proof, Option<Arc<MemberOp>>)| {
+            let is_here = op.and_then(|_| are_here.next());
 
-        if has_new_removal {
-            self.access_changed();
-        }
-        verdicts
+            match (proof, is_here) {
+                (Proof::Revocation(it), _) if self.is_device_revoked(&it.user(), &it.device) => {
+                    Verdict::Taken
+                }
+                (Proof::MemberOp(_), Some(true)) => Verdict::Taken,
+                (Proof::MemberOp(_), Some(false)) => Verdict::Later,
+                (Proof::Removal(removal), Some(is_here)) => {
+                    self.judge_removal(&removal, is_here, sending_user)
+                }
+                _ => Verdict::Ignored,
+            }
+        };
+        proofs.into_iter().zip(checked).map(judge).collect()
     }
 
-    /// The word counts as the central's own would, if it comes from a member and the central does not list the album for this user.
-    fn take_unlisting(&mut self, id: AlbumId, by: UserId, sender: Option<UserId>) {
-        let Some(album) = self.engine.album(&id) else { return };
-        let is_from_member = sender.is_some_and(|sender| album.role_of(&sender) > Role::None);
-        let is_listed = self.central.listed_albums.iter().any(|listed| listed.album == id);
+    /// Whether the subject of a signed removal gets anything from here, now that the engine has seen its op.
+    fn judge_removal(&self, removal: &Removal, is_op_here: bool, sender: Option<UserId>) -> Verdict {
+        let (id, user) = (removal.album, removal.user);
+        if self.left_out.contains(&id) {
+            return Verdict::Ignored;
+        }
 
-        if is_from_member && !is_listed && album.may(&by, Role::Curator) {
-            let (name, by) = (album.name().to_owned(), self.name_of(&by));
-            self.note_uninvited(id, name, by);
+        // The answer is the same for an album that is not here, so that nobody can probe for ids.
+        let knows_sender = |album: &&crdt::Album| sender.is_some_and(|sender| album.was_named(&sender));
+        let Some(album) = self.engine.album(&id).filter(knows_sender) else { return Verdict::Taken };
+
+        if album.role_of(&user) == Role::None || self.is_paused(id, user) {
+            Verdict::Taken
+        } else if is_op_here {
+            Verdict::Outdated
+        } else {
+            Verdict::Ignored
         }
     }
 
-    fn take_verdict(&mut self, peer: PublicKey, subject: Subject, verdict: Verdict) {
-        match (verdict, subject) {
-            (Verdict::Taken, _) => self.note_heard(subject, peer),
-            // Only this computer's own fetching goes by a member's word. Others stay paused until the later grant is here.
-            (Verdict::Outdated, Subject::Member(album, user)) if Some(user) == self.user() => {
-                self.forget_own_removal(album);
+    fn take_verdict(&mut self, peer: PublicKey, topic: Topic, verdict: Verdict) {
+        match (topic, verdict) {
+            (Topic::Subject(subject), Verdict::Taken) => self.note_heard(subject, peer),
+            (Topic::Op(album, op), Verdict::Later) => {
+                if let Some(partner) = self.shut_out_partners.0.get_mut(&peer) {
+                    partner.postponed.insert((album, op));
+                }
             }
             _ => {}
         }
     }
+
+    /// Lets the engine fetch from a peer although this user is said to be removed.
+    fn go_on_fetching_from(&mut self, peer: PublicKey) {
+        let now = self.now();
+        self.engine.note_told_of_own_removals(now, peer);
+    }
+}
+
+/// What a proof is about, for the verdict on it.
+#[derive(Clone, Copy)]
+enum Topic {
+    Subject(Subject),
+    /// An op about members, by its id.
+    Op(AlbumId, Digest),
 }
 
 /// Called for a device whose program knows the request.
-pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, user: UserId) {
-    node.shut_out_partners.0.insert(peer, Partner { user, told: BTreeSet::new(), requests: Arc::new(()) });
+pub(crate) fn on_link_up(node: &mut Node, peer: PublicKey, user: UserId, takes_member_ops: bool) {
+    let partner = Partner {
+        user,
+        told: BTreeSet::new(),
+        told_ops: takes_member_ops.then(BTreeSet::new),
+        postponed: BTreeSet::new(),
+        requests: Arc::new(()),
+    };
+    node.shut_out_partners.0.insert(peer, partner);
     tell(node, peer);
 }
 
@@ -176,27 +214,30 @@ pub(crate) fn on_link_down(node: &mut Node, peer: &PublicKey) {
     node.shut_out_partners.0.remove(peer);
 }
 
-/// Called for each request of a peer. One about an album that the user was removed from shows that the peer takes them for a member.
+/// Called for each request of a peer. One about an album shows that the peer has it, and takes this user for a member.
 pub(crate) fn on_request(node: &mut Node, peer: PublicKey, body: &[u8]) {
-    if node.engine.exclusions().members.is_empty() {
+    let has_postponed = node.shut_out_partners.0.get(&peer).is_some_and(|it| !it.postponed.is_empty());
+    if !has_postponed && node.engine.exclusions().members.is_empty() {
         return;
     }
-    let (Some(me), Ok(call)) = (node.user(), engine::wire::decode_call(body)) else { return };
-    let album = call.album();
-    if !node.is_paused(album, me) {
-        return;
-    }
+    let Ok(album) = engine::wire::decode_call(body).map(|call| call.album()) else { return };
+    let is_out = node.engine.is_excluded_from(album);
 
-    match node.shut_out_partners.0.get_mut(&peer) {
-        // Its answer says whether it had only not heard, or has a later grant.
-        Some(partner) if Arc::strong_count(&partner.requests) == 1 => {
-            partner.told.remove(&Subject::Member(album, me));
-            tell(node, peer);
+    let Some(partner) = node.shut_out_partners.0.get_mut(&peer) else {
+        // An older program cannot be told of a removal, so the member list decides whether to fetch from it.
+        let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == album);
+        if is_out && (is_listed || node.central.client.is_none()) {
+            node.go_on_fetching_from(peer);
         }
-        Some(_) => {}
-        // An older program cannot be asked, so the member list decides.
-        None if node.readable.shut_out.pauses.is_listed_again(album, me) => node.forget_own_removal(album),
-        None => {}
+        return;
+    };
+
+    let due: Vec<_> = partner.postponed.extract_if(.., |(of_album, _)| *of_album == album).collect();
+    if let Some(told_ops) = &mut partner.told_ops {
+        told_ops.retain(|op| !due.contains(&(album, *op)));
+    }
+    if is_out || !due.is_empty() {
+        tell(node, peer);
     }
 }
 
@@ -220,35 +261,89 @@ fn tell(node: &mut Node, peer: PublicKey) {
         return;
     };
 
-    // A member who was let in again is no subject any more, so a second removal is told as news.
-    let subjects = node.readable.subjects_for(partner.user);
-    let untold = subjects.difference(&partner.told);
-    let mut proofs: Vec<Proof> = untold.filter_map(|subject| node.readable.proof_of(*subject)).collect();
-    partner.told.retain(|subject| subjects.contains(subject));
-    partner.told.extend(proofs.iter().filter_map(Proof::subject));
-
-    // These do not count as told, so that the op follows once it is here.
-    proofs.extend(node.readable.unlistings_of(partner.user));
-    if proofs.is_empty() {
+    let mut untold = partner.take_untold(&node.readable, &peer);
+    if untold.is_empty() {
+        if Arc::strong_count(&partner.requests) == 1 {
+            node.go_on_fetching_from(peer);
+        }
         return;
     }
 
     let (handle, under_way) = (node.readable.handle.clone(), partner.requests.clone());
     platform::tasks::spawn(async move {
-        for proofs in proofs.chunks(PROOFS_MAX) {
-            // If the link has broken, the next one tells all again.
-            let Some(verdicts) = ask(&net, peer, proofs).await else { break };
+        while !untold.is_empty() {
+            let (topics, proofs): (Vec<Topic>, Vec<Proof>) =
+                take_one_message(&mut untold).into_iter().unzip();
 
-            let subjects: Vec<Subject> = proofs.iter().map_while(Proof::subject).collect();
+            let Some(verdicts) = ask(&net, peer, &proofs).await else {
+                return handle.enqueue(move |node| node.shut_out_partners.forget_what_was_told(&peer));
+            };
             let take_verdicts = move |node: &mut Node| {
-                for (subject, verdict) in subjects.into_iter().zip(verdicts) {
-                    node.take_verdict(peer, subject, verdict);
+                for (topic, verdict) in topics.into_iter().zip(verdicts) {
+                    node.take_verdict(peer, topic, verdict);
                 }
             };
             let _ = handle.with(take_verdicts).await;
         }
-        drop(under_way);
+
+        // Now the peer has heard everything, and the engine may start a round with it.
+        handle.enqueue(move |node| {
+            drop(under_way);
+            tell(node, peer);
+        });
     });
+}
+
+impl Partners {
+    /// After a request that has failed, everything is told again at the next occasion.
+    fn forget_what_was_told(&mut self, peer: &PublicKey) {
+        if let Some(partner) = self.0.get_mut(peer) {
+            partner.told.clear();
+            partner.told_ops.iter_mut().for_each(BTreeSet::clear);
+        }
+    }
+}
+
+impl Partner {
+    /// The proofs that it has not been told yet. From now on they count as told.
+    fn take_untold(&mut self, node: &Snapshot, peer: &PublicKey) -> Vec<(Topic, Proof)> {
+        // The ops come first, since they may appoint whoever has signed a removal.
+        let mut untold = Vec::new();
+        if let Some(told_ops) = &mut self.told_ops {
+            for album in node.engine.all_albums().map(crdt::Album::id) {
+                let mut ids = node.engine.member_ops_for_peer(&album, peer, &self.user);
+                ids.retain(|id, _| told_ops.insert(*id));
+
+                let ops = node.engine.member_ops(&album, &ids).into_iter();
+                untold.extend(ops.map(|op| (Topic::Op(album, op.id), Proof::MemberOp(op.text.clone()))));
+            }
+        }
+
+        // A member who was let in again is no subject any more, so a second removal is told as news.
+        let subjects = node.subjects_for(self.user);
+        self.told.retain(|subject| subjects.contains(subject));
+        for subject in subjects {
+            if !self.told.contains(&subject)
+                && let Some(proof) = node.proof_of(subject)
+            {
+                self.told.insert(subject);
+                untold.push((Topic::Subject(subject), proof));
+            }
+        }
+        untold
+    }
+}
+
+/// Takes as many proofs from the front as one message has room for.
+fn take_one_message(untold: &mut Vec<(Topic, Proof)>) -> Vec<(Topic, Proof)> {
+    let mut places = 0;
+    let fits = |(_, proof): &&(Topic, Proof)| {
+        places += proof.places().unwrap_or(1);
+        places <= PROOFS_MAX
+    };
+
+    let count = untold.iter().take_while(fits).count();
+    untold.drain(..count).collect()
 }
 
 async fn ask(net: &Net, peer: PublicKey, proofs: &[Proof]) -> Option<Vec<Verdict>> {

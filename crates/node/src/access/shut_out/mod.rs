@@ -1,17 +1,17 @@
-//! Decides who is shut out: revoked devices, and members who are said to be removed (docs/internals/protocol.md §12).
+//! Collects and passes on the news of who is shut out: revoked devices, and removed members (docs/internals/protocol.md §12).
 //!
 //! An album's ops are the only judge of edits. But they reach a computer only through another member, and until then it would go on
-//! sending photos to whoever its old copy names. So the same news also travels without the album, always with a signature:
+//! sending photos to whoever its old copy names. So the same news also travels without the album, from the central or any peer, and
+//! always with a signature:
 //!
-//! | news | comes from | effect | file |
-//! |---|---|---|---|
-//! | a revocation | the central, any peer | the device is shut out of all albums, permanently | `revocations` |
-//! | a member list without somebody | the central | that member is *paused* in that album | `pauses` |
-//! | the op that removed somebody | any peer | the same | `pauses` |
+//! | news | effect | file |
+//! |---|---|---|
+//! | a revocation | the device is shut out of all albums, permanently | `revocations` |
+//! | an op about members | the engine may *pause* a member in that album, or fetch from a new one | `pauses` |
 //!
-//! `Node::renew_exclusions` turns all of that into one value, [`engine::Exclusions`]. The engine, the gate, the writer of vaults
-//! and the answers to invitations ask only that. `proofs` has the form in which peers pass the news on, and `exchange` does so.
-//! `receipts` keeps track of who has heard, and `restored` of the albums that a backup may have taken back to earlier members.
+//! The engine turns all of that into one value, [`engine::Exclusions`]. It, the gate, the writer of vaults and the answers to
+//! invitations ask only that. `proofs` has the form in which peers pass the news on, and `exchange` does so. `receipts` keeps track
+//! of who has heard, and `restored` of the albums that a backup may have taken back to earlier members.
 
 pub(crate) mod exchange;
 mod pauses;
@@ -27,12 +27,12 @@ use std::sync::Arc;
 
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
-use engine::{Access, Exclusions};
+use crdt::member_ops::MemberOp;
+use engine::Access;
 use serde::{Deserialize, Serialize};
 use store::Db;
 
 pub use self::pauses::PausedMember;
-pub(crate) use self::pauses::{ListToSend, MemberList};
 pub use self::proofs::{Proof, Removal, decode_proofs, encode_proofs};
 pub use self::receipts::Progress;
 pub use self::restored::Recipients;
@@ -52,7 +52,8 @@ pub enum Subject {
 #[derive(Clone, Default)]
 pub(crate) struct ShutOut {
     revocations: Arc<revocations::Revocations>,
-    pauses: Arc<pauses::Pauses>,
+    /// The albums from which the user was told that a signed op removes them.
+    told_own_removals: Arc<BTreeSet<AlbumId>>,
     receipts: Arc<BTreeMap<Subject, receipts::Receipt>>,
     restored: Arc<restored::Restored>,
 }
@@ -61,7 +62,7 @@ impl ShutOut {
     pub(crate) fn load(db: &Db) -> Result<Self, store::ReadError> {
         Ok(ShutOut {
             revocations: Arc::new(revocations::Revocations::load(db)?),
-            pauses: Arc::new(pauses::Pauses::load(db)?),
+            told_own_removals: Arc::default(),
             receipts: Arc::new(receipts::load(db)?),
             restored: Arc::new(restored::Restored::load(db)?),
         })
@@ -94,31 +95,26 @@ impl Snapshot {
         let user = certificate.user();
         self.is_paused(album, user) || self.is_device_revoked(&user, &certificate.device)
     }
-
-    /// Whether this computer has a signed proof that its own user was removed from an album.
-    #[doc(hidden)]
-    pub fn was_told_of_removal(&self, album: AlbumId) -> bool {
-        self.user().is_some_and(|me| self.is_paused(album, me))
-    }
 }
 
 impl Node {
-    /// Works out again who is shut out, and tells the engine and the linked peers. `access` is what the albums say; the result has
-    /// the rules for the gate.
+    /// Adds the revocations to what the albums say, and tells the engine and the linked peers. The result has the rules for the gate.
     pub(crate) fn renew_exclusions(&mut self, mut access: Access) -> Access {
         access.revoked.extend(self.shut_out.revocations.devices());
-        let members: BTreeSet<(AlbumId, UserId)> = self.judge_pauses(&access.revoked);
-
-        // If the user is out, the links stay open, so that this computer can tell the other members.
-        let me = self.user();
-        for (album, user) in members.iter().filter(|(_, user)| Some(*user) != me) {
-            access.readers.entry(*album).or_default().remove(user);
-            access.former.entry(*album).or_default().insert(*user);
-        }
 
         let now = self.now();
-        self.engine.set_exclusions(now, Exclusions { devices: access.revoked.clone(), members });
+        self.engine.set_revoked_devices(now, access.revoked.clone());
+        self.follow_member_news();
         exchange::tell_linked_peers(self);
         access
+    }
+
+    /// Takes in ops about members, and has the gate follow at once. Returns for each whether it is here now.
+    pub(crate) fn take_member_ops(&mut self, ops: &[Arc<MemberOp>]) -> Vec<bool> {
+        let now = self.now();
+        let are_here = self.engine.take_member_ops(now, ops);
+
+        self.carry_out();
+        are_here
     }
 }

@@ -1,20 +1,17 @@
-//! The form in which peers pass on revocations and removals: the request `shut-out`, and the farewell of a refused link
+//! The form in which peers pass on revocations and ops about members: the request `shut-out`, and the farewell of a refused link
 //! (docs/internals/protocol.md §12). Each proof can be checked without the album's history.
 
 use crdt::Album;
-use crdt::fact::{Fact, Role};
-use crdt::id::{AlbumId, HeaderHash, UserId};
-use crdt::keys::{Certificate, Domain, Revocation, verify};
-use crdt::op::Op;
+use crdt::id::{AlbumId, UserId};
+use crdt::keys::{Certificate, Revocation};
+use crdt::member_ops::{MEMBER_OP_BYTES_MAX, MemberOp, UncheckedOp};
 use serde::{Deserialize, Serialize};
-
-use super::Subject;
 
 /// How every such request begins.
 pub(super) const OPENING: &str = r#"{"v":1,"do":"shut-out","#;
 /// Most proofs in one message. With [`OP_BYTES_MAX`] they fit into a frame even if each byte of their ops has to be escaped.
 pub(super) const PROOFS_MAX: usize = 24;
-/// Longest op that serves as a proof. Those that calotype writes for a removal have about a fifth of that.
+/// Longest op in a [`Removal`]. Those that calotype writes for a removal have about a fifth of that.
 const OP_BYTES_MAX: usize = 4 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -23,8 +20,11 @@ const OP_BYTES_MAX: usize = 4 * 1024;
 pub enum Proof {
     Revocation(Revocation),
     Removal(Removal),
-    /// The sender's word that the central's member list has dropped the receiver. It proves nothing, and is only shown to that user.
-    /// The list itself is not sent, because it may name members who came later.
+    /// Any op about members. It is sent only to devices whose hello says that they know it.
+    #[doc(hidden)]
+    #[serde(rename = "member-op")]
+    MemberOp(UncheckedOp),
+    /// The word of version 0.1.2 that the central's member list has dropped the receiver. It has no signature, and is ignored.
     Unlisted {
         album: AlbumId,
         by: UserId,
@@ -40,42 +40,39 @@ pub struct Removal {
     pub(super) by: Certificate,
 }
 
-/// What a removal's op says, once its signature is checked.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct SignedRemoval {
-    pub(super) hash: HeaderHash,
-    pub(super) lamport: u64,
-    pub(super) at_ms: u64,
-}
-
 /// What the receiver of a proof makes of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Verdict {
-    /// Its subject gets nothing from this device.
+    /// Its subject gets nothing from this device. For an op about members: the device has it.
     Taken,
     /// The member was let in again afterwards.
     Outdated,
+    /// The device cannot use it yet. It is to be sent again when the device asks about that album.
+    Later,
     /// It is forged, or does not count by this device's copy of the album.
     #[serde(other)]
     Ignored,
 }
 
 impl Proof {
-    pub(super) fn subject(&self) -> Option<Subject> {
-        match self {
-            Proof::Revocation(revocation) => Some(Subject::Device(revocation.user(), revocation.device)),
-            Proof::Removal(removal) => Some(Subject::Member(removal.album, removal.user)),
-            Proof::Unlisted { .. } => None,
-        }
-    }
-
     /// Whether it is signed by the key that it names. Whether that key may remove anybody is for the album to say.
     pub fn is_signed(&self) -> bool {
         match self {
             Proof::Revocation(revocation) => revocation.is_valid(),
             Proof::Removal(removal) => removal.check().is_some(),
+            Proof::MemberOp(op) => op.clone().check().is_some(),
             Proof::Unlisted { .. } => false,
+        }
+    }
+
+    /// How many of a message's [`PROOFS_MAX`] places it takes. `None` if it is too long.
+    pub(super) fn places(&self) -> Option<usize> {
+        match self {
+            Proof::Removal(removal) if removal.op.len() > OP_BYTES_MAX => None,
+            Proof::MemberOp(text) if text.op.len() > MEMBER_OP_BYTES_MAX => None,
+            Proof::MemberOp(text) => Some(text.op.len().div_ceil(OP_BYTES_MAX).max(1)),
+            _ => Some(1),
         }
     }
 }
@@ -84,23 +81,24 @@ impl Removal {
     /// The proof for a former member of this album.
     pub fn of(album: &Album, user: UserId) -> Option<Removal> {
         let (op, by) = album.removal_of(&user)?;
-        let op = op.bytes().to_owned();
+        Removal::by_op(album.id(), user, UncheckedOp { op: op.bytes().to_owned(), by })
+    }
 
-        (op.len() <= OP_BYTES_MAX).then(|| Removal { album: album.id(), user, op, by })
+    /// `None` if the op is too long.
+    pub(super) fn by_op(
+        album: AlbumId,
+        user: UserId,
+        UncheckedOp { op, by }: UncheckedOp,
+    ) -> Option<Removal> {
+        (op.len() <= OP_BYTES_MAX).then_some(Removal { album, user, op, by })
     }
 
     /// `None` unless the op is signed by that device, belongs to that album, and removes that user.
-    pub(super) fn check(&self) -> Option<SignedRemoval> {
-        let op = Op::decode(&self.op).ok()?;
-        let at_ms = op.facts.iter().find_map(|text| match text.fact {
-            Fact::Role { user, role: Role::None, at } if user == self.user => Some(at),
-            _ => None,
-        })?;
+    pub(super) fn check(&self) -> Option<MemberOp> {
+        let op = UncheckedOp { op: self.op.clone(), by: self.by.clone() }.check()?;
 
-        let is_signed = op.header.album == Some(self.album)
-            && self.by.is_valid()
-            && verify(&self.by.device, Domain::Op, op.header_text().as_bytes(), &op.sig);
-        is_signed.then_some(SignedRemoval { hash: op.hash, lamport: op.header.lamport, at_ms })
+        let removes_user = op.changes.iter().any(|change| change.user == self.user && change.is_removal());
+        (op.album == self.album && removes_user).then_some(op)
     }
 }
 
@@ -118,31 +116,45 @@ pub fn decode_proofs(message: &[u8]) -> Option<Vec<Proof>> {
     }
 
     let Message { proofs } = serde_json::from_slice(message).ok()?;
-    let is_too_long =
-        |proof: &Proof| matches!(proof, Proof::Removal(removal) if removal.op.len() > OP_BYTES_MAX);
+    let places: usize = proofs.iter().map(Proof::places).sum::<Option<usize>>()?;
 
-    (proofs.len() <= PROOFS_MAX && !proofs.iter().any(is_too_long)).then_some(proofs)
+    (places <= PROOFS_MAX).then_some(proofs)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::pauses::tests::{Family, author};
+    use crdt::fact::{Fact, Role};
+    use crdt::id::{AlbumSeed, Incarnation};
+    use crdt::keys::KeyPair;
+    use crdt::{Author, Draft};
+
     use super::*;
+
+    fn author(person: u8) -> Author {
+        let (root, device) = (KeyPair::from_seed(&[person; 32]), KeyPair::from_seed(&[!person; 32]));
+        let certificate = Certificate::issue(&root, &device.public());
+        Author { certificate, device, incarnation: Incarnation([person; 16]) }
+    }
 
     #[test]
     fn a_removal_proves_only_what_its_op_says() {
-        let mut family = Family::new();
-        let carol = family.carol.user();
-        assert_eq!(Removal::of(&family.album, carol), None, "she is a member");
+        let (alice, bob, carol) = (author(1), author(2), author(3).user());
+        let (mut album, _) = Album::create(&alice, AlbumSeed([0; 16]), "trip", "alice", 10).unwrap();
+        let draft = |fact| Draft { facts: vec![fact], removes: Vec::new() };
 
-        family.remove_carol(50);
-        let removal = Removal::of(&family.album, carol).unwrap();
-        assert_eq!(removal.check().map(|signed| (signed.lamport, signed.at_ms)), Some((4, 50)));
+        let grant =
+            Fact::Grant { user: carol, role: Role::Viewer, name: "carol".into(), at: 10, invite: None };
+        album.author(&alice, draft(grant)).unwrap();
+        assert_eq!(Removal::of(&album, carol), None, "she is a member");
+
+        album.author(&alice, draft(Fact::Role { user: carol, role: Role::None, at: 50 })).unwrap();
+        let removal = Removal::of(&album, carol).unwrap();
+        assert_eq!(removal.check().map(|op| op.by), Some(alice.user()));
 
         let forgeries = [
-            Removal { user: family.bob.user(), ..removal.clone() },
+            Removal { user: bob.user(), ..removal.clone() },
             Removal { album: AlbumId([9; 32]), ..removal.clone() },
-            Removal { by: family.bob.certificate.clone(), ..removal.clone() },
+            Removal { by: bob.certificate.clone(), ..removal.clone() },
             Removal {
                 by: Certificate { root: author(9).certificate.root, ..removal.by.clone() },
                 ..removal.clone()
@@ -175,5 +187,15 @@ mod tests {
         assert_eq!(decode_proofs(&message(PROOFS_MAX + 1, 1)), None);
         assert_eq!(decode_proofs(&message(1, OP_BYTES_MAX + 1)), None);
         assert_eq!(decode_proofs(&longest[..longest.len() - 1]), None);
+
+        let member_ops = |count: usize, op_bytes: usize| {
+            encode_proofs(&vec![
+                Proof::MemberOp(UncheckedOp { op: "\"".repeat(op_bytes), by: by.clone() });
+                count
+            ])
+        };
+        assert_eq!(decode_proofs(&member_ops(6, MEMBER_OP_BYTES_MAX)).unwrap().len(), 6);
+        assert_eq!(decode_proofs(&member_ops(7, MEMBER_OP_BYTES_MAX)), None);
+        assert_eq!(decode_proofs(&member_ops(1, MEMBER_OP_BYTES_MAX + 1)), None);
     }
 }

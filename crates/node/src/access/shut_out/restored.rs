@@ -84,6 +84,11 @@ impl Snapshot {
         })
     }
 
+    /// Whether an album was restored from a backup, and so may lack what this very device has written since.
+    pub(crate) fn may_be_behind_own_past(&self, id: AlbumId) -> bool {
+        self.unanswered_albums().any(|album| album.id() == id)
+    }
+
     /// Who gets new photos only because a restored backup names them.
     #[doc(hidden)]
     pub fn recipients_by_backup(&self) -> Recipients {

@@ -5,7 +5,6 @@
 //! (second half). The central may lie, so a list that comes from it counts only with a valid signature.
 //!
 //! A curator with a changed program can write a list that no later one replaces. The list is only a cache: roles come from the ops.
-//! It can pause a member whom it lacks, which `shut_out` decides.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,16 +13,14 @@ use central::{Client, ClientError};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, Signature, UserId};
-use crdt::keys::{Domain, KeyPair};
-use messages::News;
+use crdt::keys::{Certificate, Domain, KeyPair};
 
 use super::Identity;
+use super::list_to_send::ListToSend;
+use super::member_ops::MemberOpExchange;
 use super::own_devices::take_central_revocations;
 use crate::common::ListedAlbum;
-use crate::news;
-use crate::news::ToldMembership;
 use crate::run::{Handle, Node};
-use crate::shut_out::{ListToSend, MemberList};
 
 /// The members' roles, as albums and as the central's protocol name them.
 const ROLES: [(Role, central::proto::Role); 4] = [
@@ -52,24 +49,34 @@ pub(super) async fn send_member_list(
     let is_stored = send_list(client, &list, identity).await?;
 
     // The lists of further centrals are not read, so only the node's own one settles an announcement.
-    let address = client.address().to_owned();
+    let (address, signer) = (client.address().to_owned(), identity.certificate.clone());
     let note = move |node: &mut Node| {
         if is_stored && node.central.client.as_ref().is_some_and(|own| own.address() == address) {
-            node.note_list_stored(album, list.lamport, announces);
+            node.note_list_stored(signer, list.list, announces);
         }
     };
     let _ = handle.with(note).await;
     Ok(is_stored)
 }
 
-/// Sends the central an album's member list now. Returns whether the central has it.
+/// Sends the central an album's ops about members and its member list now. Returns whether the central has them.
 pub async fn announce_members(handle: &Handle, album: AlbumId) -> bool {
     let parts = handle.with(|node| node.central.client.clone().zip(node.identity()));
     let Ok(Some((client, identity))) = parts.await else { return false };
 
     let announce = async {
-        read_lists(handle, &client, &identity.certificate.user()).await?;
-        send_member_list(handle, &client, &identity, album).await
+        // The ops come before the list, so that no member reads a list that the ops do not explain.
+        let mut member_ops = MemberOpExchange::default();
+        let (user, only) = (identity.certificate.user(), Some(album));
+        read_lists(handle, &client, &user, &mut member_ops, only).await?;
+        if !send_member_list(handle, &client, &identity, album).await? {
+            return Ok(false);
+        }
+
+        // The central takes the ops of a new album only now.
+        member_ops.note_listed(album);
+        member_ops.exchange(handle, &client, only).await?;
+        Ok::<bool, ClientError>(!member_ops.has_refused(&album))
     };
     announce.await.unwrap_or(false)
 }
@@ -88,37 +95,43 @@ async fn send_list(client: &Client, list: &SignedList, identity: &Identity) -> R
 /// An album's member list as text, with this device's signature.
 pub(crate) struct SignedList {
     pub(crate) text: String,
-    lamport: u64,
+    list: AlbumList,
     signature: Signature,
     /// The signed change that created the album and names its owner, if it is here.
     genesis: Option<Genesis>,
 }
 
+impl ListToSend {
+    pub(super) fn members(&self, album: &Album) -> Vec<Member> {
+        let of_copy = album.members().filter(|member| !self.left_off.contains(&member.user));
+        let of_copy = of_copy.filter_map(|member| {
+            let (_, role) = ROLES.into_iter().find(|(role, _)| *role == member.role)?;
+            Some(Member { user: member.user, name: member.name, role })
+        });
+        of_copy.chain(self.kept.iter().cloned()).collect()
+    }
+}
+
 pub(crate) fn sign_list(album: &Album, to_send: &ListToSend, device: &KeyPair) -> SignedList {
-    let members = album.members().filter(|member| !to_send.paused.contains(&member.user));
-    let members = members.filter_map(|member| {
-        let (_, role) = ROLES.into_iter().find(|(role, _)| *role == member.role)?;
-        Some(Member { user: member.user, name: member.name, role })
-    });
     let list = AlbumList {
         v: central::proto::VERSION,
         album: album.id(),
         name: album.name().to_owned(),
         lamport: album.lamport().max(to_send.lamport_min),
-        members: members.chain(to_send.newcomers.iter().cloned()).collect(),
+        members: to_send.members(album),
     };
 
     let text = serde_json::to_string(&list).expect("plain data has a JSON text");
     let signature = device.sign(Domain::AlbumList, text.as_bytes());
     let genesis = album.genesis_op().map(|op| Genesis { header: op.header_text().to_owned(), sig: op.sig });
-    SignedList { text, lamport: list.lamport, signature, genesis }
+    SignedList { text, list, signature, genesis }
 }
 
 /// The central's answer to the request `albums`, as far as it is signed.
 #[derive(Default)]
 struct Listing {
     albums: Vec<ListedAlbum>,
-    lists: BTreeMap<AlbumId, MemberList>,
+    lists: BTreeMap<AlbumId, (Certificate, AlbumList)>,
     /// How many lists had no valid signature.
     unsigned_count: u64,
 }
@@ -135,7 +148,7 @@ impl Listing {
 
             if let Some(listed) = listed_album(&list, user) {
                 listing.albums.push(listed);
-                listing.lists.insert(list.album, MemberList::new(entry.cert, list));
+                listing.lists.insert(list.album, (entry.cert, list));
             }
         }
         listing
@@ -166,23 +179,36 @@ pub async fn fetch_listed_albums(
     Ok((listing.albums, listing.unsigned_count))
 }
 
-/// Reads those lists and their members' revocations, and has the node take them in. Returns the albums that are listed.
+/// Reads those lists, their members' revocations and the ops about members, and has the node take them in. Returns the albums that
+/// are listed. With `only`, it exchanges the ops of just that album.
 pub(super) async fn read_lists(
     handle: &Handle,
     client: &Client,
     user: &UserId,
+    member_ops: &mut MemberOpExchange,
+    only: Option<AlbumId>,
 ) -> Result<BTreeSet<AlbumId>, ClientError> {
-    let (entries, revocations) = client.albums_and_revocations().await?;
-    let Listing { albums, lists, unsigned_count } = Listing::of(entries, user);
+    let was_partly_loaded = handle.is_partly_loaded();
+    let answer = client.listing().await?;
+    member_ops.note_listing(&answer);
+
+    // These calls can fail only if the node is ending.
+    let (revocations, keeps_ops) = (answer.revocations, answer.member_ops.is_some());
+    let _ = handle.with(move |node| take_central_revocations(node, revocations)).await;
+    member_ops.exchange(handle, client, only).await?;
+
+    let Listing { albums, lists, unsigned_count } = Listing::of(answer.albums, user);
     let listed = lists.keys().copied().collect();
 
     let take_in = move |node: &mut Node| {
-        take_central_revocations(node, revocations);
-        node.take_member_lists(lists);
-        node.note_news_from_central();
+        node.take_member_lists(lists, keeps_ops);
         note_listed_albums(node, albums, unsigned_count);
+
+        // Albums that were loaded meanwhile have not had their turn.
+        if only.is_none() && (!was_partly_loaded || !node.left_out.is_empty()) {
+            node.note_news_from_central();
+        }
     };
-    // It can fail only if the node is ending.
     let _ = handle.with(take_in).await;
     Ok(listed)
 }
@@ -192,10 +218,8 @@ pub(super) async fn read_lists(
 fn note_listed_albums(node: &mut Node, listed_albums: Vec<ListedAlbum>, unsigned_count: u64) {
     for listed in &listed_albums {
         // The central may have been restored from a backup, so a signed removal counts more than its list.
-        if !node.was_told_of_removal(listed.album) && node.forget_uninvited(&listed.album) {
-            node.told_membership.insert(listed.album, ToldMembership::Welcomed);
-            let (by, owner) = (listed.owner.clone(), listed.owner.clone());
-            news::report(node, Some(listed.name.clone()), News::Invited { by, owner });
+        if !node.was_told_of_removal(listed.album) {
+            node.welcome_back(listed.album, listed.name.clone(), listed.owner.clone());
         }
     }
     crate::albums::note_listing(node, &listed_albums);

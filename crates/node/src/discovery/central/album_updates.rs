@@ -15,6 +15,8 @@ use engine::limits::LINKS_GOAL;
 use super::Identity;
 use super::album_lists::{read_lists, send_member_list};
 use super::member_devices::{find_members, members_of};
+use super::member_ops::MemberOpExchange;
+use super::own_devices::take_central_revocations;
 use crate::run::{Handle, Node};
 
 /// How many unchanged albums a regular update checks again. With no more albums than this, every update checks all.
@@ -25,6 +27,9 @@ const ALBUMS_PER_UPDATE_MAX: usize = 32;
 /// What was exchanged about albums in one session at a central.
 #[derive(Default)]
 pub(crate) struct AlbumUpdates {
+    member_ops: MemberOpExchange,
+    /// Whether this is the node's own central, whose lists it reads.
+    is_listing_read: bool,
     /// For each album, the root of its heads when its member list was sent.
     sent: BTreeMap<AlbumId, Digest>,
     /// For each album, its members when the central was asked for their devices; `None` if it had not arrived.
@@ -59,7 +64,7 @@ impl AlbumUpdates {
     /// Notes what a push has outdated. Returns whether it calls for an update.
     pub(crate) fn note_push(&mut self, push: &Push) -> bool {
         match push {
-            // A member has shut somebody out.
+            // A member has changed who is in.
             Push::Peer { addresses, .. } if addresses.is_empty() => {
                 self.is_listing_urgent = true;
                 true
@@ -90,6 +95,17 @@ impl AlbumUpdates {
         identity: &Identity,
         is_regular: bool,
     ) -> Result<bool, ClientError> {
+        // Of a further central's answer to `albums`, only the news about members is taken.
+        if !self.is_listing_read && is_regular {
+            let listing = client.listing().await?;
+            self.member_ops.note_listing(&listing);
+            let _ = handle.with(move |node| take_central_revocations(node, listing.revocations)).await;
+        }
+
+        // The ops come before the lists, so that no member reads a list that the ops do not explain.
+        let all_albums = None;
+        self.member_ops.exchange(handle, client, all_albums).await?;
+
         let albums = handle.with(|node| album_states(node)).await.unwrap_or_default();
         let missed_pushes = client.pushes_missed();
         if std::mem::replace(&mut self.missed_pushes, missed_pushes) != missed_pushes {
@@ -115,6 +131,12 @@ impl AlbumUpdates {
                 let is_stored = send_member_list(handle, client, identity, album).await?;
                 self.has_new_album |= is_stored && !self.listed.contains(&album);
                 self.sent.insert(album, version);
+
+                // The central takes the ops of a new album only now.
+                if is_stored {
+                    self.member_ops.note_listed(album);
+                    self.member_ops.exchange(handle, client, Some(album)).await?;
+                }
             }
             if must_search {
                 find_members(handle, client, album).await?;
@@ -164,7 +186,9 @@ impl AlbumUpdates {
         client: &Client,
         user: &UserId,
     ) -> Result<(), ClientError> {
-        self.listed = read_lists(handle, client, user).await?;
+        let all_albums = None;
+        self.listed = read_lists(handle, client, user, &mut self.member_ops, all_albums).await?;
+        self.is_listing_read = true;
         self.is_listing_urgent = false;
         self.has_new_album = false;
         self.updates_until_listing = self.listed.len().div_ceil(RECHECKED_ALBUMS).max(self.updates_to_skip());
@@ -196,10 +220,11 @@ fn album_states(node: &Node) -> BTreeMap<AlbumId, AlbumState> {
     let ids = ids.filter(|id| !node.left_out.contains(id));
     let state_of = |id: AlbumId| {
         let curated = node.engine.album(&id).filter(|album| node.my_role(album) >= Role::Curator);
+        let carriers = node.engine.carriers().filter(|(album, _)| *album == id).map(|(_, user)| user);
         let state = AlbumState {
             list_version: curated.filter(|album| !node.keeps_list_back(album)).map(crdt::Album::heads_root),
             is_entered: node.entered_albums.contains(&id),
-            members: members_of(node, &id),
+            members: members_of(node, &id).map(|members| members.into_iter().chain(carriers).collect()),
         };
         (id, state)
     };

@@ -40,7 +40,7 @@ pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
         }
         // Devices that may not connect are not remembered, as a central that lies could name them without end.
         let is_expected = is_awaited && node.gate.expect_device(peer.cert.device, album);
-        if !is_expected && !node.gate.admits(&peer.cert) {
+        if !is_expected && !node.gate.admits_or_awaits(&peer.cert) {
             continue;
         }
         let addresses = peer.addresses.iter().filter_map(|address| address.parse().ok()).collect();

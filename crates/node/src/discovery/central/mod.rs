@@ -5,10 +5,11 @@
 //! Its work is in these modules, in the order in which it happens:
 //!
 //! * `reconnecting`: connects again after each loss; `connecting` opens one connection and checks the server's key
-//! * `session`: logs in, and keeps the central and the node up to date with each other through the next four
+//! * `session`: logs in, and keeps the central and the node up to date with each other through the next five
 //! * `own_devices`: the user's other devices
-//! * `album_updates`: for which albums the next two are due
-//! * `album_lists`: who is a member of which album
+//! * `album_updates`: for which albums the next three are due
+//! * `member_ops`: the signed ops about members
+//! * `album_lists`: who gets an album's addresses; `list_to_send` decides what this device says about that
 //! * `member_devices`: where the members are
 //!
 //! `uninvited` keeps the removals that the central reports, and `for_commands` lends the connection to commands. `machine`
@@ -20,8 +21,10 @@ mod album_updates;
 mod connecting;
 mod for_commands;
 mod joining;
+mod list_to_send;
 mod machine;
 mod member_devices;
+mod member_ops;
 mod own_devices;
 mod reconnecting;
 mod session;
@@ -82,6 +85,7 @@ pub struct CentralState {
     pub more_sessions: BTreeMap<String, Client>,
     /// Albums that this user may enter, from lists at the central whose signatures are valid.
     pub listed_albums: Vec<ListedAlbum>,
+    lists: list_to_send::MemberLists,
     /// What linked devices have listed in its place.
     pub(crate) offered_albums: crate::returning::offered::OfferedAlbums,
     /// The joins of this user that are under way.

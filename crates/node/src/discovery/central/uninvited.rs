@@ -54,6 +54,14 @@ impl Node {
         was_told
     }
 
+    /// Tells the user that they are a member again, if they had been told of their removal.
+    pub(crate) fn welcome_back(&mut self, album: AlbumId, name: String, owner: String) {
+        if self.forget_uninvited(&album) {
+            self.told_membership.insert(album, ToldMembership::Welcomed);
+            news::report(self, Some(name), News::Invited { by: owner.clone(), owner });
+        }
+    }
+
     pub fn load_uninvited(&mut self) -> Result<(), store::ReadError> {
         for (key, by) in self.db().scan(UNINVITED, b"")? {
             if let (Ok(album), Ok(by)) = (key.try_into(), String::from_utf8(by)) {

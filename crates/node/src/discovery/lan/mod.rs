@@ -139,9 +139,9 @@ impl Node {
     /// Handles the announcement of a device. If it is a known device of a member, it is dialled; TLS shows whether the
     /// announcement was true.
     pub fn dial_announced_device(&mut self, found: &FoundPeer) {
-        // `admits` asks whether the device belongs to a member of an album here.
+        // The gate says whether the device belongs to a member of an album here, or to somebody who is about to be one.
         let known = self.known_devices.iter().find(|(device, known)| {
-            lan::mark(&found.salt, device) == found.mark && self.gate.admits(&known.certificate)
+            lan::mark(&found.salt, device) == found.mark && self.gate.admits_or_awaits(&known.certificate)
         });
         let Some(device) = known.map(|(device, _)| *device) else {
             return;

@@ -1,0 +1,262 @@
+//! Keeps the ops about members that have come without their album, and acts on them (docs/internals/protocol.md §12).
+//!
+//! An album's own ops reach a device only through another member. Until then it would go on sending photos to whoever its old copy
+//! names, and refuse whoever was let in meanwhile. So ops about members also travel alone, between peers and through the central.
+//!
+//! `rule` decides what follows from them. This file feeds it, and hands its [`Verdict`] to the rest of the engine, which treats a
+//! paused member as a former one (`exclusions`). The shell carries the ops, and stores what [`Engine::take_news_to_store`] returns.
+//! No verdict on an op depends on any of this, so all replicas still reach the same state.
+
+mod rule;
+mod telling;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::Album;
+use crdt::fact::Role;
+use crdt::id::{AlbumId, Digest, HeaderHash, UserId};
+use crdt::member_ops::{MemberOp, MemberOps, RoleChange, UncheckedOp};
+use crdt::op::Op;
+use serde::{Deserialize, Serialize};
+
+pub(crate) use self::rule::Verdict;
+pub use self::rule::{Pause, PauseCause};
+pub use self::telling::MemberOpIds;
+use crate::{Action, Engine};
+
+/// What this device has heard about one album's members, besides its copy of the album.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct MemberNews {
+    detached: MemberOps,
+    /// The ops that entered the copy while their signer was doubted.
+    late: BTreeSet<HeaderHash>,
+    pub(crate) verdict: Verdict,
+}
+
+/// One thing that the shell keeps on the disk, and hands to [`Engine::restore_news`] at its next start.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum NewsRecord {
+    /// A detached op.
+    Detached(UncheckedOp),
+    /// The mark of a late op.
+    Late(HeaderHash),
+}
+
+/// A record to write or to delete.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NewsToStore {
+    /// The album.
+    pub album: AlbumId,
+    /// Tells the record from the album's others.
+    pub key: Digest,
+    /// `None` deletes it.
+    pub record: Option<NewsRecord>,
+}
+
+impl MemberNews {
+    /// Only the owner and those whom she has ever appointed can sign an op that matters. Nobody else can take up room.
+    fn is_worth_keeping(&self, album: &Album, op: &MemberOp) -> bool {
+        let Some(owner) = album.owner() else { return false };
+
+        let is_entitled = is_owner_or_appointed(album, op.by) || self.detached.appoints(&op.by, &owner);
+        is_entitled && self.detached.has_room_for(op, &owner)
+    }
+
+    /// Drops the ops that the copy has by now, and the marks of signers who are no longer doubted. Returns their keys.
+    fn drop_settled(&mut self, album: &Album) -> Vec<Digest> {
+        let attached = self.detached.iter().filter(|op| album.knows(&op.hash));
+        let mut keys: Vec<Digest> = attached.map(|op| op.id).collect();
+        keys.iter().for_each(|id| self.detached.remove(id));
+
+        let verdict = &self.verdict;
+        let is_settled =
+            |op: &HeaderHash| album.signer_of(op).is_none_or(|(user, device)| !verdict.doubts(user, device));
+        keys.extend(self.late.extract_if(.., is_settled).map(|op| Digest(op.0)));
+        keys
+    }
+}
+
+fn is_owner_or_appointed(album: &Album, user: UserId) -> bool {
+    album.owner() == Some(user) || appointments_of(album, user).next().is_some()
+}
+
+/// The changes in the copy by which the owner has made a user a curator.
+fn appointments_of(album: &Album, user: UserId) -> impl Iterator<Item = RoleChange> {
+    album.grants_to(user).filter(|grant| grant.role == Role::Curator && Some(grant.by) == album.owner())
+}
+
+#[doc(hidden)]
+impl Engine {
+    /// Takes in ops about members that a peer or the central has passed on. Returns for each whether it is here now. One that is
+    /// not may be welcome later, when its album or its signer's appointment has arrived.
+    pub fn take_member_ops(&mut self, now: u64, ops: &[Arc<MemberOp>]) -> Vec<bool> {
+        // The owner's ops come first, since they may appoint the signers of the others.
+        let is_owners = |op: &&Arc<MemberOp>| self.album(&op.album).and_then(Album::owner) == Some(op.by);
+        let (owners, others): (Vec<_>, Vec<_>) = ops.iter().partition(is_owners);
+
+        let mut new_ids: BTreeMap<AlbumId, BTreeSet<Digest>> = BTreeMap::new();
+        for op in owners.into_iter().chain(others) {
+            if !self.has_member_op(op) && self.keep_detached(op) {
+                new_ids.entry(op.album).or_default().insert(op.id);
+            }
+        }
+
+        for (album, new_ids) in new_ids {
+            self.judge_members(now, album);
+
+            let mut wanted = self.verdict(&album).into_iter().flat_map(|verdict| &verdict.wanted);
+            if wanted.any(|op| new_ids.contains(&op.id)) {
+                self.attach_for_returning_members(now, album);
+            }
+            self.sync_with_members(now, album);
+            self.outbox.push(Action::Access);
+        }
+        ops.iter().map(|op| self.has_member_op(op)).collect()
+    }
+
+    /// Takes in a stored record. The shell calls it at each start, before it loads the albums.
+    pub fn restore_news(&mut self, album: AlbumId, record: NewsRecord) {
+        let news = self.news_to_change(album);
+        match record {
+            NewsRecord::Detached(op) => {
+                op.trust().into_iter().for_each(|op| news.detached.insert(Arc::new(op)))
+            }
+            NewsRecord::Late(op) => news.late.extend([op]),
+        }
+    }
+
+    /// The changes of the records since the last call. The shell asks at each [`Action::Access`], and at each [`Action::Persist`].
+    /// It writes them in one transaction with those ops, so that no crash leaves a late op without its mark.
+    pub fn take_news_to_store(&mut self) -> Vec<NewsToStore> {
+        std::mem::take(&mut self.news_to_store)
+    }
+
+    /// Forgets the news of an album that leaves this device.
+    pub(crate) fn forget_news(&mut self, album: AlbumId) {
+        let Some(news) = self.member_news.remove(&album) else { return };
+
+        let keys = news.detached.iter().map(|op| op.id).chain(news.late.iter().map(|op| Digest(op.0)));
+        self.news_to_store.extend(keys.map(|key| NewsToStore { album, key, record: None }));
+    }
+
+    /// The members of an album who are paused by its own news, each with the reason.
+    pub fn pauses(&self, album: &AlbumId) -> impl Iterator<Item = (UserId, Pause)> {
+        let paused = self.verdict(album).into_iter().flat_map(|verdict| &verdict.paused);
+        paused.map(|(user, pause)| (*user, *pause))
+    }
+
+    /// The detached changes of roles that count, and whose past has not arrived.
+    pub fn pending_changes(&self, album: &AlbumId) -> &[RoleChange] {
+        self.verdict(album).map_or(&[], |verdict| &verdict.pending)
+    }
+
+    /// Whether a user is paused, or a detached change about them counts. A grant of the owner settles both.
+    pub fn is_in_doubt(&self, album: &AlbumId, user: &UserId) -> bool {
+        self.verdict(album).is_some_and(|verdict| {
+            verdict.paused.contains_key(user) || verdict.pending.iter().any(|change| change.user == *user)
+        })
+    }
+
+    /// Whether a user reads nothing of an album, but may link in order to hand over the history that would let them in.
+    pub fn is_carrier(&self, album: &AlbumId, user: &UserId) -> bool {
+        self.verdict(album).is_some_and(|verdict| verdict.carriers.contains(user))
+    }
+
+    /// All such users, each with the album.
+    pub fn carriers(&self) -> impl Iterator<Item = (AlbumId, UserId)> {
+        let verdicts = self.member_news.iter().map(|(album, news)| (*album, &news.verdict));
+        verdicts.flat_map(|(album, verdict)| verdict.carriers.iter().map(move |user| (album, *user)))
+    }
+
+    pub(crate) fn verdict(&self, album: &AlbumId) -> Option<&Verdict> {
+        self.member_news.get(album).map(|news| &news.verdict)
+    }
+
+    /// Marks those of an album's new ops that are late. The verdict is still that from before they came.
+    pub(crate) fn mark_late_ops(&mut self, id: AlbumId, new_ops: &[Arc<Op>]) {
+        let (Some(album), Some(verdict)) = (self.album(&id), self.verdict(&id)) else { return };
+
+        let is_late = |op: &&Arc<Op>| {
+            op.facts.iter().any(|text| text.fact.is_member())
+                && album.signer_of(&op.hash).is_some_and(|(user, device)| verdict.doubts(user, device))
+        };
+        let late: Vec<HeaderHash> = new_ops.iter().filter(is_late).map(|op| op.hash).collect();
+
+        for op in late {
+            self.news_to_change(id).late.insert(op);
+            let record = Some(NewsRecord::Late(op));
+            self.news_to_store.push(NewsToStore { album: id, key: Digest(op.0), record });
+        }
+    }
+
+    /// Applies the rule to an album again, after its members or its news have changed.
+    pub(crate) fn judge_members(&mut self, now: u64, id: AlbumId) {
+        let Some(replica) = self.albums.get(&id) else { return };
+        let news = Arc::make_mut(self.member_news.entry(id).or_default());
+        news.verdict = Verdict::of(&replica.album, &news.detached, &news.late);
+
+        // If a write that is under way fails, the album goes back to what the disk has, and the news is needed again.
+        if !self.outbox.is_writing(id) {
+            let settled = news.drop_settled(&replica.album).into_iter();
+            self.news_to_store.extend(settled.map(|key| NewsToStore { album: id, key, record: None }));
+        }
+
+        self.renew_paused_members(now);
+        self.update_members(now, id);
+    }
+
+    /// A member who was removed and let in again stays paused until the copy has both ops. If nothing else happened in between, their
+    /// past is here already, and no other device is needed for that.
+    fn attach_for_returning_members(&mut self, now: u64, id: AlbumId) {
+        let mut tried = BTreeSet::new();
+        while let Some(op) = self.attachable_op(&id, &tried) {
+            tried.insert(op.id);
+            self.receive_from_vault(now, id, vec![op.text.op.clone()]);
+        }
+    }
+
+    /// A detached op about such a member whose parents are in the copy. One of a doubted signer waits for a member to bring it.
+    fn attachable_op(&self, id: &AlbumId, tried: &BTreeSet<Digest>) -> Option<Arc<MemberOp>> {
+        let (album, verdict) = (self.album(id)?, self.verdict(id)?);
+
+        let is_returning =
+            |change: &RoleChange| verdict.carriers.contains(&change.user) && album.was_named(&change.user);
+        let has_parents = |op: &Op| {
+            op.header.prev.is_none_or(|prev| album.knows(&prev))
+                && album.ops_by_refs(&op.header.deps).len() == op.header.deps.len()
+        };
+        let is_attachable = |op: &&Arc<MemberOp>| {
+            !tried.contains(&op.id)
+                && op.changes.iter().any(is_returning)
+                && !verdict.doubts(op.by, op.text.by.device)
+                && Op::decode(&op.text.op).is_ok_and(|op| has_parents(&op))
+        };
+        verdict.wanted.iter().find(is_attachable).cloned()
+    }
+
+    fn has_member_op(&self, op: &MemberOp) -> bool {
+        self.album(&op.album).is_some_and(|album| album.knows(&op.hash))
+            || self.member_news.get(&op.album).is_some_and(|news| news.detached.contains(&op.id))
+    }
+
+    /// Returns whether the op was kept.
+    fn keep_detached(&mut self, op: &Arc<MemberOp>) -> bool {
+        let Some(replica) = self.albums.get(&op.album) else { return false };
+        let news = self.member_news.entry(op.album).or_default();
+        if !news.is_worth_keeping(&replica.album, op) {
+            return false;
+        }
+
+        Arc::make_mut(news).detached.insert(Arc::clone(op));
+        let record = Some(NewsRecord::Detached(op.text.clone()));
+        self.news_to_store.push(NewsToStore { album: op.album, key: op.id, record });
+        true
+    }
+
+    fn news_to_change(&mut self, album: AlbumId) -> &mut MemberNews {
+        Arc::make_mut(self.member_news.entry(album).or_default())
+    }
+}

@@ -1,0 +1,269 @@
+//! The rule that says who gets an album's photos while news about its members is on its way (docs/internals/protocol.md §12).
+//!
+//! It reads three things: this device's *copy* of the album, the *detached* ops, and the marks of *late* ops. A detached op is an op
+//! about members that has come without its past, so that the copy lacks it. A copy has the whole past of each of its ops. So no
+//! grant in the copy has seen a detached removal, and the rule needs no clock to know that the removal wins.
+//!
+//! 1. A detached removal *pauses* its member: they get nothing. A detached grant admits nobody.
+//! 2. A detached op counts if its signer is the owner or a curator, by the copy or by a detached appointment. A curator cannot
+//!    pause a curator, unless the owner's demotion of the latter is detached.
+//! 3. A signer is *doubted* while the revocation of their device, or the owner's demotion or removal of them, is detached. Their
+//!    ops that enter the copy meanwhile are late. A member has to be one both with and without the late ops.
+//! 4. The owner overrules detached ops by listing them in a grant or a limit. Otherwise a removal whose past is lost would pause
+//!    for ever.
+//! 5. A removal by a revoked device pauses, although the album has it on hold. That ends when the owner, knowing of the
+//!    revocation, adds or removes that member.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use crdt::fact::Role;
+use crdt::id::{HeaderHash, PublicKey, UserId};
+use crdt::member_ops::{MemberOp, MemberOps, RoleChange};
+use crdt::{Album, RolesWithout};
+
+/// Why a member gets nothing although the copy has them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Pause {
+    /// What kind of op causes it.
+    pub cause: PauseCause,
+    /// That op.
+    pub op: HeaderHash,
+    /// Its signer.
+    pub by: UserId,
+}
+
+/// See [`Pause`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PauseCause {
+    /// A removal that the copy lacks, or cannot judge yet.
+    Removal,
+    /// A removal by a device that was revoked since.
+    RevokedDevice,
+    /// The member was let in by a doubted signer.
+    LateGrant,
+}
+
+/// What the rule makes of one album.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Verdict {
+    pub(crate) paused: BTreeMap<UserId, Pause>,
+    /// The detached changes that count.
+    pub(crate) pending: Vec<RoleChange>,
+    /// The detached ops whose past is worth fetching.
+    pub(crate) wanted: Vec<Arc<MemberOp>>,
+    /// The users who read nothing, but who may be members by that past. It is fetched from them too.
+    pub(crate) carriers: BTreeSet<UserId>,
+    /// The devices whose revocation is detached.
+    pub(crate) doubted_devices: BTreeSet<(UserId, PublicKey)>,
+    doubted_users: BTreeSet<UserId>,
+}
+
+impl Verdict {
+    pub(crate) fn of(album: &Album, detached: &MemberOps, late: &BTreeSet<HeaderHash>) -> Verdict {
+        let detached: Vec<&Arc<MemberOp>> = detached.iter().filter(|op| !album.knows(&op.hash)).collect();
+        let has_nothing_to_weigh = detached.is_empty() && album.revoked_devices().next().is_none();
+        let Some(owner) = album.owner().filter(|_| !has_nothing_to_weigh) else {
+            return Verdict::default();
+        };
+
+        let mut verdict = Verdict::default();
+        for op in &detached {
+            if let Some(device) = op.revoked.filter(|device| !album.device_revoked(&op.by, device)) {
+                verdict.doubted_devices.insert((op.by, device));
+                verdict.wanted.push(Arc::clone(op));
+            }
+        }
+
+        let in_copy: Vec<RoleChange> = album.role_changes().filter(|change| change.user != owner).collect();
+        verdict.pending = detached.iter().flat_map(|op| &op.changes).copied().collect();
+        verdict.pending.retain(|change| change.user != owner);
+        verdict.drop_overruled(album, &in_copy, late);
+
+        let is_owners =
+            |change: &&RoleChange| change.by == owner && !album.device_revoked(&change.by, &change.device);
+        let owners: Vec<RoleChange> = verdict.pending.iter().filter(is_owners).copied().collect();
+        let demotions = owners.iter().filter(|change| change.is_limit && change.role < Role::Curator);
+        verdict.doubted_users = demotions.map(|change| change.user).collect();
+
+        let is_doubted =
+            |op: &HeaderHash| album.signer_of(op).is_some_and(|(user, device)| verdict.doubts(user, device));
+        let late: BTreeSet<HeaderHash> = late.iter().copied().filter(is_doubted).collect();
+        let copy = Judged {
+            album,
+            owner,
+            in_copy,
+            with_late: album.roles_without(&BTreeSet::new()),
+            without_late: album.roles_without(&late),
+            late,
+        };
+
+        // A paused curator still counts, because their removal of another may be older than their own.
+        let is_appointed =
+            |user: &UserId| owners.iter().any(|change| change.user == *user && change.role == Role::Curator);
+        verdict
+            .pending
+            .retain(|change| copy.higher_role(&change.by) >= Role::Curator || is_appointed(&change.by));
+
+        let counting_ops: BTreeSet<(HeaderHash, UserId)> =
+            verdict.pending.iter().map(|change| (change.op, change.by)).collect();
+        verdict
+            .wanted
+            .extend(detached.into_iter().filter(|op| counting_ops.contains(&(op.hash, op.by))).cloned());
+
+        verdict.paused = verdict.find_pauses(&copy);
+        verdict.carriers = verdict.find_carriers(album);
+        verdict
+    }
+
+    /// Whether a detached op may have ended this signer's right to change members.
+    pub(crate) fn doubts(&self, user: UserId, device: PublicKey) -> bool {
+        self.doubted_users.contains(&user) || self.doubted_devices.contains(&(user, device))
+    }
+
+    /// The detached ops that the owner overrules when she changes this user's role. Removals come first, as a fact has room for
+    /// only so many.
+    pub(crate) fn ops_to_overrule(&self, user: &UserId) -> Vec<HeaderHash> {
+        let mut changes: Vec<&RoleChange> = self.pending.iter().filter(|it| it.user == *user).collect();
+        changes.sort_by_key(|change| !change.is_removal());
+        changes.into_iter().map(|change| change.op).collect()
+    }
+
+    fn drop_overruled(&mut self, album: &Album, in_copy: &[RoleChange], late: &BTreeSet<HeaderHash>) {
+        let concerned: BTreeSet<UserId> = self.pending.iter().map(|change| change.user).collect();
+        let may_overrule = |change: &&RoleChange| {
+            let may_be_a_thiefs = late.contains(&change.op) && self.doubts(change.by, change.device);
+            Some(change.by) == album.owner() && album.is_valid(&change.op) == Some(true) && !may_be_a_thiefs
+        };
+
+        // One op can remove several members, and an answer is about one of them.
+        let mut overruled = BTreeSet::new();
+        for answer in in_copy.iter().filter(|change| concerned.contains(&change.user)).filter(may_overrule) {
+            overruled.extend(album.overruled_by(answer).into_iter().map(|op| (op, answer.user)));
+        }
+        self.pending.retain(|change| !overruled.contains(&(change.op, change.user)));
+    }
+
+    fn find_pauses(&self, copy: &Judged<'_>) -> BTreeMap<UserId, Pause> {
+        let mut paused = BTreeMap::new();
+        let mut pause = |user: UserId, cause: PauseCause, change: &RoleChange| {
+            if copy.album.role_of(&user) > Role::None {
+                paused.entry(user).or_insert(Pause { cause, op: change.op, by: change.by });
+            }
+        };
+
+        let is_safe_from_curators =
+            |user: &UserId| copy.lower_role(user) >= Role::Curator && !self.doubted_users.contains(user);
+        let is_entitled_removal = |change: &&RoleChange| {
+            change.is_removal() && (change.by == copy.owner || !is_safe_from_curators(&change.user))
+        };
+
+        let on_hold = copy.in_copy.iter().filter(|change| copy.album.is_held_by_revocation(change));
+        for removal in self.pending.iter().chain(on_hold).filter(is_entitled_removal) {
+            if !copy.album.device_revoked(&removal.by, &removal.device) {
+                pause(removal.user, PauseCause::Removal, removal);
+            } else if !copy.has_owners_answer_to(removal) {
+                pause(removal.user, PauseCause::RevokedDevice, removal);
+            }
+        }
+
+        for removal in copy.in_copy.iter().filter(|it| it.is_removal() && !is_safe_from_curators(&it.user)) {
+            if copy.is_undone_only_by_late_ops(removal) || copy.is_stopped_only_by_rank(removal) {
+                pause(removal.user, PauseCause::Removal, removal);
+            }
+        }
+
+        // A member can also depend on a late op that is about somebody else, such as the appointment of whoever let them in.
+        let first_late = copy.in_copy.iter().find(|change| copy.late.contains(&change.op));
+        for grant in copy.in_copy.iter().rev().filter(|change| !change.is_removal()) {
+            if copy.lower_role(&grant.user) == Role::None {
+                let cause = if copy.late.contains(&grant.op) { grant } else { first_late.unwrap_or(grant) };
+                pause(grant.user, PauseCause::LateGrant, cause);
+            }
+        }
+        paused
+    }
+
+    /// Somebody who was simply removed has nothing to bring, and could only add ops of their own. So a paused member is a carrier
+    /// only beside a grant that may have come after their removals.
+    fn find_carriers(&self, album: &Album) -> BTreeSet<UserId> {
+        let is_unrevoked = |change: &&RoleChange| !album.device_revoked(&change.by, &change.device);
+        let may_follow = |grant: &RoleChange, removal: &RoleChange| {
+            let overrules = |op: &Arc<MemberOp>| op.hash == grant.op && op.overruled.contains(&removal.op);
+            grant.lamport > removal.lamport || self.wanted.iter().any(overrules)
+        };
+
+        let mut removals: BTreeMap<UserId, Vec<&RoleChange>> = BTreeMap::new();
+        for removal in self.pending.iter().filter(is_unrevoked).filter(|change| change.is_removal()) {
+            removals.entry(removal.user).or_default().push(removal);
+        }
+
+        let mut carriers = BTreeSet::new();
+        for grant in self.pending.iter().filter(|change| !change.is_removal() && change.by != change.user) {
+            let is_out = album.role_of(&grant.user) == Role::None || self.paused.contains_key(&grant.user);
+            let mut earlier_removals = removals.get(&grant.user).into_iter().flatten();
+
+            if is_out && is_unrevoked(&grant) && earlier_removals.all(|removal| may_follow(grant, removal)) {
+                carriers.insert(grant.user);
+            }
+        }
+
+        let waiting = self.paused.iter().filter(|(_, pause)| pause.cause == PauseCause::LateGrant);
+        carriers.extend(waiting.map(|(user, _)| *user));
+        carriers
+    }
+}
+
+/// The copy of the album, judged with and without its late ops.
+struct Judged<'a> {
+    album: &'a Album,
+    owner: UserId,
+    in_copy: Vec<RoleChange>,
+    /// The late ops whose signers are still doubted.
+    late: BTreeSet<HeaderHash>,
+    with_late: RolesWithout<'a>,
+    without_late: RolesWithout<'a>,
+}
+
+impl Judged<'_> {
+    fn higher_role(&self, user: &UserId) -> Role {
+        self.album.role_of(user).max(self.without_late.role_of(user))
+    }
+
+    fn lower_role(&self, user: &UserId) -> Role {
+        self.album.role_of(user).min(self.without_late.role_of(user))
+    }
+
+    /// The changes of a user's role that count both with and without the late ops.
+    fn sure_changes_of(&self, user: UserId) -> impl Iterator<Item = &RoleChange> {
+        let about_user = self.in_copy.iter().filter(move |change| change.user == user);
+        about_user.filter(|change| self.with_late.counts(&change.op) && self.without_late.counts(&change.op))
+    }
+
+    /// One answer settles all removals of that member by the revoked device, so that a thief cannot go on writing new ones.
+    fn has_owners_answer_to(&self, removal: &RoleChange) -> bool {
+        self.sure_changes_of(removal.user).any(|answer| {
+            answer.by == self.owner
+                && (!answer.is_limit || answer.is_removal())
+                && self.album.sees_revocation(&answer.op, &removal.by, &removal.device)
+        })
+    }
+
+    /// A late removal may turn out to be valid, and the late grant after it not.
+    fn is_undone_only_by_late_ops(&self, removal: &RoleChange) -> bool {
+        let undoes = |grant: &RoleChange| !grant.is_removal() && self.album.sees(&grant.op, &removal.op);
+
+        self.late.contains(&removal.op)
+            && self.with_late.counts(&removal.op)
+            && !self.sure_changes_of(removal.user).any(undoes)
+    }
+
+    /// A curator's removal of a curator takes effect as soon as the latter is demoted.
+    fn is_stopped_only_by_rank(&self, removal: &RoleChange) -> bool {
+        let removes = |roles: &RolesWithout<'_>| {
+            roles.counts(&removal.op) && roles.is_removed_by_anybody(&removal.user)
+        };
+        removes(&self.with_late) || removes(&self.without_late)
+    }
+}

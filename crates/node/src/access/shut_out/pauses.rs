@@ -1,0 +1,132 @@
+//! The node's part in pausing members: it stores the engine's news about members, and tells the user of their own removal. The
+//! engine decides who is paused (`engine::member_news`).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crdt::fact::Role;
+use crdt::id::{AlbumId, UserId};
+use engine::{NewsRecord, Pause, PauseCause};
+use store::Write;
+
+use super::proofs::Removal;
+use crate::run::{Node, Snapshot};
+
+/// The database's space of the engine's [`NewsRecord`]s, by album and key.
+const SPACE: &str = "member-news";
+/// The space in which version 0.1.2 keeps the removals that their albums lack.
+const OLDER_SPACE: &str = "told-removals";
+
+/// A member who gets nothing although the album here has them.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct PausedMember {
+    pub album: AlbumId,
+    pub user: UserId,
+    pub pause: Pause,
+}
+
+impl Snapshot {
+    /// The paused members of the albums here, without this computer's own user.
+    #[doc(hidden)]
+    pub fn paused_members(&self) -> Vec<PausedMember> {
+        let mut paused = Vec::new();
+        for album in self.engine.all_albums().map(crdt::Album::id) {
+            let others = self.engine.pauses(&album).filter(|(user, _)| Some(*user) != self.user());
+            paused.extend(others.map(|(user, pause)| PausedMember { album, user, pause }));
+        }
+        paused
+    }
+
+    /// The pause of a member who is to be told that they were removed. One who may have been let in again since is not told.
+    pub(super) fn removal_to_tell(&self, album: AlbumId, user: UserId) -> Option<Pause> {
+        let (_, pause) = self.engine.pauses(&album).find(|(paused, _)| *paused == user)?;
+        (pause.cause != PauseCause::LateGrant && !self.engine.is_carrier(&album, &user)).then_some(pause)
+    }
+
+    /// Whether this computer has a signed proof that its own user was removed from an album, and none of a later grant.
+    #[doc(hidden)]
+    pub fn was_told_of_removal(&self, album: AlbumId) -> bool {
+        self.user().is_some_and(|me| self.removal_to_tell(album, me).is_some())
+    }
+}
+
+impl Node {
+    /// Hands the engine what it had stored. It is called before the albums are loaded.
+    pub(crate) fn load_member_news(&mut self) -> Result<(), store::ReadError> {
+        for (key, json) in self.db().scan(SPACE, b"")? {
+            if let (Some(album), Ok(record)) = (key.first_chunk(), serde_json::from_slice(&json)) {
+                self.engine.restore_news(AlbumId(*album), record);
+            }
+        }
+
+        let mut moves = Vec::new();
+        for (key, json) in self.db().scan(OLDER_SPACE, b"")? {
+            if let Some(op) = serde_json::from_slice::<Removal>(&json).ok().and_then(|it| it.check()) {
+                let record = NewsRecord::Detached(op.text);
+                moves.push(write_of(op.album, &op.id.0, Some(&record)));
+                self.engine.restore_news(op.album, record);
+            }
+            moves.push(Write::Delete { space: OLDER_SPACE, key });
+        }
+
+        if !moves.is_empty() {
+            self.write_later("move the news about members", moves);
+        }
+        Ok(())
+    }
+
+    /// What has to be written for the engine's news about members.
+    pub(crate) fn take_member_news_writes(&mut self) -> Vec<Write> {
+        let changes = self.engine.take_news_to_store();
+        changes.iter().map(|change| write_of(change.album, &change.key.0, change.record.as_ref())).collect()
+    }
+
+    /// Stores the news, and tells the user if it says that they were removed, or no longer does.
+    pub(super) fn follow_member_news(&mut self) {
+        let writes = self.take_member_news_writes();
+        if !writes.is_empty() {
+            // A removal has to hold on a full disk too.
+            self.db().commit_urgent(writes, Box::new(log_failure));
+        }
+
+        let Some(me) = self.user() else { return };
+        let own_pauses = self.engine.exclusions().members.iter().filter(|(_, user)| *user == me);
+        let removals: Vec<(AlbumId, Pause)> =
+            own_pauses.filter_map(|(album, _)| Some((*album, self.removal_to_tell(*album, me)?))).collect();
+
+        let albums: BTreeSet<AlbumId> = removals.iter().map(|(album, _)| *album).collect();
+        let before = std::mem::replace(&mut self.shut_out.told_own_removals, Arc::new(albums));
+
+        for (id, pause) in removals.into_iter().filter(|(album, _)| !before.contains(album)) {
+            let name = self.engine.album(&id).map(|album| album.name().to_owned()).unwrap_or_default();
+            self.note_uninvited(id, name, self.name_of(&pause.by));
+        }
+
+        for id in before.iter().filter(|album| !self.was_told_of_removal(**album)).collect::<Vec<_>>() {
+            let Some(album) = self.engine.album(id).filter(|album| self.my_role(album) > Role::None) else {
+                continue;
+            };
+            let owner = album.owner().map(|owner| self.name_of(&owner)).unwrap_or_default();
+            self.welcome_back(*id, album.name().to_owned(), owner);
+        }
+    }
+}
+
+fn write_of(album: AlbumId, key: &[u8], record: Option<&NewsRecord>) -> Write {
+    let key = [&album.0[..], key].concat();
+
+    match record {
+        Some(record) => {
+            let value = serde_json::to_vec(record).expect("plain data has a JSON text");
+            Write::Put { space: SPACE, key, value }
+        }
+        None => Write::Delete { space: SPACE, key },
+    }
+}
+
+fn log_failure(outcome: Result<(), store::CommitError>) {
+    if let Err(error) = outcome {
+        tracing::error!("cannot keep the news about members: {error}");
+    }
+}

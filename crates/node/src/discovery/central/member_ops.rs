@@ -1,0 +1,172 @@
+//! Exchanges the signed ops about members with a central server, so that a computer that was off hears of a removal or of a new
+//! member without meeting anybody (docs/internals/protocol.md §12).
+//!
+//! The central's answer to `albums` has a summary of its ops for each album. Only where that differs from the ops here are any
+//! fetched or sent. Every member sends what the central lacks, whoever has signed it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use central::proto::MemberOpsSummary;
+use central::{Client, ClientError};
+use crdt::id::{AlbumId, Digest};
+use crdt::member_ops::{UncheckedOp, digest_of_ids};
+
+use crate::common::blocking;
+use crate::run::{Handle, Node};
+
+/// What was exchanged in one session at a central.
+#[derive(Default)]
+pub(super) struct MemberOpExchange {
+    /// The albums that the central lists for this user. `None` if it keeps no ops, or was not asked yet.
+    albums: Option<BTreeMap<AlbumId, Progress>>,
+}
+
+/// How far the exchange about one album has come.
+#[derive(Default)]
+struct Progress {
+    /// What the central had when it last listed the album.
+    summary: Option<MemberOpsSummary>,
+    /// The summary, and the version of the ops here, at the last exchange.
+    exchanged: Option<(Option<MemberOpsSummary>, (usize, usize))>,
+    /// How many ops were here then.
+    own_count: usize,
+    /// How many of the central's ops, from the first on, are here.
+    taken_count: usize,
+    /// The ids of the ops that the central has, or was offered.
+    known_there: BTreeSet<Digest>,
+    has_refused: bool,
+}
+
+impl MemberOpExchange {
+    /// Takes in the central's answer to `albums`.
+    pub(super) fn note_listing(&mut self, listing: &central::client::Listing) {
+        let Some(summaries) = &listing.member_ops else { return };
+
+        let mut before = self.albums.take().unwrap_or_default();
+        let with_progress = listing.albums.iter().map(|entry| {
+            let progress = before.remove(&entry.album).unwrap_or_default();
+            (entry.album, Progress { summary: summaries.get(&entry.album).copied(), ..progress })
+        });
+        self.albums = Some(with_progress.collect());
+    }
+
+    /// Notes that the central has taken an album's list, and so takes its ops.
+    pub(super) fn note_listed(&mut self, album: AlbumId) {
+        if let Some(albums) = &mut self.albums {
+            albums.entry(album).or_default();
+        }
+    }
+
+    /// Whether the central has refused an op of this album.
+    pub(super) fn has_refused(&self, album: &AlbumId) -> bool {
+        self.albums.as_ref().and_then(|albums| albums.get(album)).is_some_and(|it| it.has_refused)
+    }
+
+    /// Fetches and sends what is new, for all albums or for `only` one. While the user is offline, members are to notice nothing of
+    /// each other.
+    pub(super) async fn exchange(
+        &mut self,
+        handle: &Handle,
+        client: &Client,
+        only: Option<AlbumId>,
+    ) -> Result<(), ClientError> {
+        let Some(albums) = self.albums.as_mut().filter(|_| !handle.is_offline()) else { return Ok(()) };
+
+        let ids: Vec<AlbumId> = albums.keys().copied().filter(|id| only.is_none_or(|it| it == *id)).collect();
+        let read_versions = move |node: &mut Node| {
+            let here =
+                ids.into_iter().filter(|id| node.engine.album(id).is_some_and(crdt::Album::has_genesis));
+            here.map(|id| (id, node.engine.member_ops_version(&id))).collect::<Vec<_>>()
+        };
+
+        for (id, version) in handle.with(read_versions).await.unwrap_or_default() {
+            let progress = albums.entry(id).or_default();
+            if progress.exchanged == Some((progress.summary, version)) {
+                continue;
+            }
+
+            match progress.exchange(handle, client, id).await {
+                // The list may have dropped this user a moment ago.
+                Err(ClientError::Refused(refusal)) => {
+                    tracing::debug!("ops about the members of {}: {refusal}", id.hex());
+                    progress.has_refused = true;
+                }
+                outcome => {
+                    outcome?;
+                    progress.exchanged = Some((progress.summary, version));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Progress {
+    async fn exchange(&mut self, handle: &Handle, client: &Client, id: AlbumId) -> Result<(), ClientError> {
+        let Ok(mut own) = handle.with(move |node| node.engine.member_ops_for_central(&id)).await else {
+            return Ok(());
+        };
+
+        if let Some(summary) = self.summary.filter(|summary| summary.digest == digest_of_ids(own.keys())) {
+            self.taken_count = summary.count;
+            self.known_there = own.into_keys().collect();
+            return Ok(());
+        }
+
+        // An op that was turned down may be welcome once there are further ops here, but not after each new photo.
+        let is_summary_new = self.exchanged.is_none_or(|(summary, _)| summary != self.summary);
+        let has_more_here = std::mem::replace(&mut self.own_count, own.len()) != own.len();
+        if self.summary.is_some_and(|it| it.count > self.taken_count) && (is_summary_new || has_more_here) {
+            self.fetch(handle, client, id).await?;
+        }
+
+        own.retain(|op, _| !self.known_there.contains(op));
+        if own.is_empty() {
+            return Ok(());
+        }
+
+        // Nobody may learn of an op before it is on the disk. If its write fails, the album no longer has it afterwards.
+        let unsent: Vec<Digest> = own.keys().copied().collect();
+        let read_texts = move |node: &mut Node| (node.engine.member_ops(&id, &own), node.queued_writes());
+        let Ok((ops, written)) = handle.with(read_texts).await else { return Ok(()) };
+        let _ = written.await;
+
+        let stored =
+            handle.with(move |node| node.engine.member_ops_for_central(&id)).await.unwrap_or_default();
+        let texts = ops.iter().filter(|op| stored.contains_key(&op.id)).map(|op| op.text.clone()).collect();
+
+        self.has_refused |= !client.member_ops_put(id, texts).await?;
+        self.known_there.extend(unsent.into_iter().filter(|op| stored.contains_key(op)));
+        Ok(())
+    }
+
+    async fn fetch(&mut self, handle: &Handle, client: &Client, id: AlbumId) -> Result<(), ClientError> {
+        let texts = client.member_ops(id, self.taken_count).await?;
+        let count = texts.len();
+
+        let check_all =
+            move || texts.into_iter().filter_map(UncheckedOp::check).map(Arc::new).collect::<Vec<_>>();
+        let mut ops = blocking(check_all).await;
+        ops.retain(|op| op.album == id);
+        let (forged_count, ids) = (count - ops.len(), ops.iter().map(|op| op.id).collect::<Vec<_>>());
+
+        let take = move |node: &mut Node| {
+            if forged_count > 0 {
+                node.note_refusal(
+                    "central_list",
+                    None,
+                    forged_count as u64,
+                    "an op about members that nobody signed",
+                );
+            }
+            node.take_member_ops(&ops)
+        };
+        let are_here = handle.with(take).await.unwrap_or_default();
+
+        self.known_there
+            .extend(ids.into_iter().zip(&are_here).filter(|(_, is_here)| **is_here).map(|(op, _)| op));
+        self.taken_count += are_here.iter().take_while(|is_here| **is_here).count();
+        Ok(())
+    }
+}

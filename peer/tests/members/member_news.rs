@@ -1,0 +1,233 @@
+//! Only a signed op says who is a member. It reaches computers that were off, and neither a revocation nor a member list undoes it.
+
+use serde_json::{Value, json};
+
+use super::devices::{recover, words};
+use super::staying_out::{access_of, add_photo, assert_stays_out, end_all, has_photo, laptop_with_trip};
+use crate::world::{Home, World, wait_for};
+
+const REVOKE_FIRST_COMPUTER: [&str; 5] = ["revoke-device", "alice", "--yes", "--password-file", "pw"];
+
+fn status_of(home: &Home<'_>) -> String {
+    let run = home.run(&["status"], "");
+    (run.out + &run.err).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+fn wait_for_photo(world: &World, home: &str, seed: u8) {
+    wait_for(&format!("the photo at {home}'s"), || has_photo(world, home, seed).then_some(()));
+}
+
+#[test]
+fn revoking_a_computer_does_not_bring_back_the_member_whom_it_has_removed() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "carol"]);
+    let (alice, carol, laptop) = (world.home("alice"), world.home("carol"), laptop_with_trip(&world));
+    end_all(peers);
+    alice.ok(&["remove-user", "carol"]);
+
+    let laptops_peer = laptop.up(&[]);
+    wait_for("the pause", || access_of(&laptop)["paused"].get(0).cloned());
+    laptop.ok(&REVOKE_FIRST_COMPUTER);
+
+    // The pause outlasts a crash.
+    drop(laptops_peer);
+    let _laptop = laptop.up(&[]);
+    let _carol = carol.up(&[]);
+    add_photo(&world, &laptop, "lake.bmp", 1);
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+
+    let status = status_of(&laptop);
+    assert!(status.contains("a revoked computer of alice has removed carol from trip"), "{status}");
+    assert!(status.contains("add-user carol --album trip"), "{status}");
+
+    // Changing her role would let her in unasked.
+    assert_ne!(laptop.run(&["set-role", "carol", "viewer"], "").code, 0);
+    laptop.ok(&["add-user", "carol", "--album", "trip"]);
+    wait_for_photo(&world, "carol", 1);
+    carol.ok(&["say", "hello"]);
+}
+
+#[test]
+fn a_recovered_owner_who_revokes_against_an_old_copy_keeps_the_removed_member_out() {
+    let world = World::new();
+    end_all(world.trip(&["alice", "bob", "eve"]));
+    let (alice, bob, eve) = (world.home("alice"), world.home("bob"), world.home("eve"));
+    words(&world, &alice);
+    alice.ok(&["remove-user", "eve"]);
+
+    let (_bob, desk) = (bob.up(&[]), recover(&world, "desk"));
+    let _desk = desk.up(&[]);
+    desk.ok(&["enter-album", "trip"]);
+    desk.ok(&REVOKE_FIRST_COMPUTER);
+
+    let _eve = eve.up(&[]);
+    for (home, name, seed) in [(&desk, "lake.bmp", 1), (&bob, "hill.bmp", 2)] {
+        let is_by_revoked_computer = || access_of(home)["paused"][0]["revoked"] == true;
+        wait_for("the revocation", || is_by_revoked_computer().then_some(()));
+
+        add_photo(&world, home, name, seed);
+        assert_stays_out(&world, "eve", name, seed);
+    }
+    assert!(status_of(&bob).contains("ask alice to type"), "{}", status_of(&bob));
+
+    desk.ok(&["remove-user", "eve", "--album", "trip"]);
+    world.sync(&["desk", "bob"]);
+    assert_eq!(access_of(&bob), Value::Null);
+}
+
+#[test]
+fn a_curator_who_adds_photos_alone_removes_nobody() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "carol", "bob"]);
+    let (alice, bob, carol) = (world.home("alice"), world.home("bob"), world.home("carol"));
+    alice.ok(&["set-role", "bob", "curator"]);
+    alice.ok(&["remove-user", "carol"]);
+    world.sync(&["alice", "bob"]);
+
+    end_all(peers.split_off(2));
+    alice.ok(&["add-user", "carol"]);
+    wait_for("carol's return", || (carol.run(&["say", "hello"], "").code == 0).then_some(()));
+    end_all(peers);
+
+    // His photos raise the album's Lamport time above that of Alice's list, and adding a member makes him send one.
+    let bobs_peer = bob.up(&[]);
+    (1..=4).for_each(|seed| add_photo(&world, &bob, &format!("{seed}.bmp"), seed));
+    let daves_peer = world.up("dave", &["--register"]);
+    assert_eq!(bob.json(&["add-user", "dave"])["announced"], true);
+    end_all(vec![bobs_peer, daves_peer]);
+
+    let (_alice, _carol) = (alice.up(&[]), carol.up(&[]));
+    add_photo(&world, &alice, "lake.bmp", 5);
+    wait_for_photo(&world, "carol", 5);
+    add_photo(&world, &carol, "hill.bmp", 6);
+    assert!(carol.ok(&["list"]).contains("contributor"));
+    assert!(!status_of(&alice).contains("removed carol"), "{}", status_of(&alice));
+}
+
+#[test]
+fn a_removed_curator_stays_out_although_another_curator_has_signed_the_list_since() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol", "dave"]);
+    let (alice, dave) = (world.home("alice"), world.home("dave"));
+    alice.ok(&["set-role", "bob", "curator"]);
+    alice.ok(&["set-role", "carol", "curator"]);
+    world.sync(&["alice", "bob", "carol", "dave"]);
+
+    end_all(peers.split_off(2));
+    alice.ok(&["remove-user", "carol"]);
+    world.sync(&["alice", "bob"]);
+    add_photo(&world, &world.home("bob"), "hill.bmp", 2);
+    world.home("bob").ok(&["set-role", "dave", "viewer"]);
+    world.home("bob").ok(&["set-role", "dave", "contributor"]);
+    end_all(peers);
+
+    let (_dave, _carol) = (dave.up(&[]), world.home("carol").up(&[]));
+    add_photo(&world, &dave, "lake.bmp", 1);
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+    assert_eq!(access_of(&dave)["paused"][0]["user"], "carol");
+}
+
+#[test]
+fn a_new_member_syncs_with_one_who_was_off_while_the_inviter_is_off() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob"]);
+    let (alice, bob, dave) = (world.home("alice"), world.home("bob"), world.home("dave"));
+    end_all(peers.split_off(1));
+    add_photo(&world, &alice, "lake.bmp", 1);
+
+    let _dave = world.up("dave", &["--register"]);
+    alice.ok(&["add-user", "dave"]);
+    dave.ok(&["enter-album", "trip"]);
+    world.sync(&["alice", "dave"]);
+    end_all(peers);
+
+    let _bob = bob.up(&[]);
+    add_photo(&world, &bob, "hill.bmp", 2);
+    wait_for_photo(&world, "dave", 2);
+    wait_for_photo(&world, "bob", 1);
+}
+
+#[test]
+fn a_member_whom_a_removed_curator_has_removed_gets_photos_again() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol"]);
+    let (alice, bob, carol) = (world.home("alice"), world.home("bob"), world.home("carol"));
+    alice.ok(&["set-role", "carol", "curator"]);
+    world.sync(&["alice", "bob", "carol"]);
+
+    // While Alice is offline, the central does not hear of her change either.
+    alice.ok(&["offline"]);
+    alice.ok(&["remove-user", "carol"]);
+    carol.ok(&["remove-user", "bob"]);
+    wait_for("bob to be told", || {
+        bob.run(&["say", "hello"], "").err.contains("you were removed").then_some(())
+    });
+    end_all(peers.split_off(2));
+
+    alice.ok(&["online"]);
+    add_photo(&world, &alice, "lake.bmp", 1);
+    wait_for_photo(&world, "bob", 1);
+    add_photo(&world, &bob, "hill.bmp", 2);
+    wait_for_photo(&world, "alice", 2);
+}
+
+#[test]
+fn whoever_is_removed_from_a_successor_gets_nothing_from_its_archive() {
+    let world = World::new();
+    let mut peers = world.trip(&["alice", "bob", "carol", "dave"]);
+    let (bob, carol, dave) = (world.home("bob"), world.home("carol"), world.home("dave"));
+    end_all(peers.split_off(2));
+
+    world.home("alice").ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["continue-album", "--yes"]);
+    bob.ok(&["remove-user", "carol"]);
+
+    // Dave's photo goes into the old album, before he hears of the new one.
+    dave.ok(&["offline"]);
+    add_photo(&world, &dave, "lake.bmp", 1);
+    let _dave = dave.up(&[]);
+    dave.ok(&["online"]);
+    wait_for("dave to follow", || dave.run(&["members"], "").out.lines().any(is_bob_as_owner).then_some(()));
+    wait_for_photo(&world, "bob", 1);
+    wait_for("alice to follow", || {
+        world.home("alice").ok(&["members"]).lines().any(is_bob_as_owner).then_some(())
+    });
+
+    let _carol = carol.up(&[]);
+    assert_stays_out(&world, "carol", "lake.bmp", 1);
+}
+
+fn is_bob_as_owner(line: &str) -> bool {
+    line.contains("bob") && line.contains("owner")
+}
+
+#[test]
+fn remove_user_names_the_other_albums_and_removes_from_all_of_them() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "carol"]);
+    let (alice, carol) = (world.home("alice"), world.home("carol"));
+    for album in ["family", "club", "diary"] {
+        alice.ok(&["create-album", album]);
+    }
+    alice.ok(&["add-user", "carol", "--album", "family"]);
+    alice.ok(&["add-user", "carol", "--album", "club"]);
+    carol.ok(&["create-album", "hers"]);
+    carol.ok(&["add-user", "alice"]);
+    alice.ok(&["enter-album", "hers"]);
+
+    let first = alice.run(&["remove-user", "carol", "--album", "trip"], "");
+    assert!(first.err.contains("carol is still in club and family"), "{first:?}");
+    assert!(first.err.contains("remove-user carol --all-albums"), "{first:?}");
+
+    let rest = alice.json(&["remove-user", "carol", "--all-albums"]);
+    assert_eq!(rest["album"], "club");
+    assert_eq!(rest["other_albums"]["also_removed"][0]["membership"]["album"], "family");
+    assert_eq!(rest["other_albums"]["still_in"], json!([]));
+    assert_eq!(rest["other_albums"]["needs_higher_role"], json!(["hers"]));
+
+    for album in ["trip", "family", "club"] {
+        assert!(!alice.ok(&["members", "--album", album]).contains("carol"));
+    }
+    assert_ne!(alice.run(&["remove-user", "carol", "--all-albums"], "").code, 0, "she owns the last one");
+}
