@@ -9,6 +9,7 @@
 mod audit;
 mod disk;
 mod impostor;
+pub mod member_news;
 mod net;
 mod peer;
 pub mod people;
@@ -106,6 +107,13 @@ enum Input {
         /// If only some chunks are fetched: these.
         chunks: Option<Bits>,
     },
+    /// Ops about members, without their album.
+    News {
+        to: PeerIndex,
+        from: PeerIndex,
+        link: u64,
+        ops: Vec<Arc<crdt::member_ops::MemberOp>>,
+    },
     /// Bring links up and down, as guards and partitions say.
     Links,
 }
@@ -117,6 +125,7 @@ pub struct World {
     pub now: u64,
     pub net: Net,
     pub peers: Vec<Peer>,
+    pub telling: Option<member_news::Telling>,
     rng: ChaCha12Rng,
     /// What will happen, by time; at the same time in the order of scheduling.
     queue: BTreeMap<(u64, u64), Input>,
@@ -154,6 +163,7 @@ impl World {
             now: 1_000,
             net: Net::default(),
             peers: Vec::new(),
+            telling: None,
             rng: ChaCha12Rng::seed_from_u64(seed),
             queue: BTreeMap::new(),
             queued: 0,
@@ -244,6 +254,7 @@ impl World {
         match action {
             Action::Persist { token, album, ops } => {
                 self.note_authored(at, album, &ops);
+                self.store_news(at);
                 self.begin_write(at, Write::Ops { token, album, ops });
             }
             Action::Remember { incarnation } => self.begin_write(at, Write::Incarnation(incarnation)),
@@ -277,6 +288,7 @@ impl World {
             Action::Arrived { .. } => {}
             Action::Access => {
                 self.peers[at].access = self.engine(at).access();
+                self.follow_news(at);
                 self.recheck_links_of(at);
             }
         }
@@ -452,8 +464,15 @@ impl World {
             Input::Ended { to, from, link, ask, whole } if self.net.link(to, from) == Some(link) => {
                 self.feed(to, Event::Ended { ask, whole });
             }
+            Input::News { to, from, link, ops } if self.net.link(to, from) == Some(link) => {
+                self.on_news(to, from, link, &ops);
+            }
             // Its link has ended, so the message is lost.
-            Input::Gossip { .. } | Input::Call { .. } | Input::Frame { .. } | Input::Ended { .. } => {}
+            Input::Gossip { .. }
+            | Input::Call { .. }
+            | Input::Frame { .. }
+            | Input::Ended { .. }
+            | Input::News { .. } => {}
             Input::Fetched { at, life, from, link, fetch, blob, left_out, chunks } => {
                 if self.peers[at].life == life {
                     self.on_fetched(at, from, link, fetch, (blob, chunks), left_out);
@@ -464,6 +483,8 @@ impl World {
     }
 
     fn on_call(&mut self, to: PeerIndex, from: PeerIndex, link: u64, ask: AskId, body: Vec<u8>) {
+        self.tell_news(to, from);
+
         self.calls += 1;
         let call = CallId(self.calls);
         self.peers[to].calls.insert(call, (from, link, ask));
@@ -489,6 +510,7 @@ impl World {
             Input::Frame { to, frame, .. } => (5, *to, frame),
             Input::Ended { to, whole, .. } => (6, *to, if *whole { &[1] } else { &[0] }),
             Input::Fetched { at, blob, .. } => (7, *at, &blob.0),
+            Input::News { to, .. } => (11, *to, &[]),
             Input::Links => (8, 0, &[]),
         };
         self.trace.update(&self.now.to_le_bytes());

@@ -153,6 +153,12 @@ impl World {
         self.update_links();
     }
 
+    /// Separates a peer from all others. Unlike with [`World::partition`], no link comes up or goes down before time passes.
+    pub fn isolate(&mut self, at: PeerIndex) {
+        self.net.apart.extend((0..self.peers.len()).map(|other| pair(at, other)));
+        self.recheck_links();
+    }
+
     /// Ends all separations.
     pub fn heal(&mut self) {
         self.net.apart.clear();
@@ -204,7 +210,12 @@ impl World {
             return false;
         };
         let joins = engine.albums().any(|album| album.role_of(&me.user) == Role::None);
-        joins || !me.is_honest() || me.access.readers.keys().any(|album| me.lets_read(album, other))
+        let is_carrier = engine.carriers().any(|(_, user)| user == other.user)
+            && !me.access.is_revoked(&other.certificate);
+        joins
+            || is_carrier
+            || !me.is_honest()
+            || me.access.readers.keys().any(|album| me.lets_read(album, other))
     }
 
     /// Brings links up and down, as guards and partitions say.
@@ -241,6 +252,13 @@ impl World {
                 false => Event::Linked { peer, certificate, traits },
             };
             self.feed(at, event);
+        }
+
+        if self.telling.is_some() {
+            for (at, other) in [(a, b), (b, a)] {
+                self.tell_news(at, other);
+                self.feed(at, Event::Tick);
+            }
         }
     }
 

@@ -22,6 +22,7 @@ pub struct Peer {
     pub config: Config,
     pub engine: Option<Engine>,
     pub disk: Disk,
+    pub stored_news: super::member_news::StoredNews,
     /// By how many milliseconds its clock is wrong.
     pub skew: i64,
     /// The difference between its engine's time and the world's, in milliseconds.
@@ -67,7 +68,7 @@ impl Peer {
     }
 
     /// Whether this peer takes another one for a reader of the album.
-    pub(super) fn lets_read(&self, album: &AlbumId, other: &Peer) -> bool {
+    pub fn lets_read(&self, album: &AlbumId, other: &Peer) -> bool {
         let reads = self.access.readers.get(album).is_some_and(|users| users.contains(&other.user));
         reads && !self.access.revoked.contains(&(other.user, other.key()))
     }
@@ -104,6 +105,7 @@ impl World {
             config,
             engine: None,
             disk: Disk::new(Incarnation(incarnation)),
+            stored_news: BTreeMap::new(),
             skew: 0,
             base: 0,
             villain: None,
@@ -139,6 +141,9 @@ impl World {
             author: peer.who.author(peer.disk.incarnation),
             name: people::name(peer.person),
         }));
+        for ((album, _), record) in peer.stored_news.clone() {
+            engine.restore_news(album, record);
+        }
         peer.engine = Some(engine);
         let blobs = peer.disk.blobs.iter().copied().collect();
         let entered: Vec<_> = peer.disk.entered.iter().copied().collect();

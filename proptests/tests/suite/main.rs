@@ -4,5 +4,6 @@
 
 mod custody;
 mod keep;
+mod members;
 mod scenarios;
 mod tools;

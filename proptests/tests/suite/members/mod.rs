@@ -1,0 +1,154 @@
+//! Who is out stays out, and who is in stays in: grants, removals and revocations reach real engines without their past, early,
+//! late, twice or never (docs/internals/simulation.md#members).
+
+mod checks;
+mod family;
+mod history;
+mod model;
+
+use proptests::world::PeerIndex;
+
+use self::family::Family;
+use self::history::{EVE, LAPTOP, Step};
+
+/// All ordered pairs of different computers.
+fn pairs() -> impl Iterator<Item = (PeerIndex, PeerIndex)> {
+    (LAPTOP..=EVE).flat_map(|from| (LAPTOP..=EVE).filter(move |to| *to != from).map(move |to| (from, to)))
+}
+
+/// Plays the steps, with the checks after each.
+fn play(seed: u64, steps: &[Step]) -> Result<Family, String> {
+    let mut family = Family::new(seed);
+    for step in steps {
+        match *step {
+            Step::Photo(at) => {
+                for album in family.archive.into_iter().chain([family.album]) {
+                    family.check_who_gets_a_photo(at, album)?;
+                }
+            }
+            _ => family.play(step),
+        }
+        family.check_all_computers()?;
+    }
+    Ok(family)
+}
+
+/// Returns whether the owner had to type anything in the end. A history that fails is shrunk, and printed for [`STORIES`].
+fn check(seed: u64, mut steps: Vec<Step>) -> bool {
+    let run = |steps: &[Step]| play(seed, steps)?.check_healing();
+    let mut fault = match run(&steps) {
+        Ok(needs_owner) => return needs_owner,
+        Err(fault) => fault,
+    };
+
+    for index in (0..steps.len()).rev() {
+        let shorter = [&steps[..index], &steps[index + 1..]].concat();
+        if let Err(other_fault) = run(&shorter) {
+            (steps, fault) = (shorter, other_fault);
+        }
+    }
+    panic!("seed {seed}: {fault}\n{}", history::to_text(&steps));
+}
+
+/// Histories that each need one clause of the rule. The owner has to answer only in those that are marked.
+const STORIES: [(&str, bool); 17] = [
+    // A removal reaches a computer that was off through the central, also if it was uploaded by somebody else.
+    ("laptop removes dave; laptop visits; bob visits; bob crashes; meet bob dave; bob photo", false),
+    (
+        "bob removes dave; meet bob laptop; meet; laptop visits; carol visits; meet carol dave; carol photo",
+        false,
+    ),
+    // It also passes from one member to the next.
+    ("laptop removes dave; laptop visits; bob visits; meet bob carol; meet carol dave; carol photo", false),
+    // A newer photo or grant does not outweigh it.
+    (
+        "desktop removes dave; desktop visits; laptop photo; laptop photo; laptop appoints dave; laptop visits",
+        false,
+    ),
+    (
+        "laptop removes dave; meet laptop bob; meet; laptop removes bob; laptop visits; bob adds dave; bob visits; carol visits",
+        false,
+    ),
+    // A paused curator's removal counts, and so does that of one whose appointment is detached.
+    ("bob removes dave; meet bob laptop; meet; laptop removes bob; laptop visits; carol visits", false),
+    (
+        "laptop appoints dave; laptop demotes carol; meet laptop dave; meet; dave removes carol; dave visits; bob visits",
+        false,
+    ),
+    // A demotion ends the protection of a curator, against detached removals and against those in the copy.
+    ("laptop demotes carol; meet laptop bob; meet; bob removes carol; bob visits; dave visits", false),
+    (
+        "bob removes dave; laptop appoints dave; meet laptop carol; meet carol bob; meet; laptop demotes dave; laptop visits; bob visits",
+        false,
+    ),
+    // Late ops wait, also after a crash, and a late removal counts.
+    (
+        "desktop revokes; desktop visits; dave visits; laptop adds eve; meet laptop bob; meet bob dave; dave crashes",
+        false,
+    ),
+    (
+        "carol removes dave; meet carol laptop; meet; laptop removes carol; laptop visits; bob visits; carol adds dave; meet carol eve; eve visits; meet carol desktop; meet desktop bob",
+        false,
+    ),
+    // A computer that has heard of a void removal of its user goes on fetching.
+    (
+        "laptop demotes bob; meet laptop bob carol; meet; laptop removes carol; carol removes bob; carol visits; bob visits",
+        false,
+    ),
+    // The revoked laptop's removal goes on pausing, detached or on hold.
+    ("laptop removes dave; laptop visits; desktop visits; desktop revokes", true),
+    ("laptop removes dave; laptop adds eve; meet laptop eve; meet; desktop revokes; meet desktop eve", true),
+    (
+        "laptop removes dave; meet laptop bob; meet; desktop revokes; meet desktop bob; desktop adds dave; laptop removes carol withheld",
+        true,
+    ),
+    // One answer settles the thief's further removals of that member too.
+    (
+        "laptop removes dave; laptop visits; desktop visits; desktop revokes; desktop adds dave; laptop removes dave withheld; laptop visits",
+        false,
+    ),
+    // The past of a removal is lost.
+    ("laptop photo; laptop removes dave; laptop visits; laptop restore", true),
+];
+
+#[test]
+fn the_promises_about_members_hold_in_stories_and_generated_histories() {
+    for (story, expects_owner) in STORIES {
+        let needs_owner = check(0, history::parse(story));
+        assert!(expects_owner || !needs_owner, "the owner has to answer after: {story}");
+    }
+
+    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
+    let (first, count) = (number("MEMBERS_FIRST", 0), number("MEMBERS_SEEDS", 150));
+    let answered = (first..first + count).filter(|seed| check(*seed, history::generate(*seed))).count();
+
+    println!("{count} histories about members hold; the owner had to answer in {answered}");
+    assert!(count < 100 || answered > 0, "no pause lasted, so the owner's answer was not tested");
+}
+
+/// The two computers that meet last have to agree by themselves.
+#[test]
+fn a_new_or_returning_member_syncs_with_one_who_was_off_while_the_inviter_is_off() {
+    let stories = [
+        ("laptop removes dave; laptop adds dave; laptop visits; bob visits; meet bob dave", 4),
+        ("laptop adds eve; laptop visits; meet laptop eve; meet; bob visits; meet bob eve", EVE),
+        ("bob adds eve; bob visits; meet bob eve; meet; dave visits; meet dave eve", EVE),
+        (
+            "laptop removes dave; laptop photo; laptop adds dave; laptop visits; meet laptop dave; meet; bob visits; meet bob dave",
+            4,
+        ),
+        (
+            "laptop removes dave; meet laptop bob; meet; laptop photo; laptop adds dave; laptop visits; meet laptop dave; meet; bob visits; meet bob dave",
+            4,
+        ),
+    ];
+
+    for (story, newcomer) in stories {
+        let steps = history::parse(story);
+        let Some(Step::Meet(group)) = steps.last() else { unreachable!() };
+        let family = play(0, &steps).unwrap();
+
+        assert!(family.sends(family.album, group[0], newcomer), "{story}");
+        assert_eq!(family.copy(group[0]).digest(), family.copy(newcomer).digest(), "{story}");
+    }
+}
