@@ -294,6 +294,81 @@ share() {
   rm -r "$WORLD/central"
 }
 
+# has_warned HOME TEXT
+has_warned() { new as "$1" status | grep -q -e "$2"; }
+
+# overruling OWNER MEMBERS_PROGRAM MEMBER SUBJECT: the owner's home goes back to before a removal that only the central has. Her grant
+# then names that op under the key `over`, which the released program has to accept.
+overruling() {
+  down "$3"
+  down "$4"
+  down "$1"
+  cp -R "$WORLD/$1" "$WORLD/$1.before"
+  new does "$1" say "this is lost"
+  new does "$1" remove-user "$4" --yes
+  rm -r "${WORLD:?}/$1"
+  mv "$WORLD/$1.before" "$WORLD/$1"
+
+  new up "$1"
+  until_true "the owner hears of her lost removal" has_warned "$1" '"paused":\[{'
+  new does "$1" add-user "$4"
+  "$2" up "$3"
+  "$2" up "$4"
+  new does "$1" add-image "$(picture overruled.bmp 5 5 5)"
+  meet new "$1" "$2" "$3"
+  meet new "$1" "$2" "$4"
+  grep -q -a '"over":\["' "$WORLD/$3"/calotype.db* || fail "no op with the key over has reached $3"
+  held "the $2 program takes a grant that overrules a lost removal, and the digests are equal"
+}
+
+# while_off OWNERS_PROGRAM MEMBERS_PROGRAM CENTRALS_PROGRAM: the owner removes a member, lets another in and revokes a computer, while
+# a third member is off.
+while_off() {
+  local a="$1" b="$2" name="$1$2$3"
+  local owner="o$name" member="m$name" removed="r$name" invited="i$name" laptop="l$name"
+  say "the owner runs the $a program, the members the $b one, and the central the $3 one"
+
+  "$3" central_up
+  "$a" join_world "$owner"
+  "$a" does "$owner" create-album trip
+  "$a" does "$owner" escrow on --yes --password-file "$WORLD/password"
+  "$b" up "$laptop" --user "$owner" --password-file "$WORLD/password" --device-name laptop
+  for user in "$member" "$removed" "$invited"; do "$b" join_world "$user"; done
+  for user in "$member" "$removed"; do "$a" does "$owner" add-user "$user"; done
+  for user in "$member" "$removed" "$laptop"; do "$b" does "$user" enter-album trip; done
+  for user in "$member" "$removed" "$laptop"; do meet "$a" "$owner" "$b" "$user"; done
+
+  for user in "$member" "$removed" "$laptop"; do down "$user"; done
+  "$a" does "$owner" remove-user "$removed" --yes
+  "$a" does "$owner" add-user "$invited"
+  "$b" does "$invited" enter-album trip
+  "$a" does "$owner" revoke-device laptop --yes --password-file "$WORLD/password"
+  if [ "$a$3" = newold ]; then has_warned "$owner" '"older_central":true' || fail "status does not name the old central"; fi
+  down "$owner"
+
+  # The released program goes by the central's list. Today's gets no signed op here, and has to say so.
+  "$b" up "$member"
+  if [ "$b" = new ]; then
+    until_true "status names the removal that has not travelled" has_warned "$member" "\"unlisted\":\\[{\"users\":\\[\"$removed\""
+  else
+    old does "$member" add-image "$(picture early.bmp 8 8 8)"
+    stays_out old "$removed" early.bmp
+  fi
+
+  "$a" up "$owner"
+  meet "$a" "$owner" "$b" "$member"
+  "$b" does "$member" add-image "$(picture later.bmp 9 9 9)"
+  meet "$a" "$owner" "$b" "$member"
+  meet "$b" "$member" "$b" "$invited"
+  stays_out "$b" "$removed" later.bmp
+  stays_out "$b" "$laptop" later.bmp
+  held "the digests are equal, the new member has the photo, and the other two stay out"
+
+  if [ "$a$3" = newnew ]; then overruling "$owner" "$b" "$member" "$invited"; fi
+  for user in "$owner" "$member" "$invited" central; do down "$user"; done
+  rm -r "$WORLD/central"
+}
+
 # status_of URL
 status_of() { curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' "$1"; }
 has_status() { [ "$(status_of "$2")" = "$1" ]; }
@@ -352,6 +427,13 @@ chosen_photos() {
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" 2 2000 1500
 share old alice new bob
 share new carol old dave
+if "$released" rehearse --help >/dev/null 2>&1; then
+  while_off old new old
+  while_off old new new
+  while_off new old old
+  while_off new old new
+  while_off new new old
+fi
 if "$released" guest-link --help >/dev/null 2>&1 && ! "$released" web-space --help >/dev/null 2>&1; then chosen_photos; fi
 
 if "$released" add-vault --help >/dev/null 2>&1; then
