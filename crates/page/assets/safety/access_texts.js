@@ -33,7 +33,7 @@ export function unrevokedTexts({ name, is_certain: isCertain }) {
  * @param {AccessReport} report
  * @returns {Finding[]}
  */
-export function accessFindings({ receipts, not_revoked: notRevoked, paused, unrecorded, by_backup: byBackup }) {
+export function accessFindings({ receipts, not_revoked: notRevoked, paused, waiting, unlisted, unrecorded, by_backup: byBackup }) {
   /** @type {Finding[]} */
   const findings = [];
   /** @type {(level: Finding["level"], title: string, details?: string) => unknown} */
@@ -41,8 +41,20 @@ export function accessFindings({ receipts, not_revoked: notRevoked, paused, unre
 
   for (const person of notRevoked) add("unsafe", ...unrevokedTexts(person));
 
-  for (const { user, album, by } of paused) {
-    add("warning", t("{by} has removed {who} from {album}", { by, who: user, album }), t("They get nothing from this computer, although that change has not arrived yet."));
+  for (const { users, album, by } of unlisted) {
+    const title = t("{by} may have removed {who} from {album}", { by, who: listed(users), album });
+    add("warning", title, t("They still get photos from this computer, because an older calotype does not pass a removal on."));
+  }
+
+  for (const { user, album, by, revoked } of paused) {
+    const details = revoked
+      ? t("That was on a computer that is shut out now. They get nothing until the album's owner removes or adds them again.")
+      : t("They get nothing from this computer, although that change has not arrived yet.");
+    add("warning", t("{by} has removed {who} from {album}", { by, who: user, album }), details);
+  }
+
+  for (const { user, album, by } of waiting) {
+    add("warning", t("{who} gets nothing of {album} yet", { who: user, album }), t("{by} may have lost the right to let them in.", { by }));
   }
 
   for (const { computer, albums } of unrecorded) {
