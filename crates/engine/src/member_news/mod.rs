@@ -25,6 +25,9 @@ pub use self::rule::{Pause, PauseCause};
 pub use self::telling::MemberOpIds;
 use crate::{Action, Engine};
 
+/// Most detached ops that enter the copy at once without a peer. Each has the members judged again, so a flood would take long.
+const ATTACHED_MAX: usize = 16;
+
 /// What this device has heard about one album's members, besides its copy of the album.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct MemberNews {
@@ -212,7 +215,9 @@ impl Engine {
     /// past is here already, and no other device is needed for that.
     fn attach_for_returning_members(&mut self, now: u64, id: AlbumId) {
         let mut tried = BTreeSet::new();
-        while let Some(op) = self.attachable_op(&id, &tried) {
+        while tried.len() < ATTACHED_MAX
+            && let Some(op) = self.attachable_op(&id, &tried)
+        {
             tried.insert(op.id);
             self.receive_from_vault(now, id, vec![op.text.op.clone()]);
         }

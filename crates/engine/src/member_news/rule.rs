@@ -189,25 +189,24 @@ impl Verdict {
     /// only beside a grant that may have come after their removals.
     fn find_carriers(&self, album: &Album) -> BTreeSet<UserId> {
         let is_unrevoked = |change: &&RoleChange| !album.device_revoked(&change.by, &change.device);
-        let may_follow = |grant: &RoleChange, removal: &RoleChange| {
-            let overrules = |op: &Arc<MemberOp>| op.hash == grant.op && op.overruled.contains(&removal.op);
-            grant.lamport > removal.lamport || self.wanted.iter().any(overrules)
+        let mut newest_removals: BTreeMap<UserId, (u64, HeaderHash)> = BTreeMap::new();
+        for removal in self.pending.iter().filter(is_unrevoked).filter(|change| change.is_removal()) {
+            let newest = newest_removals.entry(removal.user).or_insert((removal.lamport, removal.op));
+            *newest = (removal.lamport, removal.op).max(*newest);
+        }
+
+        let overruled: BTreeSet<(HeaderHash, HeaderHash)> =
+            self.wanted.iter().flat_map(|op| op.overruled.iter().map(|other| (op.hash, *other))).collect();
+        let may_come_last = |grant: &&RoleChange| {
+            let newest = newest_removals.get(&grant.user);
+            newest
+                .is_none_or(|(lamport, op)| grant.lamport > *lamport || overruled.contains(&(grant.op, *op)))
         };
 
-        let mut removals: BTreeMap<UserId, Vec<&RoleChange>> = BTreeMap::new();
-        for removal in self.pending.iter().filter(is_unrevoked).filter(|change| change.is_removal()) {
-            removals.entry(removal.user).or_default().push(removal);
-        }
-
-        let mut carriers = BTreeSet::new();
-        for grant in self.pending.iter().filter(|change| !change.is_removal() && change.by != change.user) {
-            let is_out = album.role_of(&grant.user) == Role::None || self.paused.contains_key(&grant.user);
-            let mut earlier_removals = removals.get(&grant.user).into_iter().flatten();
-
-            if is_out && is_unrevoked(&grant) && earlier_removals.all(|removal| may_follow(grant, removal)) {
-                carriers.insert(grant.user);
-            }
-        }
+        let grants = self.pending.iter().filter(|change| !change.is_removal() && change.by != change.user);
+        let mut carriers: BTreeSet<UserId> =
+            grants.filter(is_unrevoked).filter(may_come_last).map(|it| it.user).collect();
+        carriers.retain(|user| album.role_of(user) == Role::None || self.paused.contains_key(user));
 
         let waiting = self.paused.iter().filter(|(_, pause)| pause.cause == PauseCause::LateGrant);
         carriers.extend(waiting.map(|(user, _)| *user));

@@ -58,7 +58,7 @@ impl MemberOpExchange {
         }
     }
 
-    /// Whether the central has refused an op of this album.
+    /// Whether the central has refused one of this user's ops in this album.
     pub(super) fn has_refused(&self, album: &AlbumId) -> bool {
         self.albums.as_ref().and_then(|albums| albums.get(album)).is_some_and(|it| it.has_refused)
     }
@@ -129,14 +129,21 @@ impl Progress {
         // Nobody may learn of an op before it is on the disk. If its write fails, the album no longer has it afterwards.
         let unsent: Vec<Digest> = own.keys().copied().collect();
         let read_texts = move |node: &mut Node| (node.engine.member_ops(&id, &own), node.queued_writes());
-        let Ok((ops, written)) = handle.with(read_texts).await else { return Ok(()) };
+        let Ok((mut ops, written)) = handle.with(read_texts).await else { return Ok(()) };
         let _ = written.await;
 
         let stored =
             handle.with(move |node| node.engine.member_ops_for_central(&id)).await.unwrap_or_default();
-        let texts = ops.iter().filter(|op| stored.contains_key(&op.id)).map(|op| op.text.clone()).collect();
+        ops.retain(|op| stored.contains_key(&op.id));
 
-        self.has_refused |= !client.member_ops_put(id, texts).await?;
+        // The central may not know that somebody was once a curator. That says nothing about this user's own changes.
+        let me = handle.with(|node| node.user()).await.ok().flatten();
+        let (own_ops, all_ops) = (ops.iter().filter(|op| Some(op.by) == me), ops.iter());
+        if !client.member_ops_put(id, all_ops.map(|op| op.text.clone()).collect()).await? {
+            self.has_refused |=
+                !client.member_ops_put(id, own_ops.map(|op| op.text.clone()).collect()).await?;
+        }
+
         self.known_there.extend(unsent.into_iter().filter(|op| stored.contains_key(op)));
         Ok(())
     }
