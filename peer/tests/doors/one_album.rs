@@ -184,3 +184,24 @@ fn a_member_gets_the_edit_and_goes_on_counting_the_copies_of_the_album_left_out(
     assert!(with_all_albums(&alice, "log").contains("in the album that this one continues"));
     with_one_album(&alice, "get-images --album trip");
 }
+
+/// Each single add stores its time of arrival, so these rows grow with an album's history.
+#[test]
+fn a_start_reads_no_more_rows_when_an_album_that_it_leaves_out_has_grown() {
+    let world = World::new();
+    let alice = two_albums(&world);
+    let scanned_rows = || {
+        let log = String::from_utf8(quick(&alice, "get-images").output().unwrap().stderr).unwrap();
+        assert!(log.contains("only one album is loaded"), "{log}");
+
+        let (_, rest) = log.split_once("scanned_values=").unwrap();
+        rest.split_whitespace().next().unwrap().parse::<usize>().unwrap()
+    };
+    let before = scanned_rows();
+
+    for seed in 110..115 {
+        world.image("more.bmp", seed);
+        with_one_album(&alice, "add-image more.bmp --album trip");
+    }
+    assert_eq!(scanned_rows(), before);
+}

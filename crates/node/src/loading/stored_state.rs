@@ -35,6 +35,8 @@ impl Node {
         let user = self.account.as_ref().map(|account| account.certificate.user());
         self.purging = crate::purge::Purging::load(self.db(), self.now(), user);
         crate::albums::load(self).map_err(explain_read_error)?;
+
+        tracing::debug!(scanned_values = db.scanned_values(), "the stored state is read");
         Ok(())
     }
 
@@ -62,11 +64,14 @@ impl Node {
 
     /// For each album, how many of its changes (*ops*) had arrived when the user last looked.
     fn load_seen_op_counts(&mut self) -> Result<(), Failure> {
-        // This space also has the arrival times of single ops. Their keys are longer than an album's id, so they are skipped.
-        let seen_op_counts = self.read_space("seen")?.into_iter().filter_map(|(key, value)| {
-            Some((AlbumId(key.try_into().ok()?), u64::from_be_bytes(value.try_into().ok()?)))
-        });
-        self.seen_op_counts = seen_op_counts.collect();
+        // This space also has the arrival times of single ops, which grow with each album's history. So it is not scanned.
+        for id in self.db().albums().map_err(explain_read_error)? {
+            let stored = self.db().get("seen", &id).map_err(explain_read_error)?;
+
+            if let Some(bytes) = stored.and_then(|value| value.try_into().ok()) {
+                self.seen_op_counts.insert(AlbumId(id), u64::from_be_bytes(bytes));
+            }
+        }
         Ok(())
     }
 

@@ -9,6 +9,7 @@ mod values;
 mod verify;
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Mutex, PoisonError};
 
 use rusqlite::Connection;
@@ -24,11 +25,13 @@ const IDLE_CONNECTIONS_MAX: usize = 4;
 pub(super) struct Reader {
     path: PathBuf,
     idle: Mutex<Vec<Connection>>,
+    /// See `Db::scanned_values`.
+    scanned_values: AtomicUsize,
 }
 
 impl Reader {
     pub fn new(path: PathBuf) -> Reader {
-        Reader { path, idle: Mutex::new(Vec::new()) }
+        Reader { path, idle: Mutex::new(Vec::new()), scanned_values: AtomicUsize::new(0) }
     }
 
     pub fn path(&self) -> &Path {

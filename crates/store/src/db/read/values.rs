@@ -1,6 +1,8 @@
 //! Reads the small values that the program keeps in the database (table `kv`). A value has a *space*, which is a word that
 //! names its kind, and a key within that space. It is handed out only if its checksum (`chk`) matches.
 
+use std::sync::atomic::Ordering;
+
 use rusqlite::{OptionalExtension, params};
 
 use crate::db::checksum::value_chk;
@@ -29,9 +31,17 @@ impl Db {
             .query_map(params![space, prefix, end], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?
             .collect()
         })?;
+        self.reader.scanned_values.fetch_add(rows.len(), Ordering::Relaxed);
+
         rows.into_iter()
             .map(|(key, value, chk)| check_value(space, &key, value, &chk).map(|value| (key, value)))
             .collect()
+    }
+
+    /// How many rows [`Db::scan`] has read since the database was opened. This shows what a start costs, without a clock.
+    #[doc(hidden)]
+    pub fn scanned_values(&self) -> usize {
+        self.reader.scanned_values.load(Ordering::Relaxed)
     }
 }
 
