@@ -66,6 +66,10 @@ ends() {
   untrack "$1"
 }
 pictures_of() { on "$1" get-images | grep -o '"name":"[^"]*"' | wc -l; }
+# with_central: reads the reply of `invite`, and prints its code with the address of the built-in central, as `-v` shows it.
+with_central() {
+  sed -E 's/.*"code":"([^"]*)".*"addresses":\["([^"]*)".*"ports":\[([0-9]*).*/\1@\2:\3/'
+}
 # count_in_logs TEXT NAME…: in how many lines of these people's logs the text is. TRACE says what is logged.
 count_in_logs() {
   local name

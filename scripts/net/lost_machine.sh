@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# One local network, nothing set, and the built-in central on Alice's computer. While that is off, Bob invites Dave. Then it is
+# One local network, nothing set, and Bob's account at the built-in central on Alice's computer. While that is off, Bob invites Dave. Then it is
 # lost: on a new one her 24 words bring her album back, and an album of which no member is online comes later by itself.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -24,7 +24,7 @@ works alice create-album garden >/dev/null
 works alice create-album trip >/dev/null
 photo="$(picture lake.bmp 10 90 200)"
 works alice add-image "$photo" >/dev/null
-newcomer bob 192.168.7.30 "$(works alice invite trip --role viewer | text code)"
+newcomer bob 192.168.7.30 "$(works alice invite trip --role viewer | with_central)"
 newcomer carol 192.168.7.40 "$(works alice invite garden --role viewer | text code)"
 ends carol
 

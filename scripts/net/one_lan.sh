@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Two computers in one local network, and nothing set on either: Alice invites, Bob types the code, and the album is open. Then
-# Alice's computer starts anew, with another address and its ports taken, and Bob finds her again.
+# Alice's computer starts anew, with another address and its ports taken, and the others find her again.
 #
 # The first seconds printed are those that Bob waits, from Enter to an album of ten pictures. bench/speed_limits.sh allows 5.
 set -euo pipefail
@@ -69,8 +69,14 @@ ip -n alice route del blackhole 192.168.7.40/32
 works carol join "$code" >/dev/null
 held "she is told so, and gets in with the same code once it is open"
 
+say "Dave names her central behind the code, so his account is there"
+machine dave 192.168.7.50
+works dave join "$(works alice invite trip | with_central)" --user dave --password-file "$WORLD/password" >/dev/null
+stays dave
+until_true "Dave reaches her central" is_connected dave
+
 say "Alice's computer starts anew, with another address, and something else has her ports"
-before="$(central_of bob)"
+before="$(central_of dave)"
 ports="$(grep -o '"ports":\[[^]]*' "$WORLD/invite.json" | grep -o '[0-9]*,[0-9]*' | tr , ' ')"
 ends alice
 # A day later the central shows itself to nobody but its guests.
@@ -85,15 +91,15 @@ done
 begun="$(millis)"
 stays alice
 until_true "Bob finds her" meets bob alice
-until_true "Bob finds her central" is_connected bob
+until_true "Dave finds her central" is_connected dave
 found="$(($(millis) - begun))"
-after="$(central_of bob)"
+after="$(central_of dave)"
 case "$after" in
   "$before") fail "her central is still at $before" ;;
   192.168.7.99:*) ;;
   *) fail "her central is at $after" ;;
 esac
-held "he found her and her central, now at $after, after $found ms"
+held "they found her and her central, now at $after, after $found ms"
 
 say "her address changes again, while a guest link is open"
 is_served() { on alice guest-links | grep -q "\"served\":$1"; }
@@ -104,3 +110,4 @@ is_served false || fail "the dead link is listed as served"
 held "the list says that the link is not served"
 ends alice
 ends bob
+ends dave

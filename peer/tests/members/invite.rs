@@ -244,6 +244,12 @@ fn an_account_that_nobody_looks_for_goes_along() {
     let bob = world.home("bob");
     bob.ok(&["register", "bob", "--password-file", "pw"]);
     bob.ok(&["create-album", "cats"]);
+
+    // A join that fails leaves the account where it was.
+    let guess = format!("{}@{}", mistyped(&code(&alice, "viewer")), central.address);
+    assert_eq!(bob.run(&["join", &guess], "").code, 3);
+    assert_eq!(node::account_central(&world.path("bob")).unwrap(), "embedded");
+
     bob.ok(&["join", &told()]);
     assert_eq!(members(&alice), ["alice owner", "bob viewer"]);
     let shown = bob.ok(&["config", "show"]);

@@ -206,3 +206,24 @@ fn members_invite_while_the_centrals_machine_is_off() {
     states.sort_unstable();
     assert_eq!(states, [Some("closed"), Some("used")]);
 }
+
+#[test]
+fn an_account_on_another_persons_computer_comes_home_by_the_offered_line() {
+    let (first, second) = (World::new(), World::new());
+    let (desk, desk_up) = alice_at_desk(&first);
+    let (bob, bob_up) = newcomer(&second, "bob", &invite(&desk, &[]));
+    desk_up.kill();
+
+    let line = "calotype --central embedded login bob";
+    let refused = bob.run(&["change-password", "--password-file", "pw", "--new-password-file", "pw"], "");
+    assert!(refused.err.contains("cannot be reached from here") && refused.err.contains(line), "{refused:?}");
+    assert!(bob.run(&["doctor"], "").out.contains(line));
+
+    assert_eq!(bob_up.end(), 0);
+    bob.ok(&["--central", "embedded", "login", "bob", "--password-file", "pw"]);
+    assert_eq!(node::account_central(&second.path("bob")).unwrap(), "embedded");
+
+    // His own central does not know Alice, but their album does.
+    bob.ok(&["create-album", "cats"]);
+    bob.ok(&["add-user", "alice"]);
+}

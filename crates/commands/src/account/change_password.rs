@@ -141,8 +141,9 @@ async fn change(
     new_password: &Secret,
     progress_sender: &ProgressSender,
 ) -> Result<Reply> {
+    let way_home = node.with(|node| central::way_home_hint(node)).await?;
     let client = tokio::select! {
-        client = central::wait_for_client(node, CENTRAL_WAIT) => client.map_err(without_central)?,
+        client = central::wait_for_client(node, CENTRAL_WAIT) => client.map_err(|failure| without_central(failure, way_home))?,
         () = progress_sender.closed() => return Err(unchanged(Failure::new(Code::Unreachable, "stopped", ""))),
     };
     let changed = change_in_session(node, &client, account, root, new_password).await;
@@ -207,14 +208,14 @@ fn unchanged(failure: Failure) -> Failure {
 }
 
 /// The central may have been on the computer of a member who is gone. Any other one takes the account by this device's key.
-fn without_central(failure: Failure) -> Failure {
+fn without_central(failure: Failure, way_home: Option<String>) -> Failure {
     if failure.code != Code::Unreachable {
         return unchanged(failure);
     }
 
     let hint = "try again when the server is back; if it is permanently gone, end calotype and use the built-in one: \
                 `calotype --central embedded change-password`";
-    Failure { hint: hint.to_owned(), ..unchanged(failure) }
+    Failure { hint: way_home.unwrap_or_else(|| hint.to_owned()), ..unchanged(failure) }
 }
 
 fn unfinished(failure: Failure) -> Failure {

@@ -120,10 +120,7 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
         let (what, next) = (clean(&problem.what), clean(&problem.next));
         format!("it {verb} not work across the internet: {what}\nfor a guest in another network: {next}\n")
     });
-    let address_note = network.central.as_ref().map_or_else(String::new, |central| {
-        let central = clean(central);
-        format!("on another computer the address is needed too: {command_line}@{central}\n")
-    });
+    let address_note = address_lines(network, command_line);
     let ports: Vec<String> = network.ports.iter().map(ToString::to_string).collect();
     let opened_note = match network.opened {
         true => format!(
@@ -136,9 +133,34 @@ pub fn network_text(network: Option<&Network>, command_line: &str) -> String {
     format!("{reach}\n{internet_note}{address_note}{opened_note}")
 }
 
+/// The lines for a computer that does not hear this one's announcements. There is one for each address, because that of a VPN is
+/// seldom the first.
+fn address_lines(network: &Network, command_line: &str) -> String {
+    if let Some(central) = &network.central {
+        return format!("on another computer the address is needed too: {command_line}@{}\n", clean(central));
+    }
+
+    let Some(port) = network.ports.first() else { return String::new() };
+    let line =
+        |ip: &String| format!("if it is not found, as in a VPN: {command_line}@{}:{port}\n", clean(ip));
+    network.addresses.iter().map(line).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_code_is_shown_with_each_address_and_the_centrals_port() {
+        let addresses = vec!["192.168.1.5".to_owned(), "10.8.0.2".to_owned()];
+        let network = Network { addresses, ports: vec![40123, 40124], opened: false, ..Network::default() };
+
+        let text = network_text(Some(&network), "join 7");
+        assert!(
+            text.contains("join 7@192.168.1.5:40123\n") && text.contains("join 7@10.8.0.2:40123\n"),
+            "{text}"
+        );
+    }
 
     #[test]
     fn a_central_is_named_with_or_without_a_port() {

@@ -8,8 +8,8 @@ const LOOKUP_WAIT: Duration = Duration::from_secs(5);
 
 /// Add somebody who already has an account to the album
 ///
-/// The new member is notified, and can open the album with /enterAlbum. For somebody without an account, create a code with
-/// /invite. /members shows each member's role, and /setRole changes it.
+/// The new member is notified, and can open the album with /enterAlbum. This needs a common central server or album;
+/// for anybody else, create a code with /invite. /members shows each member's role, and /setRole changes it.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype add-user bob
@@ -91,17 +91,22 @@ impl Command for AddUser {
     }
 }
 
-/// Finds the user who has a name: by asking the central, or from the albums here if the central cannot be reached.
+/// Finds the user who has a name: by asking the central, or else from the albums here. Members who came by a code usually have
+/// another central.
 async fn find_user(node: &Handle, name: &str) -> Result<UserId> {
-    let client = match central::wait_for_client(node, LOOKUP_WAIT).await {
-        Ok(client) => client,
-        Err(failure) => {
-            let wanted_name = name.to_owned();
-            let users = node.with(move |node| node.users_named(&wanted_name)).await?;
-            // If exactly one known user has the name, that is who is meant.
-            return users.first().filter(|_| users.len() == 1).copied().ok_or(failure);
-        }
+    let failure = match ask_central(node, name).await {
+        Err(failure) if matches!(failure.code, Code::NotFound | Code::Unreachable) => failure,
+        answer => return answer,
     };
+
+    let wanted_name = name.to_owned();
+    let users = node.with(move |node| node.users_named(&wanted_name)).await?;
+    // If exactly one known user has the name, that is who is meant.
+    users.first().filter(|_| users.len() == 1).copied().ok_or(failure)
+}
+
+async fn ask_central(node: &Handle, name: &str) -> Result<UserId> {
+    let client = central::wait_for_client(node, LOOKUP_WAIT).await?;
     let account = client.lookup(name).await.map_err(|error| {
         let mut failure = central::client_failure(error);
         if failure.code == Code::NotFound {

@@ -1,11 +1,11 @@
-//! Codes in the local network without a central server (docs/internals/protocol.md §13): the inviter's central may be off, or the guest may
-//! be tied to another one.
+//! Codes in the local network without a central server (docs/internals/protocol.md §13): the inviter's central may be off, the guest may
+//! be tied to another one, or it is built into a computer on which the guest's account must not depend.
 //!
 //! For each open code, the inviter's node (the *host*) announces a mark that follows from the code's number. A guest who hears it
 //! asks the host whether the code is open, which costs no guess. Then the four messages go over a connection to the host's own
 //! port, as they do across the internet (`hosting/mod.rs`, `visiting.rs`).
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use central::lan::{Heard, Lan, PEERS};
@@ -21,10 +21,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::exchange::{AlbumOffer, Joiner};
-use super::hosting::{HOSTED_CODES_MAX, INTERNET_NUMBERS};
+use super::hosting::HOSTED_CODES_MAX;
 use super::own_codes::OwnCode;
 use super::visiting::{InviterHost, JoinError, join_over};
 use super::{locate, own_codes};
+use crate::common::is_nearby;
 use crate::internet::meeting_points::CodeTag;
 use crate::reach;
 use crate::run::{Handle, Node};
@@ -71,12 +72,6 @@ impl CodeNames {
     }
 }
 
-/// Whether an address is one of this machine or of a private network, those of RFC 6598 included.
-fn is_nearby(address: SocketAddr) -> bool {
-    let is_shared = |ip| matches!(ip, IpAddr::V4(ip) if ip.octets()[0] == 100 && ip.octets()[1] >> 6 == 1);
-    reach::way_name(address) == "lan" || is_shared(address.ip().to_canonical())
-}
-
 // The host's side.
 
 /// The open codes of this home that guests nearby can use: those that expire last.
@@ -111,9 +106,8 @@ pub(super) async fn find_central_or_host(
     central_wait: Duration,
     found_in_dht: &CancellationToken,
 ) -> Result<Option<CodeHost>, Failure> {
-    // Only a code without a central is told with its host's address, and such a code has a long number.
+    // The address behind a code may be that of its host, and not of a central.
     if let Some(address) = named.as_ref().and_then(|named| named.parse().ok())
-        && INTERNET_NUMBERS.contains(&number)
         && is_nearby(address)
         && has_code(address, number).await
     {
@@ -138,7 +132,15 @@ pub(super) async fn find_central_or_host(
     let Some(search) = search.filter(|_| matches!(failure.code, Code::NotFound | Code::Unreachable)) else {
         return Err(failure);
     };
-    match search.await.unwrap_or_default()[..] {
+
+    // `Unreachable` may mean that a built-in central has the code. Its host announces a new code a few seconds later than the
+    // central does, so it gets a second chance.
+    let mut hosts = search.await.unwrap_or_default();
+    if hosts.is_empty() && failure.code == Code::Unreachable && !found_in_dht.is_cancelled() {
+        hosts = find_hosts(number, found_in_dht.clone()).await;
+    }
+
+    match hosts[..] {
         [] => Err(failure),
         [address] => Ok(Some(CodeHost::Nearby(address))),
         // A guess at the wrong one would use up a stranger's code.
@@ -241,5 +243,12 @@ mod tests {
                 .all(check)
         );
         assert!(!["203.0.113.1", "100.63.0.1", "100.128.0.1", "2001:db8::1"].into_iter().any(check));
+    }
+
+    #[test]
+    fn a_central_at_a_free_port_of_a_private_address_counts_as_built_in() {
+        let check = |address: &str| crate::common::is_built_in_central(address.parse().unwrap());
+        assert!(["192.168.7.2:32768", "100.64.0.1:65535"].into_iter().all(check));
+        assert!(!["192.168.7.2:7440", "192.168.7.2:32767", "203.0.113.1:45567"].into_iter().any(check));
     }
 }

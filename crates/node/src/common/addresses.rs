@@ -8,6 +8,9 @@ use platform::machine::is_bridge;
 use super::ADDRESSES_MAX;
 use crate::without_duplicates;
 
+/// Linux, macOS and Windows all choose a free port from here upwards.
+const FREE_PORTS_BEGIN: u16 = 32_768;
+
 /// This machine's IPv4 addresses in its networks, that of the default route first.
 pub fn own_addresses() -> Vec<Ipv4Addr> {
     // Connecting a UDP socket sends nothing; it only picks a route. No machine has 192.0.2.1 (RFC 5737).
@@ -25,6 +28,20 @@ pub fn own_addresses() -> Vec<Ipv4Addr> {
     let interfaces = interfaces.filter(|it| it.is_oper_up() && !it.is_loopback() && !is_bridge(&it.name));
     let others = interfaces.filter_map(|interface| ipv4_only(interface.ip()));
     without_duplicates(first.into_iter().chain(others).filter(|ip| !ip.is_loopback()))
+}
+
+/// Whether an address is one of this machine or of a private network, those of RFC 6598 included.
+pub(crate) fn is_nearby(address: SocketAddr) -> bool {
+    let is_shared = |ip| matches!(ip, IpAddr::V4(ip) if ip.octets()[0] == 100 && ip.octets()[1] >> 6 == 1);
+    way_name(address) == "lan" || is_shared(address.ip().to_canonical())
+}
+
+/// Whether the central at this address counts as the built-in one of somebody's computer, and not as a separate server.
+///
+/// No released central says which it is. But a built-in one lets the system choose its port, while a separate one has a fixed port,
+/// usually 7440. A separate server at a high port loses little by this: it takes accounts only if the user names it.
+pub(crate) fn is_built_in_central(address: SocketAddr) -> bool {
+    is_nearby(address) && address.port() >= FREE_PORTS_BEGIN
 }
 
 /// The addresses at which others can reach a node that listens on `address`. For `0.0.0.0:7` these are, for example,

@@ -12,6 +12,7 @@ mod whole_home;
 use messages::Progress;
 use tokio::sync::mpsc;
 
+pub(crate) use addresses::{is_built_in_central, is_nearby};
 pub use addresses::{is_loopback, own_addresses, reachable_addresses, way_name};
 pub use blocking_pool::blocking;
 pub use known_device::{ADDRESSES_MAX, DEVICES_MAX, KnownDevice};

@@ -143,16 +143,24 @@ fn sort_devices(node: &mut Node) -> Vec<PublicKey> {
     findable.difference(&node.swarm.rationed).copied().collect()
 }
 
-/// Writes an empty op into a large album that has none of this device. Without a central, members learn a device's key only from
-/// its ops, and all who never wrote one would hang on whoever let them in.
+/// Introduces this device in a large album, where all who never wrote an op would hang on whoever let them in.
 fn introduce(node: &mut Node, id: AlbumId) {
-    let (Some(album), Some(me)) = (node.engine.album(&id), node.engine.me()) else { return };
+    let Some(album) = node.engine.album(&id).filter(|_| node.engine.me().is_some()) else { return };
     let is_up_to_date = || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
     if node.swarm.introduced.contains(&id) || node.my_role(album) == Role::None || !is_up_to_date() {
         return;
     }
-    let (last_seq, _) = album.last_seq(&me.author.actor());
     node.swarm.introduced.insert(id);
+    write_first_op(node, id);
+}
+
+/// Writes an empty op into an album that has none of this device. Without a common central, members learn a device's key only from
+/// its ops, and they need it to find the device.
+#[doc(hidden)]
+pub fn write_first_op(node: &mut Node, id: AlbumId) {
+    let (Some(album), Some(me)) = (node.engine.album(&id), node.engine.me()) else { return };
+    let (last_seq, _) = album.last_seq(&me.author.actor());
+
     let now = node.now();
     if last_seq == 0
         && let Err(error) = node.engine.edit(now, id, Vec::new(), Vec::new())

@@ -119,10 +119,10 @@ pub struct InviteCode {
     pub role: String,
     /// The time until which the code works, RFC 3339 UTC, by this node's clock.
     pub expires: String,
-    /// The central's address as this node knows it, if the central is not on this machine. The guest types
-    /// `CODE@ADDRESS`.
+    /// The central's address as this node knows it, if the guest has to type `CODE@ADDRESS` because the central is not on this
+    /// machine.
     pub central: Option<String>,
-    /// Where the code works; `null` if the central is on another machine.
+    /// Where the code works; `null` if that depends only on a central on another machine.
     #[serde(default)]
     pub network: Option<Network>,
     /// How many people the code is for.
@@ -158,7 +158,7 @@ impl Command for Invite {
             }
         };
         // If the central runs on this machine, guests have to be able to connect to it.
-        let mut access = reach::open_to_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
+        let mut access = reach::open_to_album_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
         let dht_asked_at = tokio::time::Instant::now();
         // The code works across the internet only if it has this number.
         let internet_number = hosting::find_free_number(node).await;

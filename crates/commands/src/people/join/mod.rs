@@ -27,7 +27,7 @@ use vault::Link;
 
 use self::at_central::join_at_central;
 use self::failures::{host_went_away, no_connection, refusal, wrong_words};
-use self::tries::{JoinTry, album_joined_by, delete_try, finish_try, resume_or_begin};
+use self::tries::{JoinTry, ReturnUnlessClaimed, album_joined_by, delete_try, finish_try, resume_or_begin};
 use crate::account::new_device::RecoveredAccount;
 use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
@@ -44,8 +44,8 @@ const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// Join an album with an invitation code or link
 ///
 /// If you have no account yet, the command creates one first. The code also guarantees that you join the album of the
-/// person who gave it to you, and not somebody else's album. If your computer does not find the central server
-/// automatically, add the server's address to the code: CODE@HOST.
+/// person who gave it to you, and not somebody else's album. If the code is not found, as in a VPN, add
+/// the address of its central server: CODE@HOST:PORT. That server then keeps your account.
 ///
 /// An invitation link, which begins with "calotype:", works even while all members are offline. You can see the album
 /// immediately. Photos that you add become part of the album once a curator has been online.
@@ -216,6 +216,7 @@ impl Command for Join {
         // Before the code is used up. Its album is not known yet.
         node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
         let join_try = resume_or_begin(node, &code).await?;
+        let _return_unless_claimed = ReturnUnlessClaimed::new(node, &code).await?;
         // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
         // a central.
         let (located_number, mut inviter_host) = node.with(|node| node.codes.take_located()).await?;
@@ -230,6 +231,7 @@ impl Command for Join {
             }
         }
         let session = sign_in(node, self.account, progress_sender).await?;
+        let is_direct = inviter_host.is_some();
         let offer = match inviter_host {
             Some(host) => {
                 // The search may have used up the time, and then the routers would be blamed.
@@ -242,7 +244,16 @@ impl Command for Join {
             Ok(offer) if giving_back::is_offer(&offer) => {
                 take_albums_back(node, user_id(&offer.by.root), progress_sender).await
             }
-            Ok(offer) => enter_offered_album(node, offer, session.clone()).await.map(Reply::Joined),
+            Ok(offer) => {
+                let id = offer.id;
+                let joined = enter_offered_album(node, offer, session.clone()).await;
+
+                // No central tells the other members of this device, and they have to find it also while the inviter is away.
+                if is_direct && joined.is_ok() {
+                    node.enqueue(move |node| node::swarm::write_first_op(node, id));
+                }
+                joined.map(Reply::Joined)
+            }
             Err(failure) => Err(failure),
         };
         with_account(joined, session)

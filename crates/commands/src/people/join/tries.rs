@@ -10,6 +10,7 @@ use crdt::id::Digest;
 use decoder::explain::ExplainedError as _;
 use node::code::exchange::AlbumOffer;
 use node::code::invite_words::SpokenCode;
+use node::code::locate::CentralBeforeJoin;
 use rand::RngCore as _;
 use store::Write;
 
@@ -99,17 +100,48 @@ pub(super) async fn resume_or_begin(node: &Handle, code: &SpokenCode) -> Result<
 }
 
 pub(super) async fn store_try(node: &Handle, code: &SpokenCode, join_try: &JoinTry) -> Result<()> {
+    let value = serde_json::to_vec(join_try).expect("plain data has a JSON text");
+    commit(node, Write::Put { space: TRIES_SPACE, key: code.to_string().into_bytes(), value }).await
+}
+
+pub(super) async fn delete_try(node: &Handle, code: &SpokenCode) -> Result<()> {
+    commit(node, Write::Delete { space: TRIES_SPACE, key: code.to_string().into_bytes() }).await
+}
+
+/// Waits until the write is on disk, so that the next read sees it.
+async fn commit(node: &Handle, write: Write) -> Result<()> {
     let db = node.with(|node| node.db().clone()).await?;
-    let write = Write::Put {
-        space: TRIES_SPACE,
-        key: code.to_string().into_bytes(),
-        value: serde_json::to_vec(join_try).expect("plain data has a JSON text"),
-    };
     let written = blocking(move || db.commit_wait(vec![write])).await;
     written.map_err(|error| error.failure())
 }
 
-pub(super) async fn delete_try(node: &Handle, code: &SpokenCode) -> Result<()> {
-    let key = code.to_string();
-    node.with(move |node| node.delete(TRIES_SPACE, key.as_bytes())).await
+/// When a join ends, also by Ctrl-C, this takes the account back to the central where it was before.
+///
+/// The account stays at the code's central only if the stored try has an offer. Then this user has claimed the membership and was
+/// not refused: they are in, or the same command can find that out there.
+pub(super) struct ReturnUnlessClaimed {
+    node: Handle,
+    code: String,
+    before: Option<CentralBeforeJoin>,
+}
+
+impl ReturnUnlessClaimed {
+    pub(super) async fn new(node: &Handle, code: &SpokenCode) -> Result<Self> {
+        let before = node.with(|node| CentralBeforeJoin::of(node)).await?;
+        Ok(ReturnUnlessClaimed { node: node.clone(), code: code.to_string(), before })
+    }
+}
+
+impl Drop for ReturnUnlessClaimed {
+    fn drop(&mut self) {
+        let Some(before) = self.before.take() else { return };
+        let code = std::mem::take(&mut self.code);
+
+        self.node.enqueue(move |node| {
+            let has_claimed = read_try(node, &code).is_some_and(|join_try| join_try.offer.is_some());
+            if !has_claimed {
+                before.restore(node);
+            }
+        });
+    }
 }

@@ -120,6 +120,9 @@ impl Command for Doctor {
         if node.is_offline() {
             add_offline(&mut diagnosis);
         }
+        if let Some(hint) = node.with(|node| central::way_home_hint(node)).await? {
+            offer_way_home(&mut diagnosis, hint);
+        }
         Box::pin(node::custody::further::refresh(node)).await;
         add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
         diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
@@ -131,6 +134,15 @@ impl Command for Doctor {
         photos::add_findings(&mut diagnosis, &safety, &further, &household);
 
         Ok(Reply::Diagnosis(diagnosis))
+    }
+}
+
+/// Nobody here can start a central on another person's computer, so the usual advice does not help.
+fn offer_way_home(diagnosis: &mut Diagnosis, hint: String) {
+    let is_central_away = |finding: &&mut Finding| finding.check == "central" && finding.kind == "away";
+
+    if let Some(finding) = diagnosis.findings.iter_mut().find(is_central_away) {
+        finding.next = hint;
     }
 }
 

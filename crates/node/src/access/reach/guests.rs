@@ -20,9 +20,9 @@ use serde::{Deserialize, Serialize};
 
 use super::local_central::{find_outside_address, open_embedded_address, why_embedded_is_closed};
 use super::{ReachSettings, is_open_to_lan, read_settings, why_settings_forbid_lan};
-use crate::common::{own_addresses, reachable_addresses};
+use crate::common::{is_built_in_central, own_addresses, reachable_addresses};
 use crate::diagnose::{Finding, InternetCheck};
-use crate::run::Handle;
+use crate::run::{Handle, Node};
 use crate::{ANY_PORT, CentralChoice};
 
 /// How a guest reaches the central, to use a code there.
@@ -84,6 +84,23 @@ pub async fn open_to_guests(handle: &Handle, code_lifetime: Duration) -> Result<
         Err(why) => Network { closed: Some(why), ..Network::default() },
     };
     Ok(GuestAccess { chosen_central, network: Some(network) })
+}
+
+/// As [`open_to_guests`], for a code that leads into an album. If this home uses the built-in central of another computer, guests
+/// are sent straight to this node. With that central's address behind the code, their accounts would move there.
+#[doc(hidden)]
+pub async fn open_to_album_guests(handle: &Handle, code_lifetime: Duration) -> Result<GuestAccess, Failure> {
+    let may_go_direct = |node: &mut Node| {
+        let central = &node.config.central;
+        let is_built_in = central.name().parse().is_ok_and(is_built_in_central);
+        is_built_in && !central.is_on_this_machine() && node.may_use_mdns()
+    };
+
+    if handle.with(may_go_direct).await? {
+        let network = open_without_central(handle).await?;
+        return Ok(GuestAccess { chosen_central: None, network: Some(network) });
+    }
+    open_to_guests(handle, code_lifetime).await
 }
 
 /// Lets the local network connect to this node from now on, for those who come without a central. [`Network::central`] is this

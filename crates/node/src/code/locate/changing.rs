@@ -1,7 +1,9 @@
 //! Moves this *home* (the node's folder, with one account) to another central server, because a typed code is open there.
 //!
 //! `locate/mod.rs` calls [`use_central`], and once it has found the code there, [`register_account`]. If anything fails, it goes back
-//! with [`FormerCentral::restore`]. A home has only one central of its own, so it may move only while nobody would miss it at the
+//! with [`FormerCentral::restore`]. [`CentralBeforeJoin`] does the same if the code was found, and lets nobody in.
+//!
+//! A home has only one central of its own, so it may move only while nobody would miss it at the
 //! old one ([`may_change_central`]).
 
 use std::time::Duration;
@@ -53,11 +55,12 @@ pub(super) async fn use_central(handle: &Handle, host: String) -> Result<Option<
             let hint = "join from another home: calotype --home DIR join CODE@HOST";
             return Err(Failure::new(Code::Exists, message, hint));
         }
-        let stored_address = node.db().get("node", b"central").ok().flatten();
+
+        let former = FormerCentral::of(node);
         node.put("node", b"central", host.into_bytes());
-        let choice = std::mem::replace(&mut node.config.central, chosen);
+        node.config.central = chosen;
         node.central.leave_central();
-        Ok(Some(FormerCentral { choice, stored_address }))
+        Ok(Some(former))
     };
     handle.with(change_central).await?
 }
@@ -92,6 +95,11 @@ pub(super) struct FormerCentral {
 }
 
 impl FormerCentral {
+    fn of(node: &Node) -> Self {
+        let stored_address = node.db().get("node", b"central").ok().flatten();
+        FormerCentral { choice: node.config.central.clone(), stored_address }
+    }
+
     /// Uses it again.
     pub(super) fn restore(self, node: &mut Node) {
         match self.stored_address {
@@ -100,5 +108,37 @@ impl FormerCentral {
         }
         node.config.central = self.choice;
         node.central.leave_central();
+    }
+}
+
+/// Where a home's account was before a join, which may move it.
+pub struct CentralBeforeJoin {
+    former: FormerCentral,
+    /// The central as the account's file names it.
+    accounts_central: Option<String>,
+}
+
+impl CentralBeforeJoin {
+    /// `None` if the home has no account that a join could move.
+    pub fn of(node: &Node) -> Option<Self> {
+        let account = node.account.as_ref().filter(|account| account.confirmed)?;
+        let before =
+            CentralBeforeJoin { former: FormerCentral::of(node), accounts_central: account.central.clone() };
+
+        may_change_central(node).then_some(before)
+    }
+
+    /// Takes the account back there, if it has moved.
+    pub fn restore(self, node: &mut Node) {
+        if node.config.central == self.former.choice {
+            return;
+        }
+        self.former.restore(node);
+
+        let Some(account) = node.readable.account.as_mut() else { return };
+        account.central = self.accounts_central;
+        if let Err(failure) = account.save(&node.readable.home) {
+            tracing::warn!("the next start uses the central server of the failed join: {}", failure.message);
+        }
     }
 }

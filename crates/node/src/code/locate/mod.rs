@@ -3,7 +3,8 @@
 //!
 //! It asks the central that this *home* (the node's folder, with one account) uses already, and then those in the local network
 //! (`local_centrals`). It asks only whether there is a *mailbox* with the code's number, which does not use up a guess. If the
-//! code is at another central, the home moves there (`changing`).
+//! code is at another central, the home moves there (`changing`). But a guest of an album does not move to the built-in central of
+//! another computer unless they have named it: that computer is out of reach when the visit is over.
 
 mod changing;
 mod local_centrals;
@@ -16,10 +17,14 @@ use ::central::proto::{Code as CentralCode, MailboxKind};
 use messages::{Code, Failure};
 use tokio_util::sync::CancellationToken;
 
+use crate::common::is_built_in_central;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, central, diagnose};
 use changing::{FormerCentral, may_change_central, register_account, use_central};
 use local_centrals::{CentralWithCode, ask_local_centrals};
+
+#[doc(hidden)]
+pub use changing::CentralBeforeJoin;
 
 /// Finds the central where a code of the kind `wanted` is open under this number, and uses that central from now on. If
 /// the user named a central (`host`), only that one is asked. If the code is not found, the home keeps its former central.
@@ -117,6 +122,10 @@ async fn search(
     }
     let CentralWithCode { central, kind } = choose_central(asked_centrals.with_code, number)?;
     check_kind(kind, wanted)?;
+    if wanted == MailboxKind::Album && is_built_in_central(central.address) {
+        return Err(only_built_in_failure(number, &central));
+    }
+
     let address = central.address.to_string();
     let pinned = address.clone();
     // The central has proved the key that it announced (`pin`), so that key is expected at its address from now on.
@@ -145,6 +154,17 @@ pub async fn find_local_centrals(handle: Handle) -> Option<diagnose::LocalCentra
         answering: asked_centrals.answered.iter().map(address).collect(),
         silent: asked_centrals.silent.iter().map(address).collect(),
     })
+}
+
+/// `join` shows this only if the direct way to the inviter's node fails too.
+fn only_built_in_failure(number: u32, central: &FoundCentral) -> Failure {
+    let address = central.address;
+    let message =
+        format!("the code {number} is open at {address}, but the inviter's calotype does not answer");
+    let hint = format!(
+        "ask them to start calotype, to check their firewall, or to make a new code; CODE@{address} keeps your account on that computer"
+    );
+    Failure::new(Code::Unreachable, message, hint)
 }
 
 fn silent_central_failure(central: &FoundCentral) -> Failure {
@@ -200,7 +220,7 @@ fn code_not_open_failure(number: u32, searched: &str, is_named: bool) -> Failure
     let hint = match is_named {
         true => "check the number, or ask for a new code: each ends after one use, one wrong guess or a day",
         false => {
-            "check the number, or ask for the address of the central server too: CODE@HOST; a code ends after one use, one wrong guess or a day"
+            "check the number: a code ends after one use, one wrong guess or a day. In a VPN, ask for the CODE@HOST:PORT that `invite -v` prints"
         }
     };
     Failure::new(Code::NotFound, format!("no code with the number {number} is open {searched}"), hint)

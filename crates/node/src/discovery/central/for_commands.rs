@@ -6,7 +6,7 @@ use std::time::Duration;
 use central::{Client, ClientError};
 use messages::{Code, Failure};
 
-use super::machine_off_message;
+use super::{machine_off_message, way_home_hint};
 use crate::CentralChoice;
 use crate::run::{Handle, Node};
 
@@ -31,7 +31,7 @@ pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Clien
                 let message = error
                     .or(machine_off.await?)
                     .unwrap_or_else(|| "the central server has not answered yet".into());
-                let hint = handle.with(|node| hint_without_connection(&node.config.central)).await?;
+                let hint = handle.with(|node| hint_without_connection(node)).await?;
                 return Err(Failure::new(Code::Unreachable, message, hint));
             }
             _ => tokio::time::sleep(CLIENT_CHECK_INTERVAL).await,
@@ -39,16 +39,16 @@ pub async fn wait_for_client(handle: &Handle, timeout: Duration) -> Result<Clien
     }
 }
 
-fn hint_without_connection(choice: &CentralChoice) -> String {
-    match choice {
+fn hint_without_connection(node: &Node) -> String {
+    match &node.config.central {
         // Nobody has to start the built-in central, so the usual cause is its folder.
         CentralChoice::Embedded { dir } => format!(
             "the built-in central server has to write to {}; if it cannot, set CALOTYPE_CENTRAL_DIR to another folder",
             terminal::quote_if_needed(&dir.to_string_lossy())
         ),
-        CentralChoice::Address(_) => {
+        CentralChoice::Address(_) => way_home_hint(node).unwrap_or_else(|| {
             "is the central server running? /status shows its address; your albums work without it".to_owned()
-        }
+        }),
     }
 }
 

@@ -55,6 +55,8 @@ pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
 pub use joining::{JoinUnderWay, Joins};
+#[doc(hidden)]
+pub use machine::way_home_hint;
 pub use machine::{central_machine, machine_off_message};
 pub(crate) use member_devices::has_arrived;
 pub use member_devices::{find_members, learn_members, members_of};
